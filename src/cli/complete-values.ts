@@ -42,7 +42,10 @@ const sources: Readonly<Record<Exclude<Wanted, 'lock'>, Source>> = {
   check: ofChecks,
   context: ofContexts,
   lab: async (_words, io) => (await ownLabs(io)).map(({ id }) => id),
-  target: async (_words, io) => (await ownLabs(io)).map(({ target }) => target),
+  target: async (_words, io) =>
+    (await ownLabs(io))
+      .filter(({ spec }) => spec.system !== 'postgres')
+      .map(({ target }) => target),
   column: async () => {
     const { protocolIds } = await import('../protocols/registry.ts');
     return [...new Set(['all', ...serviceKinds, ...protocolIds()])];

@@ -28,9 +28,13 @@ const inMemory = '/dev/shm';
 /** etcd allocates 128 MB a member before its first write. */
 const roomWantedBytes = 1024 ** 3;
 
-/** Makes the folder of one lab: in memory where there is room, since servers wait for every fsync. */
-export function makeLabFolder(): string {
-  const parent = hasRoom(inMemory) && freemem() > 2 * roomWantedBytes ? inMemory : tmpdir();
+/**
+ * Creates the folder of one lab, in memory if there is room, because servers wait for every fsync.
+ * A folder that holds programs is never in memory: containers mount /dev/shm with `noexec`.
+ */
+export function makeLabFolder(holdsPrograms = false): string {
+  const parent =
+    !holdsPrograms && hasRoom(inMemory) && freemem() > 2 * roomWantedBytes ? inMemory : tmpdir();
   return mkdtempSync(join(parent, labFolderPrefix));
 }
 

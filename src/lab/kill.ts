@@ -1,5 +1,6 @@
 /** Ends processes of a lab for good, and only those: by identity, or by the lab folder they write to. */
-import { readlinkSync, readdirSync } from 'node:fs';
+import { readFileSync, readlinkSync, readdirSync } from 'node:fs';
+import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   openProcessReader,
@@ -8,6 +9,7 @@ import {
   type ProcessIdentity,
 } from '../processes/process-evidence.ts';
 import { InternalError } from '../domain/errors.ts';
+import { removeSharedMemory } from './shared-memory.ts';
 
 const reader = openProcessReader();
 const killDeadlineMs = 10_000;
@@ -43,7 +45,6 @@ export async function killLabProcesses(
   folder: string,
 ): Promise<void> {
   for (const group of groups) await killGroup(group);
-  for (const found of await processesOf(folder)) killNow(found);
   const deadline = Date.now() + killDeadlineMs;
   while (await anythingLeft(groups, folder)) {
     if (Date.now() > deadline) {
@@ -52,8 +53,10 @@ export async function killLabProcesses(
         hint: 'they wait for a device or belong to another user: look at them with ps',
       });
     }
+    for (const found of await processesOf(folder)) killNow(found);
     await delay(20);
   }
+  await removeSharedMemory(folder);
 }
 
 async function anythingLeft(groups: readonly ProcessIdentity[], folder: string): Promise<boolean> {
@@ -70,11 +73,25 @@ export async function processesOf(folder: string): Promise<readonly ProcessFacts
   if (process.platform !== 'linux') return [];
   const found: ProcessFacts[] = [];
   for (const name of readdirSync('/proc')) {
-    if (!/^\d+$/.test(name) || standardOutput(name)?.startsWith(`${folder}/`) !== true) continue;
+    if (!/^\d+$/.test(name) || !belongsTo(folder, name)) continue;
     const facts = await reader.read(Number(name));
     if (facts !== undefined && facts.state !== 'Z') found.push(facts);
   }
   return found;
+}
+
+function belongsTo(folder: string, pid: string): boolean {
+  const output = standardOutput(pid);
+  if (output !== undefined) return output.startsWith(`${folder}/`);
+  try {
+    // In a container, even root cannot inspect the open files of a server that runs as `nobody`.
+    return readFileSync(`/proc/${pid}/cmdline`, 'latin1').startsWith(
+      `postgres: ${basename(folder)}: `,
+    );
+  } catch {
+    // The process has exited.
+    return false;
+  }
 }
 
 function standardOutput(pid: string): string | undefined {

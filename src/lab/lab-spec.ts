@@ -3,7 +3,7 @@ import { UsageError } from '../domain/errors.ts';
 import { nearestName } from '../domain/nearest.ts';
 import type { LabSpec, LabSystem, LabTopology } from './lab.ts';
 
-export const labSystems: readonly LabSystem[] = ['redis', 'etcd', 'zookeeper'];
+export const labSystems: readonly LabSystem[] = ['redis', 'etcd', 'zookeeper', 'postgres'];
 
 /** How many servers each may have; the first is the default. */
 const possibleMembers = {
@@ -13,6 +13,7 @@ const possibleMembers = {
   redlock: [5, 3],
   etcd: [1, 3],
   zookeeper: [1, 3],
+  postgres: [1],
 } as const satisfies Readonly<Record<LabTopology, readonly [number, ...number[]]>>;
 
 export const labTopologies: readonly LabTopology[] = [
@@ -22,11 +23,12 @@ export const labTopologies: readonly LabTopology[] = [
   'redlock',
   'etcd',
   'zookeeper',
+  'postgres',
 ];
 
 /** Whose programs a topology runs on. */
 export function systemOf(topology: LabTopology): LabSystem {
-  return topology === 'etcd' || topology === 'zookeeper' ? topology : 'redis';
+  return labSystems.find((system) => system === topology) ?? 'redis';
 }
 
 /** Servers of a topology unless told otherwise. */
@@ -40,6 +42,8 @@ const reserved: Readonly<Record<LabSystem, RegExp>> = {
     /^(bind|port|dir|daemonize|logfile|include|tls-.*|replicaof|slaveof|cluster-.*|masterauth|masteruser)$/,
   etcd: /^(name|data-dir|config-file|listen-.*-urls|advertise-client-urls|initial-.*)$/,
   zookeeper: /^(dataDir|clientPort|clientPortAddress|admin\.server(Address|Port)|server\.\d+)$/,
+  postgres:
+    /^(port|listen.addresses|unix.socket.directories|data.directory|config.file|cluster.name)$/i,
 };
 
 const optionName = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
@@ -78,7 +82,9 @@ export function parseLabSpec(
   if (tls && systemOf(system) !== 'redis') {
     throw badOption(
       `--tls is for Redis labs, not for ${system}`,
-      'etcd takes certificates by --option cert-file=… --option key-file=…',
+      system === 'etcd'
+        ? 'etcd takes certificates by --option cert-file=… --option key-file=…'
+        : 'remove --tls',
     );
   }
   return {

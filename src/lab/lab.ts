@@ -2,7 +2,7 @@
 import type { ProcessIdentity } from '../processes/process-evidence.ts';
 
 /** Server programs that can be installed. */
-export type LabSystem = 'redis' | 'etcd' | 'zookeeper';
+export type LabSystem = 'redis' | 'etcd' | 'zookeeper' | 'postgres';
 
 /** What can be started: a system, for Redis in each way of deploying it. */
 export type LabTopology = LabSystem | 'redis-sentinel' | 'redis-cluster' | 'redlock';
@@ -12,7 +12,7 @@ export interface LabSpec {
   /**
    * Servers in all. redis: 1, or 3 for a primary with two replicas; redis-sentinel: 6 (the same and
    * three sentinels); redis-cluster: 6 (three primaries with a replica each); redlock: 3 or 5
-   * independent ones; etcd and zookeeper: 1 or 3.
+   * independent ones; etcd and zookeeper: 1 or 3; postgres: 1.
    */
   readonly members: number;
   /** Redis only: everything over TLS, with a certificate authority made for this lab. */

@@ -3,6 +3,11 @@ import type { Environment } from './folders.ts';
 import type { LabCertificates } from './certificates.ts';
 import type { LabSpec } from './lab.ts';
 
+export interface Account {
+  readonly uid: number;
+  readonly gid: number;
+}
+
 export interface ServerPlan {
   readonly name: string;
   readonly port: number;
@@ -14,6 +19,8 @@ export interface ServerPlan {
   readonly env: Readonly<Record<string, string>>;
   /** Configuration files, by path; written before every start. */
   readonly files: Readonly<Record<string, string>>;
+  /** The user that runs the server and owns its files. Defaults to the current user. */
+  readonly account?: Account | undefined;
   /** Whether it serves now. May reject: that means not yet. */
   readonly isReady: () => Promise<boolean>;
   /**

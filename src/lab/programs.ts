@@ -18,6 +18,8 @@ export interface Program {
   readonly env: Readonly<Record<string, string>>;
   /** `PATH`, `JAVA_HOME`, `ZOOKEEPER_HOME`, or `installed` when unpacked by us. */
   readonly from: string;
+  /** Root of the unpacked packages, for a program that needs their data files. */
+  readonly tree?: string;
 }
 
 export interface ZooKeeperProgram {
@@ -57,6 +59,27 @@ export function findRedis(env: Environment): Program | undefined {
 
 export function findEtcd(env: Environment): Program | undefined {
   return findProgram(env, 'etcd', 'etcd');
+}
+
+/** PostgreSQL from PATH, unpacked, or from a Debian package, which does not put it on PATH. */
+export function findPostgres(env: Environment): Program | undefined {
+  const onPath = findOnPath(env, 'postgres');
+  if (onPath !== undefined) return { file: realpathSync(onPath), env: {}, from: 'PATH' };
+  const tree = treeFolder(env, 'postgres');
+  const [unpacked] = debianPostgresFiles(tree);
+  if (unpacked !== undefined)
+    return { file: unpacked, env: libraryPath(tree), from: 'installed', tree };
+  const [file] = debianPostgresFiles('/');
+  return file === undefined ? undefined : { file, env: {}, from: '/usr/lib/postgresql' };
+}
+
+/** The `postgres` executables under `root`, newest version first. */
+export function debianPostgresFiles(root: string): readonly string[] {
+  const folder = join(root, 'usr/lib/postgresql');
+  return [...childrenOf(folder)]
+    .sort((a, b) => Number(b) - Number(a))
+    .map((version) => join(folder, version, 'bin/postgres'))
+    .filter(isExecutable);
 }
 
 /** Java from JAVA_HOME, from PATH, or unpacked. */

@@ -20,6 +20,7 @@ import type { ProcessIdentity } from '../processes/process-evidence.ts';
 import { recordsFolder, removeLabFolder, type Environment } from './folders.ts';
 import { isRunning, killLabProcesses } from './kill.ts';
 import type { LabInfo } from './lab.ts';
+import { labTopologies } from './lab-spec.ts';
 import { releasePorts } from './ports.ts';
 import { makeFolder } from '../files/make-folder.ts';
 
@@ -29,7 +30,7 @@ const recordShape = z.object({
   schemaVersion: z.literal(1),
   id: z.string(),
   spec: z.object({
-    system: z.enum(['redis', 'redis-sentinel', 'redis-cluster', 'redlock', 'etcd', 'zookeeper']),
+    system: z.enum(labTopologies),
     members: z.int().positive(),
     // Absent in records of versions before there was TLS.
     tls: z.boolean().default(false),

@@ -1,6 +1,14 @@
 /** One server of a lab as a process: spawn it, wait until it serves, tell why it did not. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Interrupted, TargetError } from '../domain/errors.ts';
@@ -26,11 +34,17 @@ export function spawnServer(
 ): ChildProcess {
   makeFolder(plan.dataDir);
   for (const [file, text] of Object.entries(plan.files)) writeFileSync(file, text, { mode: 0o600 });
+  if (plan.account !== undefined) {
+    chmodSync(dirname(plan.dataDir), 0o711);
+    const { uid, gid } = plan.account;
+    for (const path of [plan.dataDir, ...Object.keys(plan.files)]) chownSync(path, uid, gid);
+  }
   const log = openSync(plan.logFile, 'a', 0o600);
   try {
     const child = spawn(plan.file, args, {
       cwd: dirname(plan.logFile),
       detached: true,
+      ...plan.account,
       // Into the lab's folder: that is how a server without a record is found.
       stdio: ['ignore', log, log],
       env: { PATH: env['PATH'], HOME: env['HOME'], LC_ALL: 'C', ...plan.env },

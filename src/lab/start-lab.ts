@@ -11,11 +11,12 @@ import type { LabCertificates } from './certificates.ts';
 import { planEtcd } from './etcd.ts';
 import { makeFolder } from '../files/make-folder.ts';
 import { makeLabFolder, recordsFolder, type Environment } from './folders.ts';
-import { identify, killGroup } from './kill.ts';
+import { identify, killGroup, killLabProcesses } from './kill.ts';
 import { noteStarter } from './leftovers.ts';
 import type { Lab, LabServer, LabSpec } from './lab.ts';
 import type { LabPlan, LabSite, ServerPlan } from './plan.ts';
 import { reservePorts } from './ports.ts';
+import { mirrorsPostgres, planPostgres } from './postgres.ts';
 import {
   adoptProcess,
   describeRecord,
@@ -55,6 +56,7 @@ const planners: Readonly<Record<LabSpec['system'], (site: LabSite) => Promise<La
   redlock: planRedlock,
   etcd: planEtcd,
   zookeeper: planZooKeeper,
+  postgres: planPostgres,
 };
 const portAttempts = 5;
 
@@ -79,7 +81,7 @@ async function startOnce(spec: LabSpec, options: StartOptions): Promise<Lab> {
   const id = `${spec.system}-${randomBytes(3).toString('hex')}`;
   // First: a lab without its record would be left behind.
   makeFolder(recordsFolder(env), 0o700);
-  const folder = makeLabFolder();
+  const folder = makeLabFolder(spec.system === 'postgres' && mirrorsPostgres(env));
   const ports: number[] = [];
   const port = async (...alsoAt: readonly number[]): Promise<number> => {
     const reserved = await reservePorts(folder, alsoAt);
@@ -179,6 +181,8 @@ class RunningLab implements Lab {
     if (running === undefined) return;
     if (running.identity !== undefined) await killGroup(running.identity);
     await waitForEnd(running.child);
+    // Each child of PostgreSQL has its own process group.
+    if (this.spec.system === 'postgres') await killLabProcesses([], this.folder);
     this.#running.delete(name);
   }
 

@@ -200,7 +200,13 @@ describe('fencepost lab up, status and down', () => {
       servers: z.array(z.object({ name: z.string(), version: z.string(), from: z.string() })),
     });
     const { servers } = shape.parse(JSON.parse(stdout));
-    expect(servers.map(({ name }) => name)).toEqual(['redis', 'etcd', 'zookeeper', 'java']);
+    expect(servers.map(({ name }) => name)).toEqual([
+      'redis',
+      'etcd',
+      'zookeeper',
+      'java',
+      'postgres',
+    ]);
     for (const { version } of servers) expect(version).toMatch(/^\d+\.\d+/);
   });
 

@@ -42,13 +42,20 @@ describe('lab install in a minimal Debian, as an ordinary user', () => {
     const { output, code } = await inSlimRoot(`id -un; ${cli} install`);
     expect({ output, code }).toMatchObject({ code: 0 });
     expect(output).toMatch(/^tester$/m);
-    for (const name of ['redis', 'etcd', 'zookeeper', 'java']) {
+    for (const name of ['redis', 'etcd', 'zookeeper', 'java', 'postgres']) {
       expect(output).toMatch(new RegExp(`^${name} +[0-9.]+ +installed `, 'm'));
     }
   });
 
   test('what was unpacked starts: every topology', async () => {
-    const labs = ['redis', 'etcd', 'etcd --members 3', 'zookeeper', 'zookeeper --members 3'];
+    const labs = [
+      'redis',
+      'etcd',
+      'etcd --members 3',
+      'zookeeper',
+      'zookeeper --members 3',
+      'postgres',
+    ];
     const ups = labs.map((lab) => `${cli} up ${lab}`).join(' && ');
     const { output, code } = await inSlimRoot(`${ups} && ${cli} down --all`);
     expect({ output, code }).toMatchObject({ code: 0 });

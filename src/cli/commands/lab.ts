@@ -3,7 +3,11 @@ import Table from 'cli-table3';
 import { Argument, Option, type Command } from 'commander';
 import { formatDuration } from '../../domain/duration.ts';
 import { UsageError } from '../../domain/errors.ts';
-import { installServers } from '../../lab/install/install.ts';
+import {
+  installAllServers,
+  installServers,
+  type InstallOptions,
+} from '../../lab/install/install.ts';
 import type { FoundServer } from '../../lab/install/server-version.ts';
 import type { LabInfo } from '../../lab/lab.ts';
 import {
@@ -84,15 +88,18 @@ function registerInstall(lab: Command, io: Io): void {
     .addHelpText('after', examples.install);
   addOutputOption(command, ['table', 'json']).action(
     async (names: readonly string[], options: OutputOption) => {
-      const systems = names.length === 0 ? labSystems : names.map(parseLabSystem);
-      const found = await installServers([...new Set(systems)], {
+      const systems = [...new Set(names.map(parseLabSystem))];
+      const install: InstallOptions = {
         env: io.env,
         platform: process.platform,
         signal: io.signal,
         report: (line) => {
           io.err(`fencepost: ${line}\n`);
         },
-      });
+      };
+      const found = await (systems.length === 0
+        ? installAllServers(install)
+        : installServers(systems, install));
       await io.out(options.output === 'json' ? json({ servers: found }) : foundTable(found));
     },
   );

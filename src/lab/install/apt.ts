@@ -16,6 +16,8 @@ export interface PackageSet {
   readonly wanted: readonly string[];
   /** Whether what these depend on, and the system lacks, is unpacked too. */
   readonly dependencies: boolean;
+  /** Dependencies that the lab does not use. */
+  readonly omit?: RegExp;
 }
 
 export interface Apt {
@@ -57,7 +59,7 @@ export function openApt(folder: string, signal: AbortSignal | undefined): Apt {
       const packages = new Map([...needed, ...wanted].map((name) => [name, name]));
       if (set.dependencies) {
         for (const [name, version] of await missingDependencies(needed, run)) {
-          packages.set(name, `${name}=${version}`);
+          if (set.omit?.test(name) !== true) packages.set(name, `${name}=${version}`);
         }
       }
       const debs = join(folder, 'debs');

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { TargetError } from '../../domain/errors.ts';
-import { libraryPath, type Tree } from '../programs.ts';
+import { debianPostgresFiles, libraryPath, type Tree } from '../programs.ts';
 import { runProgram } from './run-program.ts';
 
 /** @throws {TargetError} `library-missing` naming the libraries that neither tree nor system have */
@@ -32,6 +32,8 @@ function linkedFiles(root: string, tree: Tree): LinkedFiles {
   switch (tree) {
     case 'redis':
       return { files: [join(root, 'usr/bin/redis-server')], ownLibraries: [] };
+    case 'postgres':
+      return { files: debianPostgresFiles(root), ownLibraries: [] };
     // etcd is linked statically on some releases, where ldd fails; ZooKeeper is jars.
     case 'etcd':
     case 'zookeeper':

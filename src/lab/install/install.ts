@@ -49,6 +49,23 @@ export async function installServers(
   return found.filter((server) => server !== undefined);
 }
 
+/**
+ * Installs every server. No lock service depends on PostgreSQL, so a failure to install it is only
+ * reported.
+ */
+export async function installAllServers(options: InstallOptions): Promise<readonly FoundServer[]> {
+  const found = await installServers(['redis', 'etcd', 'zookeeper'], options);
+  try {
+    return [...found, ...(await installServers(['postgres'], options))];
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error;
+    options.report(
+      `PostgreSQL was not installed (${error.message}). For details, run: fencepost lab install postgres`,
+    );
+    return found;
+  }
+}
+
 function withJava(systems: readonly LabSystem[]): readonly Tree[] {
   return systems.includes('zookeeper') ? [...systems, 'java'] : systems;
 }
@@ -83,16 +100,22 @@ function refuseWithoutApt(missing: readonly Tree[], { env, platform }: InstallOp
     code: 'lab-server-missing',
     hint:
       platform === 'darwin'
-        ? `run: brew install ${missing.map((name) => (name === 'java' ? 'openjdk' : name)).join(' ')}`
+        ? `run: brew install ${missing.map((name) => homebrewNames[name] ?? name).join(' ')}`
         : `install ${what} with your package manager, so that ${missing.map((name) => programNames[name]).join(', ')} can be found`,
     definite: true,
   });
 }
 
+const homebrewNames: Readonly<Partial<Record<Tree, string>>> = {
+  java: 'openjdk',
+  postgres: 'postgresql',
+};
+
 const programNames: Readonly<Record<Tree, string>> = {
   redis: 'redis-server on PATH',
   etcd: 'etcd on PATH',
   zookeeper: 'zkServer.sh on PATH (or ZOOKEEPER_HOME)',
+  postgres: 'postgres on PATH',
   java: 'java on PATH (or JAVA_HOME)',
 };
 
@@ -112,6 +135,13 @@ const packages: Readonly<Record<Tree, PackageSet>> = {
       ...['libjackson2-databind-java', 'libjackson2-annotations-java', 'liblogback-java'],
     ],
     dependencies: false,
+  },
+  // LLVM is for JIT compilation; Perl and the locales are for Debian's cluster scripts.
+  postgres: {
+    needed: ['postgresql'],
+    wanted: [],
+    dependencies: true,
+    omit: /llvm|^libz3|perl|^locales|^libc-l10n$/,
   },
   java: { needed: ['default-jre-headless'], wanted: [], dependencies: true },
 };

@@ -5,6 +5,7 @@ import type { Environment } from '../folders.ts';
 import {
   findEtcd,
   findJava,
+  findPostgres,
   findRedis,
   findZooKeeperJars,
   type Program,
@@ -29,6 +30,7 @@ export async function findServer(env: Environment, name: Tree): Promise<FoundSer
   const [program, args] = {
     redis: [findRedis(env), ['--version']] as const,
     etcd: [findEtcd(env), ['--version']] as const,
+    postgres: [findPostgres(env), ['--version']] as const,
     java: [findJava(env), ['-XX:-UsePerfData', '-version']] as const,
   }[name];
   if (program === undefined) return undefined;
@@ -38,14 +40,22 @@ export async function findServer(env: Environment, name: Tree): Promise<FoundSer
 
 /** Whether what would be started is somebody else's, not what we unpacked. */
 export function isForeign(env: Environment, name: Tree): boolean {
-  const find = { redis: findRedis, etcd: findEtcd, java: findJava, zookeeper: findZooKeeperJars };
+  const find = {
+    redis: findRedis,
+    etcd: findEtcd,
+    java: findJava,
+    zookeeper: findZooKeeperJars,
+    postgres: findPostgres,
+  };
   const from = find[name](env)?.from;
   return from !== undefined && from !== 'installed';
 }
 
 async function askVersion(program: Program, args: readonly string[]): Promise<string> {
   const output = await runProgram(program.file, args, { env: program.env });
-  return /(?:v=|Version: |version ")([^\s"]+)/.exec(output)?.[1] ?? 'unknown version';
+  return (
+    /(?:v=|Version: |version "|\(PostgreSQL\) )([^\s"]+)/.exec(output)?.[1] ?? 'unknown version'
+  );
 }
 
 /** Jars are not run for it: their version is in the name of the file, or of a link beside it. */

@@ -1,0 +1,58 @@
+/** Runs a server that refuses to run as root (PostgreSQL) as the user `nobody`. */
+import {
+  chmodSync,
+  copyFileSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  symlinkSync,
+} from 'node:fs';
+import { join, relative } from 'node:path';
+import { runProgram } from './install/run-program.ts';
+import type { Account } from './plan.ts';
+import { libraryPath, type Program } from './programs.ts';
+
+/** Returns `nobody` if this process runs as root, and undefined otherwise. */
+export async function unprivilegedAccount(): Promise<Account | undefined> {
+  if (process.getuid?.() !== 0) return undefined;
+  const id = async (flag: string): Promise<number> =>
+    Number(await runProgram('/usr/bin/id', [flag, 'nobody']));
+  return { uid: await id('-u'), gid: await id('-g') };
+}
+
+/**
+ * Lets other users enter the lab folder and run `program`. They usually cannot read root's cache,
+ * so an unpacked program is mirrored into the lab folder.
+ */
+export function shareProgram(program: Program, labFolder: string): Program {
+  chmodSync(labFolder, 0o711);
+  if (program.tree === undefined) return program;
+  const tree = join(labFolder, 'programs');
+  mirror(program.tree, tree);
+  const file = join(tree, relative(program.tree, program.file));
+  return { ...program, tree, file, env: libraryPath(tree) };
+}
+
+const unusedFolders: ReadonlySet<string> = new Set(['bitcode', 'doc', 'locale', 'man']);
+
+function mirror(source: string, destination: string): void {
+  mkdirSync(destination);
+  // Unlike the mode given to mkdir, this does not depend on the umask.
+  chmodSync(destination, 0o755);
+  for (const entry of readdirSync(source, { withFileTypes: true })) {
+    const [from, to] = [join(source, entry.name), join(destination, entry.name)];
+    if (entry.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
+    else if (entry.isFile()) linkOrCopy(from, to);
+    else if (!unusedFolders.has(entry.name)) mirror(from, to);
+  }
+}
+
+function linkOrCopy(from: string, to: string): void {
+  try {
+    linkSync(from, to);
+  } catch {
+    // Hard links cannot cross file systems.
+    copyFileSync(from, to);
+  }
+}
