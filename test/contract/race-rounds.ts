@@ -1,14 +1,7 @@
-/** How many rounds the release races have, in one place. */
+/** The number of rounds in each release race. */
 
-/** In `npm test`: ten thousand in sum on each backend. */
-export const shortRaces = {
-  redis: { plain: 10_000, fenced: 500, redisson: 500 },
-  etcd: { queue: 8_000, singleKey: 2_000 },
-  zooKeeper: { plain: 5_000, written: 1_500, sequential: 2_000, guid: 1_500 },
-} as const;
+/** In `npm test` and `npm run test:full`. A race is extended until it has had enough close calls. */
+export const shortRace = { rounds: 250, prolongations: 39 } as const;
 
-/** In `npm test`: this many for each layout on each topology of more than one server. */
-export const topologyRace = { rounds: 500, prolongations: 9 } as const;
-
-/** In `npm run soak`: this many for each layout on each topology. */
+/** In `npm run soak`, for each convention on each topology. */
 export const soakRace = 10_000;

@@ -1,6 +1,6 @@
 /**
  * The release race: a guarded release against an owner that loses the lock and another that takes
- * it, ten thousand times. Judged by one question, asked over a separate connection once all three
+ * it, many times over. Judged by one question, asked over a separate connection once all three
  * are done: is the new owner's record still there? To show that the question can be answered with
  * no, the same race is run with releases that are wrong, until they are caught.
  */

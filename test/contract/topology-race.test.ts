@@ -7,15 +7,15 @@ import { useLab } from '../helpers/servers.ts';
 import { openEtcdArena, queueLayout } from './arenas/etcd-arenas.ts';
 import { openZooKeeperArena, plainEphemeralLayout } from './arenas/zookeeper-arenas.ts';
 import { describeReleaseRace } from './race.contract.ts';
-import { topologyRace } from './race-rounds.ts';
+import { shortRace } from './race-rounds.ts';
 import { describeRedisTopologyRaces } from './redis-topology-races.ts';
 
-describeRedisTopologyRaces(topologyRace);
+describeRedisTopologyRaces(shortRace);
 
 describe('on three members of etcd', () => {
   const cluster = useLab({ system: 'etcd', members: 3 });
   const open = () => openEtcdArena(cluster.target, queueLayout);
-  describeReleaseRace('an etcd queue of keys on three members', open, topologyRace);
+  describeReleaseRace('an etcd queue of keys on three members', open, shortRace);
 });
 
 describe('on three members of ZooKeeper', () => {
@@ -25,5 +25,5 @@ describe('on three members of ZooKeeper', () => {
     options: { 'admin.enableServer': 'false', '4lw': 'off' },
   });
   const open = () => openZooKeeperArena(ensemble.target, plainEphemeralLayout);
-  describeReleaseRace('one ephemeral ZooKeeper node on three members', open, topologyRace);
+  describeReleaseRace('one ephemeral ZooKeeper node on three members', open, shortRace);
 });

@@ -1,7 +1,14 @@
-/** Builds nothing and starts nothing: checks once that the built program is there for the end-to-end tests. */
+/** Runs once before all tests: checks for the build and prepares the environment that they inherit. */
 import { existsSync } from 'node:fs';
 
 export default function setup(): void {
   const built = new URL('../../dist/cli/main.js', import.meta.url);
   if (!existsSync(built)) throw new Error('dist/ is missing: run `npm run build` (npm test does)');
+
+  // Node parses these certificates at every start, and the tests start thousands of processes.
+  // Only the installation tests use the network; they restore the variable.
+  if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
+    process.env.SAVED_EXTRA_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS;
+    delete process.env.NODE_EXTRA_CA_CERTS;
+  }
 }

@@ -1,7 +1,7 @@
 /** The release race on Redis, in each layout that fencepost can release. */
 import { useLab } from '../../helpers/servers.ts';
 import { describeReleaseRace } from '../race.contract.ts';
-import { shortRaces } from '../race-rounds.ts';
+import { shortRace } from '../race-rounds.ts';
 import {
   fencedLayout,
   openRedisArena,
@@ -12,9 +12,8 @@ import {
 
 const lab = useLab({ system: 'redis' });
 
-const { plain, fenced, redisson } = shortRaces.redis;
 const open = (layout: RedisLayout) => () => openRedisArena(lab.target, layout);
 
-describeReleaseRace('a plain Redis string', open(plainLayout), plain);
-describeReleaseRace('a fenced Redis lock', open(fencedLayout), fenced);
-describeReleaseRace('a Redisson lock', open(redissonLayout), redisson);
+describeReleaseRace('a plain Redis string', open(plainLayout), shortRace);
+describeReleaseRace('a fenced Redis lock', open(fencedLayout), shortRace);
+describeReleaseRace('a Redisson lock', open(redissonLayout), shortRace);

@@ -1,7 +1,7 @@
 /** The release race on ZooKeeper, in each kind of name that fencepost can release. */
 import { useLab } from '../../helpers/servers.ts';
 import { describeReleaseRace } from '../race.contract.ts';
-import { shortRaces } from '../race-rounds.ts';
+import { shortRace } from '../race-rounds.ts';
 import {
   guidLayout,
   openZooKeeperArena,
@@ -17,13 +17,12 @@ const lab = useLab({
 });
 
 const open = (layout: ZooKeeperLayout) => () => openZooKeeperArena(lab.target, layout);
-const { plain, written, sequential, guid } = shortRaces.zooKeeper;
 
-describeReleaseRace('one ephemeral ZooKeeper node', open(plainEphemeralLayout), plain);
+describeReleaseRace('one ephemeral ZooKeeper node', open(plainEphemeralLayout), shortRace);
 describeReleaseRace(
   'an ephemeral ZooKeeper node that its owner writes',
   open(writtenEphemeralLayout),
-  written,
+  shortRace,
 );
-describeReleaseRace('sequential ZooKeeper nodes', open(sequentialLayout), sequential);
-describeReleaseRace('ZooKeeper nodes named by a GUID', open(guidLayout), guid);
+describeReleaseRace('sequential ZooKeeper nodes', open(sequentialLayout), shortRace);
+describeReleaseRace('ZooKeeper nodes named by a GUID', open(guidLayout), shortRace);
