@@ -13,6 +13,7 @@ jobs:
       run:
         shell: bash
     env:
+      FENCEPOST_TARBALL: ./vendor/fencepost-0.1.0.tgz # path or URL of the file from `npm pack`
       FENCEPOST_TARGET: ${{ vars.LOCK_TARGET }} # redis://auditor@redis.internal:6379
       FENCEPOST_PASSWORD: ${{ secrets.LOCK_PASSWORD }}
       FENCEPOST_PROFILE: fencepost.profile.yaml
@@ -23,7 +24,7 @@ jobs:
         with:
           node-version: 22
       - name: Install fencepost
-        run: npm install --global fencepost@0.1.0
+        run: npm install --global "$FENCEPOST_TARBALL"
       - name: Install servers for the scenarios
         run: fencepost lab install
       - name: Audit

@@ -3,11 +3,12 @@
 locks:
   image: node:22
   variables:
+    FENCEPOST_TARBALL: ./vendor/fencepost-0.1.0.tgz # path or URL of the file from `npm pack`
     FENCEPOST_TARGET: $LOCK_TARGET
     FENCEPOST_PROFILE: fencepost.profile.yaml
     FENCEPOST_WAIVERS: fencepost.waivers.yaml
   script:
-    - npm install --global fencepost@0.1.0
+    - npm install --global "$FENCEPOST_TARBALL"
     - fencepost lab install
     - failed=0
     - fencepost audit -o json > audit.json || failed=$?

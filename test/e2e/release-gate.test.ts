@@ -92,7 +92,8 @@ const githubShape = z.object({
 /** The scripts of the job, in order, without those that install. */
 async function githubScripts(): Promise<readonly string[]> {
   const { jobs } = githubShape.parse(parse(await readFile(join(root, 'ci/github.yaml'), 'utf8')));
-  const names = Object.keys(jobs.locks.env).filter((name) => name !== 'FENCEPOST_PASSWORD');
+  const unused = ['FENCEPOST_PASSWORD', 'FENCEPOST_TARBALL'];
+  const names = Object.keys(jobs.locks.env).filter((name) => !unused.includes(name));
   expect(Object.keys(environment(''))).toEqual(expect.arrayContaining(names));
   return jobs.locks.steps.flatMap(({ run: script }) =>
     script === undefined || installs.test(script) ? [] : [script],

@@ -1,0 +1,42 @@
+/** Installs the packed tarball. CI also runs this file on Node 24. Needs the npm registry. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { useLab } from '../helpers/servers.ts';
+import {
+  checkout,
+  createSandbox,
+  documented,
+  expectWorkingCommand,
+  version,
+  type Sandbox,
+} from './sandbox.ts';
+
+const redis = useLab({ system: 'redis' });
+const otherLabs = [useLab({ system: 'etcd' }), useLab({ system: 'zookeeper' })];
+
+async function install(command: string): Promise<Sandbox> {
+  const sandbox = createSandbox();
+  await sandbox.run('npm pack "$CHECKOUT"', { CHECKOUT: checkout });
+  await sandbox.run(command, { FENCEPOST_TARBALL: `./fencepost-${version}.tgz` });
+  return sandbox;
+}
+
+test('the tarball installs into a project', async () => {
+  const sandbox = await install(documented(`npm install --save-dev ./fencepost-${version}.tgz`));
+  await expectWorkingCommand(sandbox, documented('npx --no -- fencepost'), redis);
+});
+
+test('the command in the CI templates installs it globally, with a client for every backend', async () => {
+  const [github, gitlab] = ['ci/github.yaml', 'ci/gitlab.yaml'].map(
+    (file) => /npm install .*/.exec(readFileSync(join(checkout, file), 'utf8'))?.[0],
+  );
+  expect(github).toContain('FENCEPOST_TARBALL');
+  expect(gitlab).toBe(github);
+  const sandbox = await install(github ?? '');
+  const command = '../global/bin/fencepost';
+  await expectWorkingCommand(sandbox, command, redis);
+  for (const { target } of otherLabs) {
+    expect(await sandbox.run(`${command} ls --target '${target}' -o name`)).toBe('');
+  }
+});
