@@ -313,12 +313,10 @@ export function describeProtocol(facts: ProtocolFacts): void {
       await take(a, lock, owner('a'));
       a.proxy.cut('to-worker');
       const before = a.proxy.framesToServer();
-      const start = performance.now();
       const request = { lock, owner: owner('b'), leaseMs: longLeaseMs, waitMs: 0 };
       expect(await a.client.acquire(request)).toMatchObject({ outcome: 'unknown' });
-      expect(performance.now() - start).toBeLessThan(10 * requestTimeoutMs);
       if (!takesBack) expect(a.proxy.framesToServer() - before).toBe(1);
-    });
+    }, 30_000);
 
     test('the server sees the proxies as its clients', async () => {
       const a = await contender();

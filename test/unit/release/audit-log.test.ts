@@ -121,9 +121,8 @@ describe('a lock file', () => {
     const dead = spawn(process.execPath, ['-e', '']);
     await new Promise((resolve) => dead.once('close', resolve));
     await writeFile(lockFile(), `${hostname()} ${dead.pid ?? 0}`);
-    const started = performance.now();
-    await withFileLock(lockFile(), () => Promise.resolve());
-    expect(performance.now() - started).toBeLessThan(2_000);
+    const timeoutMs = 0;
+    await expect(withFileLock(lockFile(), () => Promise.resolve(7), timeoutMs)).resolves.toBe(7);
   });
 
   test('of a living process is waited for, then told', async () => {

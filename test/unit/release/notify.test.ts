@@ -85,11 +85,9 @@ describe('the command that tells it', () => {
   });
 
   test('is not waited for when a daemon of its own keeps the output open', async () => {
-    const started = performance.now();
-    const told = await notify('setsid sleep 5 & wait', notice(), 50, never);
+    const told = await notify('setsid sleep 30 & wait', notice(), 50, never);
     expect(told).toMatchObject({ told: false, reason: 'no answer within 50ms' });
-    expect(performance.now() - started).toBeLessThan(4_000);
-  });
+  }, 20_000);
 
   test('is not begun after Ctrl-C', async () => {
     const file = join(tmpdir(), `fencepost-told-${process.pid}`);
