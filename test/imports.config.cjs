@@ -85,6 +85,13 @@ module.exports = {
       '^src/watch/',
       '^src/(watch|reports|backends/backend[.]ts|domain)',
     ),
+    only('proxies-know-the-domain', '', '^src/proxy/', '^src/(proxy|domain)/'),
+    only(
+      'systems-implement-interfaces',
+      'a system imports no other system, and nothing from the command line',
+      '^src/systems/([^/]+)/',
+      '^src/(systems/$1|chaos|proxy|protocols|clients|domain)/',
+    ),
     only('reports-take-results', '', '^src/reports/', '^src/(reports|domain)/'),
     only(
       'files-know-the-domain',
@@ -138,7 +145,7 @@ module.exports = {
       'chaos-never-sees-the-command-line',
       '',
       '^src/chaos/(?!drivers/)',
-      '^src/(chaos|files|processes|protocols|resources|checks|backends/backend[.]ts|domain)',
+      '^src/(chaos|proxy|files|processes|protocols|resources|checks|backends/backend[.]ts|domain)',
     ),
     only(
       'only-the-lab-driver-starts-servers',

@@ -26,7 +26,7 @@ export interface Framing {
 }
 
 /** Splits by a function that finds the end of the first frame, or undefined if it is not all there. */
-function splitterBy(frameEnd: (bytes: Buffer) => number | undefined): FrameSplitter {
+export function splitterBy(frameEnd: (bytes: Buffer) => number | undefined): FrameSplitter {
   let rest: Buffer = Buffer.alloc(0);
   return {
     push(chunk) {

@@ -11,16 +11,16 @@ import {
   createServer,
   type ClientHttp2Session,
   type ClientHttp2Stream,
-  type Http2SecureServer,
-  type Http2Server,
   type IncomingHttpHeaders,
   type ServerHttp2Session,
   type ServerHttp2Stream,
 } from 'node:http2';
-import type { AddressInfo } from 'node:net';
+import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { displayEndpoint } from '../domain/target.ts';
+import { listenOnLoopback } from '../proxy/listen.ts';
 import type { WireRequest } from '../protocols/protocol.ts';
+import type { Tap, TapOutput } from '../proxy/tap.ts';
 import { grpcSplitter } from './framing.ts';
 import { Halves } from './halves.ts';
 import { ProxyFaults, type Exchange } from './proxy-faults.ts';
@@ -32,6 +32,8 @@ export interface Http2RelayOptions extends Pick<
 > {
   /** Which operation a request message carries out; undefined for handshakes, watches, reads. */
   readonly requestAction: (request: WireRequest) => RequestAction | undefined;
+  /** Decodes and gates the messages of a call that no fault dropped. */
+  readonly tap?: (output: TapOutput, path: string) => Tap;
 }
 
 /** Listens on a free port of 127.0.0.1. */
@@ -46,10 +48,10 @@ export async function startHttp2Relay(options: Http2RelayOptions): Promise<Worke
     sessions.add(session);
     worker.once('close', () => sessions.delete(session));
   });
-  const port = await listen(server);
+  const listener = await listenOnLoopback(server);
   return {
     name: options.name,
-    endpoint: { host: '127.0.0.1', port },
+    endpoint: listener.endpoint,
     upstream: options.upstream,
     arm: (rule) => faults.arm(rule),
     cut(way) {
@@ -73,27 +75,9 @@ export async function startHttp2Relay(options: Http2RelayOptions): Promise<Worke
     async close() {
       faults.close();
       for (const session of sessions) session.destroy();
-      await new Promise<void>((resolve) => {
-        server.close(() => {
-          resolve();
-        });
-      });
+      await listener.close();
     },
   };
-}
-
-function listen(server: Http2Server | Http2SecureServer): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      resolve(portOf(server.address()));
-    });
-  });
-}
-
-function portOf(address: AddressInfo | string | null): number {
-  if (address === null || typeof address === 'string') throw new Error('a TCP server has a port');
-  return address.port;
 }
 
 /** One connection of the worker, and ours to the server for it. */
@@ -187,12 +171,15 @@ function forwardable(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !personal.has(name)));
 }
 
+const grpcError = { text: 'error', status: 'rejected' } as const;
+
 /** One gRPC call: messages up and down, in order, each judged by the faults. */
 class RelayCall {
   readonly #worker: ServerHttp2Stream;
   readonly #server: ClientHttp2Stream;
   readonly #faults: ProxyFaults;
   readonly #session: Pick<RelaySession, 'halved' | 'outOfStep'>;
+  readonly #tap: Tap | undefined;
   readonly #exchanges: Exchange[] = [];
   readonly #order: Record<Direction, Promise<void>> = {
     'to-server': Promise.resolve(),
@@ -214,6 +201,8 @@ class RelayCall {
     this.#server = server;
     this.#faults = faults;
     this.#session = session;
+    const writeTo = (stream: Writable) => (bytes: Buffer) => stream.writable && stream.write(bytes);
+    this.#tap = options.tap?.({ toServer: writeTo(server), toClient: writeTo(worker) }, path);
     server.on('error', () => undefined);
     this.#takeRequests((bytes) => options.requestAction({ bytes, path }));
     this.#takeReplies();
@@ -249,12 +238,13 @@ class RelayCall {
       return;
     }
     this.#exchanges.push(exchange);
-    this.#inOrder('to-server', () => {
+    this.#inOrder('to-server', async () => {
       if (this.#server.destroyed) {
         this.#faults.dropped('to-server', message.length);
         return;
       }
-      this.#server.write(message);
+      if (this.#tap === undefined) this.#server.write(message);
+      else await this.#tap.fromClient(message);
       this.#faults.forwarded('to-server', message.length);
       exchange.requestBytesForwarded = message.length;
     });
@@ -287,6 +277,8 @@ class RelayCall {
     });
     this.#server.on('close', () => {
       const { rstCode } = this.#server;
+      const refusal = this.#trailers === undefined ? undefined : grpcError;
+      this.#inOrder('to-worker', () => this.#tap?.serverClosed(refusal));
       if (rstCode === constants.NGHTTP2_NO_ERROR) return;
       this.#toWorker(0, () => {
         this.#worker.close(rstCode);
@@ -298,6 +290,7 @@ class RelayCall {
     const bytes = Buffer.byteLength(JSON.stringify(headers));
     this.#faults.received('to-worker', bytes, 1);
     if (!this.#faults.reply(bytes, this.#exchanges.shift())) this.#mute = true;
+    this.#inOrder('to-worker', () => this.#tap?.serverClosed(grpcError));
     this.#toWorker(bytes, () => {
       this.#worker.respond(forwardable(headers), { endStream: true });
     });
@@ -305,25 +298,26 @@ class RelayCall {
 
   #reply(message: Buffer): void {
     if (!this.#faults.reply(message.length, this.#exchanges.shift())) this.#mute = true;
-    this.#toWorker(message.length, () => {
-      this.#worker.write(message);
-    });
+    this.#toWorker(
+      message.length,
+      () => this.#tap?.fromServer(message) ?? this.#worker.write(message),
+    );
   }
 
   /** Passes something on, unless a cut or a swallow forbids it. */
-  #toWorker(bytes: number, send: () => void): void {
+  #toWorker(bytes: number, send: () => unknown): void {
     const cut = this.#faults.isCut('to-worker');
     if (cut || this.#session.halved) this.#mute = true;
     if (this.#mute) {
       if (bytes > 0) this.#drop('to-worker', bytes, cut);
       return;
     }
-    this.#inOrder('to-worker', () => {
+    this.#inOrder('to-worker', async () => {
       if (this.#worker.destroyed) {
         if (bytes > 0) this.#faults.dropped('to-worker', bytes);
         return;
       }
-      send();
+      await send();
       if (bytes > 0) this.#faults.forwarded('to-worker', bytes);
     });
   }
@@ -335,12 +329,12 @@ class RelayCall {
   }
 
   /** Each after its own delay, in the order in which they came. */
-  #inOrder(way: Direction, act: () => void): void {
+  #inOrder(way: Direction, act: () => unknown): void {
     const due = performance.now() + this.#faults.delayMs(way);
     this.#order[way] = this.#order[way].then(async () => {
       const leftMs = due - performance.now();
       if (leftMs > 0) await sleep(leftMs);
-      act();
+      await act();
     });
   }
 }

@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import type { Endpoint } from '../domain/target.ts';
+import type { Tap } from '../proxy/tap.ts';
 import type { Exchange, ProxyFaults } from './proxy-faults.ts';
 import type { Direction, TcpProxyOptions } from './proxy.ts';
 
@@ -11,6 +12,7 @@ export class ProxyConnection {
   readonly #server: Socket;
   readonly #options: TcpProxyOptions;
   readonly #faults: ProxyFaults;
+  readonly #tap: Tap | undefined;
   readonly #waiting = new Map<string, Exchange[]>();
   readonly #order: Record<Direction, Promise<void>> = {
     'to-server': Promise.resolve(),
@@ -25,6 +27,10 @@ export class ProxyConnection {
     this.#worker = worker;
     this.#options = options;
     this.#faults = faults;
+    this.#tap = options.tap?.({
+      toServer: (bytes) => this.#write('to-server', bytes),
+      toClient: (bytes) => this.#write('to-worker', bytes),
+    });
     // Nothing is taken from the worker, so nothing is counted, before there is a server to send to.
     worker.pause();
     worker.setNoDelay(true);
@@ -106,6 +112,7 @@ export class ProxyConnection {
   async #passOnClose(way: Direction): Promise<void> {
     const due = performance.now() + this.#faults.delayMs(way);
     await this.#order[way];
+    if (way === 'to-worker') await this.#tap?.serverClosed();
     await waitUntil(due);
     if (this.#halved && way === 'to-worker') return;
     if (this.#faults.isCut(way)) {
@@ -157,20 +164,24 @@ export class ProxyConnection {
   #forward(way: Direction, frame: Buffer, sent?: () => void): void {
     const delayMs = this.#faults.delayMs(way);
     const due = performance.now() + delayMs;
-    const send = (): void => {
-      const target = way === 'to-server' ? this.#server : this.#worker;
-      if (!target.writable) {
-        this.#faults.dropped(way, frame.length);
-        return;
-      }
-      target.write(frame);
-      this.#faults.forwarded(way, frame.length);
-      sent?.();
-    };
     this.#order[way] = this.#order[way].then(async () => {
       await waitUntil(due);
-      send();
+      if (this.#tap !== undefined) {
+        await (way === 'to-server' ? this.#tap.fromClient(frame) : this.#tap.fromServer(frame));
+      } else if (this.#write(way, frame)) sent?.();
     });
+  }
+
+  /** @returns whether that side of the connection was still open */
+  #write(way: Direction, bytes: Buffer): boolean {
+    const target = way === 'to-server' ? this.#server : this.#worker;
+    if (!target.writable) {
+      this.#faults.dropped(way, bytes.length);
+      return false;
+    }
+    target.write(bytes);
+    this.#faults.forwarded(way, bytes.length);
+    return true;
   }
 }
 

@@ -6,6 +6,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import type { Evidence } from '../domain/evidence.ts';
 import type { Endpoint } from '../domain/target.ts';
+import type { Tap, TapOutput } from '../proxy/tap.ts';
 import type { Framing } from './framing.ts';
 import type { WorkerTls } from './worker-tls.ts';
 
@@ -95,6 +96,8 @@ export interface TcpProxyOptions {
   /** Speak TLS to the worker; undefined: clear text, on loopback. */
   readonly workerTls?: Pick<WorkerTls, 'cert' | 'key'> | undefined;
   readonly framing: Framing;
+  /** Decodes and gates the frames of a connection that no fault dropped. */
+  readonly tap?: (output: TapOutput) => Tap;
   /** Which operation a request frame carries out; undefined for handshakes, pings, reads. */
   readonly requestAction: (frame: Uint8Array) => RequestAction | undefined;
   /** Monotonic ns at which the run began: times in evidence count from there. */

@@ -2,10 +2,11 @@
  * A worker's proxy for protocols that are a plain byte stream split by a `Framing`. One TCP
  * connection to the server for each of the worker's, so the server sees the proxy as its client.
  */
-import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import type { Evidence } from '../domain/evidence.ts';
 import { displayEndpoint } from '../domain/target.ts';
+import { listenOnLoopback } from '../proxy/listen.ts';
 import { Halves } from './halves.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { ProxyFaults } from './proxy-faults.ts';
@@ -30,10 +31,10 @@ export async function startTcpProxy(options: TcpProxyOptions): Promise<WorkerPro
   const { workerTls } = options;
   const server =
     workerTls === undefined ? createServer(take) : createTlsServer({ ...workerTls }, take);
-  const port = await listen(server);
+  const listener = await listenOnLoopback(server);
   return {
     name: options.name,
-    endpoint: { host: '127.0.0.1', port },
+    endpoint: listener.endpoint,
     upstream: options.upstream,
     arm: (rule: SwallowRule): ArmedSwallow => faults.arm(rule),
     cut(way: Direction | 'both') {
@@ -60,25 +61,7 @@ export async function startTcpProxy(options: TcpProxyOptions): Promise<WorkerPro
     async close() {
       faults.close();
       for (const connection of connections) connection.destroy();
-      await new Promise<void>((resolve) => {
-        server.close(() => {
-          resolve();
-        });
-      });
+      await listener.close();
     },
   };
-}
-
-function listen(server: Server): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      resolve(portOf(server.address()));
-    });
-  });
-}
-
-function portOf(address: AddressInfo | string | null): number {
-  if (address === null || typeof address === 'string') throw new Error('a TCP server has a port');
-  return address.port;
 }

@@ -1,0 +1,30 @@
+/** Starts and stops the listener of a proxy. Proxies listen on loopback only. */
+import { once } from 'node:events';
+import type { Server, Socket } from 'node:net';
+import type { Endpoint } from '../domain/target.ts';
+
+export interface Listener {
+  readonly endpoint: Endpoint;
+  /** Closes the port and every connection. */
+  close(): Promise<void>;
+}
+
+/** Listens on a free port. */
+export async function listenOnLoopback(server: Server): Promise<Listener> {
+  const host = '127.0.0.1';
+  const sockets = new Set<Socket>();
+  server.on('connection', (socket) => {
+    sockets.add(socket);
+    socket.once('close', () => sockets.delete(socket));
+  });
+  await once(server.listen(0, host), 'listening');
+  const address = server.address();
+  if (address === null || typeof address === 'string') throw new Error('a TCP server has a port');
+  return {
+    endpoint: { host, port: address.port },
+    async close() {
+      for (const socket of sockets) socket.destroy();
+      await new Promise((resolve) => server.close(resolve));
+    },
+  };
+}

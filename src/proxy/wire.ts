@@ -1,0 +1,88 @@
+/** Protocol-independent view of the requests that a program sends through a proxy. */
+
+/**
+ * - `read`: known not to change data
+ * - `write`: may change data; the default for anything unrecognized
+ * - `control`: connection setup, keepalives, and commands that are only queued
+ */
+export type RequestEffect = 'read' | 'write' | 'control';
+
+export interface WireRequest {
+  /** The request without values or credentials. It is the same in every run, and safe to store. */
+  readonly text: string;
+  readonly effect: RequestEffect;
+  /** Lock service: the records that the request names, in the notation of its `LockStore`. */
+  readonly records?: readonly string[];
+  /** Lock service: arguments that may be an owner token. Never stored. */
+  readonly tokens?: readonly string[];
+  /** The write replaces any existing value, so it is unlikely to acquire a lock. */
+  readonly unconditional?: boolean;
+  /** The server may delay the reply until another client acts. */
+  readonly blocking?: boolean;
+  /** Database: the server's ID of the connection. */
+  readonly backendId?: number | undefined;
+  /** HTTP: what identifies a duplicate. Never stored. */
+  readonly http?: HttpRequestFacts;
+}
+
+export interface HttpRequestFacts {
+  readonly method: string;
+  /** Without the query string. */
+  readonly path: string;
+  /** Digest of the method, URL and body. */
+  readonly digest: string;
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+}
+
+/** An etcd lease or a ZooKeeper session. */
+export interface LockSession {
+  readonly id: bigint;
+  readonly timeoutMs: number;
+  readonly password?: Buffer;
+}
+
+export interface WireReply {
+  /** Such as `1 row` or `status 409`. Contains no data. */
+  readonly text: string;
+  /**
+   * - `rejected`: the request had no effect
+   * - `resend`: the server asks for the same request in another form (NOSCRIPT)
+   */
+  readonly status: 'accepted' | 'rejected' | 'resend';
+  /** The session that this reply granted. */
+  readonly session?: LockSession;
+}
+
+/** Bytes from the client. */
+export interface ClientFrame {
+  readonly bytes: Buffer;
+  /** Absent if the frame has no reply of its own. */
+  readonly request?: WireRequest;
+  /** The proxy sends this reply itself and does not forward the frame. */
+  readonly localReply?: Buffer;
+}
+
+/** Bytes from the server, and the requests that they complete. */
+export interface ServerFrame {
+  readonly bytes: Buffer;
+  readonly completed: readonly (readonly [WireRequest, WireReply])[];
+}
+
+/** Decodes one connection, or one gRPC call. It buffers incomplete frames. */
+export interface WireCodec {
+  /** The server executes the requests of a connection one by one, and always replies. */
+  readonly serial: boolean;
+  fromClient(chunk: Buffer): readonly ClientFrame[];
+  fromServer(chunk: Buffer): readonly ServerFrame[];
+}
+
+/** Reports the reply, or `undefined` if the connection closed first. The proxy waits for it. */
+export type CompleteRequest = (reply: WireReply | undefined) => Promise<void>;
+
+/** Decides when the requests of one proxy are forwarded. No method rejects. */
+export interface RequestGate {
+  /** Resolves when the request may be forwarded, or with `undefined` if it must be dropped. */
+  admit(request: WireRequest): Promise<CompleteRequest | undefined>;
+  /** Reports traffic that could not be decoded. */
+  undecodable(reason: string): void;
+}
