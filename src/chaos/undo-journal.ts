@@ -1,6 +1,6 @@
 /**
  * The undo journal: what a run is about to do to processes, keys and databases, and how to undo it.
- * Every line is on disk before the deed. One copy lies in the user's state folder, where `heal` and
+ * Each line is written before its action. One copy lies in the user's state folder, where `heal` and
  * the next run find it; it is removed when nothing is left to undo.
  */
 import {
@@ -113,6 +113,7 @@ export class UndoJournal {
   readonly file: string;
   readonly #copy: string;
   readonly #pending = new Set<number>();
+  readonly #durable = new Set<number>();
   #next = 0;
 
   /** @param file in the state folder @param copy in the folder of the run */
@@ -131,10 +132,11 @@ export class UndoJournal {
     return journal;
   }
 
-  /** Writes down a deed before it is done; on disk when this returns. */
+  /** Records an action before it is taken. */
   will(what: string, undo: Undo): number {
     const id = this.#next;
     this.#next += 1;
+    if (survivesReboot(undo)) this.#durable.add(id);
     this.#write({ kind: 'will', id, what, undo });
     // What is gone with the run is never left over, however a fault was cut short.
     if (undo.type !== 'ends-with-run') this.#pending.add(id);
@@ -155,9 +157,18 @@ export class UndoJournal {
   }
 
   #write(line: Line): void {
-    appendLine(this.file, line);
-    appendLine(this.#copy, withoutCommand(line));
+    appendLine(this.file, line, line.kind === 'run' || this.#durable.has(line.id));
+    appendLine(this.#copy, withoutCommand(line), false);
   }
+}
+
+/**
+ * Only these entries need fsync, which blocks every proxy while the disk is busy. A plain write
+ * already survives the death of this process.
+ */
+function survivesReboot(undo: Undo): boolean {
+  if (undo.type === 'remove-keys') return !undo.throwaway;
+  return !['kill-group', 'end-resource', 'ends-with-run'].includes(undo.type);
 }
 
 /** The folder of a run is shown to others, and a command of the user may hold a secret. */
@@ -166,12 +177,12 @@ function withoutCommand(line: Line): Line {
   return { ...line, undo: { ...line.undo, command: '' } };
 }
 
-function appendLine(file: string, line: Line): void {
+function appendLine(file: string, line: Line, durable: boolean): void {
   makeFolder(dirname(file), 0o700);
   const descriptor = openSync(file, 'a+', 0o600);
   try {
     writeSync(descriptor, `${startOfLine(descriptor)}${JSON.stringify(line)}\n`);
-    fsyncSync(descriptor);
+    if (durable) fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
   }
@@ -188,7 +199,7 @@ function startOfLine(descriptor: number): string {
 
 /** Marks a deed as undone from outside the run that did it. */
 export function markDone(file: string, id: number): void {
-  appendLine(file, { kind: 'done', id });
+  appendLine(file, { kind: 'done', id }, true);
 }
 
 function journalsFolder(env: Environment): string {

@@ -48,7 +48,7 @@ export interface Lab extends LabInfo {
   readonly folder: string;
   /**
    * Binds a process group (a worker's) to the lab: it gets SIGKILL when the lab ends, also when this
-   * program is killed, and also when it is stopped. On disk before this returns.
+   * program is killed, and also when it is stopped. Recorded before this returns.
    */
   adopt(leader: ProcessIdentity): void;
   /** Kills one server (SIGKILL) and leaves its data. */

@@ -3,16 +3,13 @@
  * next one after a crash) find what runs. Removing a lab is the same whoever does it.
  */
 import {
-  closeSync,
+  appendFileSync,
   existsSync,
-  fsyncSync,
-  openSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
-  writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
@@ -173,15 +170,9 @@ function keeperOf(record: LabRecord): ProcessIdentity | undefined {
   return record.owner ?? record.starting;
 }
 
-/** Notes down a process group that must end with the lab; synced to disk before it returns. */
+/** Records a process group that must end with the lab. No fsync: a reboot ends the group too. */
 export function adoptProcess(folder: string, { pid, startTime }: ProcessIdentity): void {
-  const file = openSync(processesFile(folder), 'a', 0o600);
-  try {
-    writeSync(file, `${pid} ${startTime}\n`);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  appendFileSync(processesFile(folder), `${pid} ${startTime}\n`, { mode: 0o600 });
 }
 
 function processesFile(folder: string): string {

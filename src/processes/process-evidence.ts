@@ -3,7 +3,7 @@
  * `ps` elsewhere. One interface, so that nothing else knows the platform.
  */
 import { execFile } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
 import { promisify } from 'node:util';
 
 /** A process that cannot be confused with a later one of the same number. */
@@ -35,22 +35,48 @@ export function openProcessReader(platform: NodeJS.Platform = process.platform):
   return platform === 'linux' ? procReader : psReader;
 }
 
+/**
+ * Reads synchronously. /proc never waits for a disk, whereas an asynchronous read makes five trips
+ * through the thread pool per process, and on a busy machine each trip waits for the scheduler.
+ */
 const procReader: ProcessReader = {
   source: '/proc',
-  async read(pid) {
-    try {
-      return parseProcStat(await readFile(`/proc/${pid}/stat`, 'latin1'));
-    } catch (error) {
-      if (isGone(error)) return undefined;
-      throw error;
-    }
-  },
-  async readGroup(pgid) {
-    const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
-    const all = await Promise.all(pids.map((pid) => procReader.read(pid)));
-    return all.filter((facts) => facts?.pgid === pgid).filter((facts) => facts !== undefined);
-  },
+  read: (pid) => Promise.resolve(pid).then(readProcStat),
+  readGroup: (pgid) => Promise.resolve(pgid).then(readProcGroup),
 };
+
+/** A stat line has a short name and about 50 numbers. */
+const statBuffer = Buffer.alloc(2048);
+
+function readProcStat(pid: number): ProcessFacts | undefined {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(`/proc/${pid}/stat`, 'r');
+    return parseProcStat(statBuffer.toString('latin1', 0, readSync(descriptor, statBuffer)));
+  } catch (error) {
+    if (isGone(error)) return undefined;
+    throw error;
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}
+
+function readProcGroup(pgid: number): readonly ProcessFacts[] {
+  if (!groupExists(pgid)) return [];
+  return readdirSync('/proc').flatMap((name) => {
+    const facts = /^\d+$/.test(name) ? readProcStat(Number(name)) : undefined;
+    return facts?.pgid === pgid ? [facts] : [];
+  });
+}
+
+/** Signal 0 is not delivered: it only tests for existence. */
+function groupExists(pgid: number): boolean {
+  try {
+    return process.kill(-pgid, 0);
+  } catch (error) {
+    return !isGone(error);
+  }
+}
 
 /** ENOENT before the open, ESRCH when the process ends between open and read. */
 function isGone(error: unknown): boolean {

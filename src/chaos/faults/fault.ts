@@ -59,7 +59,7 @@ export interface FaultContext extends FaultScene {
   readonly nowNs: () => bigint;
   /** Adds to the history what a fault does as a client of the lock. */
   readonly record: (event: NewEvent) => void;
-  /** Writes what would undo this to the journal; on disk when it resolves. Call it before acting. */
+  /** Writes what would undo this to the journal. Call it before acting. */
   readonly willDo: (what: string, undo: Undo) => Promise<void>;
   /** Ctrl-C, or the time is over: `begin` gives up. It never comes once the fault is on. */
   readonly signal: AbortSignal;

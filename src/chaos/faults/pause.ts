@@ -54,7 +54,7 @@ async function beginPause(context: FaultContext, send: SendSignal): Promise<Acti
     const idle = idleEvidence(worker, before, after, nowNs());
     const resumingNs = process.hrtime.bigint();
     await send(worker, 'SIGCONT');
-    await groupWhen(worker, (group) => !group.some(isStopped));
+    await groupWhen(after, (group) => !group.some(isStopped));
     return [still, idle, await beats.evidence('pause', resumingNs, nowNs)];
   };
   return { target: worker.id, evidence, end: endOnce(end) };
@@ -64,14 +64,20 @@ function isStopped({ state }: ProcessFacts): boolean {
   return state === 'T' || state === 't';
 }
 
+/** Listing a group reads every process on the machine, so polling reads only known members. */
+async function reread(members: readonly ProcessFacts[]): Promise<readonly ProcessFacts[]> {
+  const current = await Promise.all(members.map(({ pid }) => openProcessReader().read(pid)));
+  return current.filter((facts) => facts !== undefined);
+}
+
 /** The group once `wanted` is true of it, or as it is at the deadline. */
 async function groupWhen(
-  worker: WorkerHandle,
+  members: readonly ProcessFacts[],
   wanted: (group: readonly ProcessFacts[]) => boolean,
 ): Promise<readonly ProcessFacts[]> {
   const deadline = performance.now() + stopDeadlineMs;
   for (;;) {
-    const group = await openProcessReader().readGroup(worker.group.pid);
+    const group = await reread(members);
     if (wanted(group) || performance.now() > deadline) return group;
     await delay(lookEveryMs);
   }
@@ -80,10 +86,11 @@ async function groupWhen(
 /** /proc shows the leading thread; the others come to rest a moment later, and so does their time. */
 async function groupAtRest(worker: WorkerHandle): Promise<readonly ProcessFacts[]> {
   const deadline = performance.now() + stopDeadlineMs;
-  let group = await groupWhen(worker, (seen) => seen.every(isStopped));
+  const members = await openProcessReader().readGroup(worker.group.pid);
+  let group = await groupWhen(members, (seen) => seen.every(isStopped));
   for (;;) {
     await delay(restMs);
-    const again = await openProcessReader().readGroup(worker.group.pid);
+    const again = await reread(members);
     if (cpuMs(again) === cpuMs(group) || performance.now() > deadline) return again;
     group = again;
   }
