@@ -4,6 +4,7 @@ import { closeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { systemReason } from '../domain/errors.ts';
+import { outputRedactor, type Redactor } from './output-redactor.ts';
 
 export interface Io {
   /** Data. Resolves when the stream can take more (back-pressure). */
@@ -55,12 +56,13 @@ export function processIo(argv: readonly string[]): Io {
   // Every request under way listens to it: more than ten are no leak.
   setMaxListeners(0, abort.signal);
   let lost: Lost | undefined;
-  const stdout = outputStream(process.stdout, (error) => {
+  const redact = outputRedactor(argv, process.env);
+  const stdout = outputStream(process.stdout, redact, (error) => {
     const closed = nobodyThere(error);
     if (closed === undefined) lost = { stream: 'standard output', error, toldElsewhere: false };
     abort.abort(closed ?? error);
   });
-  const stderr = outputStream(process.stderr, (error) => {
+  const stderr = outputStream(process.stderr, redact, (error) => {
     if (error.code !== 'EPIPE') lost ??= { stream: 'standard error', error, toldElsewhere: false };
   });
   let asked = false;
@@ -137,6 +139,7 @@ function nobodyThere({ code }: NodeJS.ErrnoException): 'EPIPE' | 'SIGHUP' | unde
 
 function outputStream(
   stream: NodeJS.WriteStream,
+  redact: Redactor,
   onFailed: (error: NodeJS.ErrnoException) => void,
 ): { write(text: string): Promise<void> } {
   let closed = false;
@@ -148,7 +151,7 @@ function outputStream(
   return {
     write: (text) =>
       new Promise((resolve) => {
-        if (closed || stream.write(text)) resolve();
+        if (closed || stream.write(redact(text))) resolve();
         else stream.once('drain', resolve);
       }),
   };

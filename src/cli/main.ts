@@ -6,6 +6,7 @@ import { redactUrl } from '../domain/redact.ts';
 import { completeCommand, manCommand, type CommandEntry } from './commands/index.ts';
 import { afterOutput, reportError } from './exit.ts';
 import { processIo, type Io } from './io.ts';
+import { outputRedactor } from './output-redactor.ts';
 import { buildProgram } from './program.ts';
 
 /** Runs one command line and ends the process with its exit code; never throws. */
@@ -50,7 +51,8 @@ function isNamedIn(argv: readonly string[]): (command: CommandEntry) => boolean 
 
 /** A password in a target URL stays in the list of processes only until this line has run. */
 function hidePasswords(argv: readonly string[]): void {
-  const safe = argv.map((word, index) => withoutPassword(word, argv[index - 1]));
+  const redact = outputRedactor(argv, {});
+  const safe = argv.map((word, index) => withoutPassword(redact(word), argv[index - 1]));
   if (safe.some((word, index) => word !== argv[index])) process.title = safe.join(' ');
 }
 

@@ -1,7 +1,7 @@
 /** The tree of commands, as commander has it. */
 import { Command, Option } from 'commander';
 import { InternalError, type ExitCode } from '../domain/errors.ts';
-import { redactSecrets } from '../domain/redact.ts';
+import { blot, redactSecrets } from '../domain/redact.ts';
 import { printable } from '../reports/escape.ts';
 import { commands, type CommandEntry } from './commands/index.ts';
 import { exitCodeHelp } from './exit.ts';
@@ -31,6 +31,9 @@ export async function buildProgram(
     .exitOverride()
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .configureOutput({
+      writeErr: (text) => {
+        io.err(text);
+      },
       outputError: (text, write) => {
         write(usageMessage(text));
       },
@@ -73,6 +76,8 @@ function addStub(program: Command, entry: CommandEntry): void {
 function usageMessage(text: string): string {
   const sentence = text
     .replace(/^error: /, 'fencepost: ')
+    // The value attached to another client's flag may be a password, as in `-pSECRET`.
+    .replace(/(unknown option '(?:-[ap]|--[\w-]+=)).+'/s, `$1${blot}'`)
     .replace(/\n\(Did you mean (.*)\?\)/, '; did you mean $1?');
   return redactSecrets(printable(sentence));
 }

@@ -3,6 +3,7 @@
  * rule for both: before the `@` a name is shown only with a password beside it, as `name:***@`. A word
  * alone is `***@`: it may be a password that lacks its colon, and nobody can tell.
  */
+import { findPasswordSettings } from './find-passwords.ts';
 
 /** What stands for a password, or for what may be one. */
 export const blot = '***';
@@ -14,7 +15,18 @@ export const blot = '***';
  * (`?password=…`) go too.
  */
 export function redactUrl(url: string): string {
-  const [, scheme = '', rest = ''] = /^([a-z][a-z0-9+_.-]*:\/\/)?(.*)$/is.exec(url) ?? [];
+  // Settings come first, because their password may contain an `@`. The `@` is kept, because the
+  // setting may itself be the end of a password in `user:password@host`.
+  const withoutSettings = findPasswordSettings(url).reduce(
+    (text, { prefix, password }) =>
+      text.replace(
+        prefix + password,
+        () => `${prefix}${blot}${password.includes('@') ? `@${blot}` : ''}`,
+      ),
+    url,
+  );
+  const [, scheme = '', rest = ''] =
+    /^([a-z][a-z0-9+_.-]*:\/\/)?(.*)$/is.exec(withoutSettings) ?? [];
   const at = rest.lastIndexOf('@');
   const tail = rest
     .slice(at + 1)
@@ -34,6 +46,7 @@ export function redactUrl(url: string): string {
  */
 export function redactSecrets(text: string): string {
   return text
+    .replace(/((?:password|passwd|pwd)=)(?!\*{3})(?:"[^"\n]+"|'[^'\n]+'|[^\s"']+)/gi, `$1${blot}`)
     .replace(/(:\/\/[^\s/:@]*):(?:\S*@|(?!\d{1,5}(?:[^\w]|$))[^\n]*@)/g, `$1:${blot}@`)
     .replace(/:\/\/(?!USER@)[^\s:"]*@/g, `://${blot}@`);
 }

@@ -305,13 +305,15 @@ function tlsParam(name: string): string | undefined {
 function parsePort(text: string, url: string): number {
   const port = Number(text);
   if (!/^\d+$/.test(text) || port < 1 || port > 65_535) {
-    throw bad(`"${redactUrl(url)}" has port ${text}`, 'ports go from 1 to 65535');
+    // In `user:123456` without a host, the number is a password.
+    const port = /^\d{6,}$/.test(text) ? 'an invalid port' : `port ${text}`;
+    throw bad(`"${redactUrl(url)}" has ${port}`, 'ports go from 1 to 65535');
   }
   return port;
 }
 
 function parseEndpoint(text: string, defaultPort: number, url: string): Endpoint {
-  const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([^:[\]\s\p{C}]+))(?::(\d+))?$/u.exec(text);
+  const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([^:=[\]\s\p{C}]+))(?::(\d+))?$/u.exec(text);
   const host = match?.[1] ?? match?.[2];
   if (host === undefined || host === '') {
     throw bad(

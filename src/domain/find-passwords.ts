@@ -1,0 +1,50 @@
+/** Finds passwords in one pasted value: a URL, a connection string, a setting or a command line. */
+
+export interface FoundPassword {
+  /** The text that marks it as a password, such as `password=`. */
+  readonly prefix: string;
+  readonly password: string;
+  /** `@` if the password is recognizable only by the `@` after it. */
+  readonly suffix: string;
+}
+
+const keyword = '(?:password|passwd|passphrase|pwd|pass|secret|auth)';
+/** Not after `:` or `/`, so that a lock named `reset:password=42` keeps its name. */
+const keyStart = String.raw`(?<=(?:^|[\s,;&?#{("'=])[\w.-]{0,64})`;
+const quoted = String.raw`"(?:\\.|[^"\\])+"|'[^']+'`;
+/** An unquoted password may contain separators, so it ends only at the next setting. */
+const untilNextSetting = String.raw`\S.*?(?=[,;&\s]\s{0,8}[\w.-]{1,64}=|$)`;
+
+const settings: readonly RegExp[] = [
+  String.raw`${keyStart}(${keyword}(?:["']?\s*=>?\s*|["']\s*:\s*))(${quoted}|${untilNextSetting})`,
+  String.raw`${keyStart}(password:(?:\s+|(?=["'])))(${quoted}|${untilNextSetting})`,
+  String.raw`((?:--${keyword}|requirepass|masterauth)\s+)(${quoted}|\S+)`,
+  String.raw`(?<=^|\s)(-a\s+|--user[\s=][^\s:]+:)(${quoted}|\S+)`,
+].map((source) => new RegExp(source, 'gim'));
+
+const credentials: readonly RegExp[] = [
+  /(?<=:\/?)(\/[^\s/:@]*:)((?:(?![\s,][a-z+]+:\/\/).)+)(@)/gs,
+  // Without a scheme, `a:b@c` is also a common lock name. Require another sign of a server address.
+  /^((?:default|root)?:)(.+)(@)/gs,
+  /^([\w.-]+:)(?!\/)(.+)(@)(?=tcp\(|[\w.-]+:\d{4,5}(?:[,/?]|$))/gs,
+];
+
+/** Passwords given as a named setting or as a client's command-line flag. */
+export function findPasswordSettings(value: string): readonly FoundPassword[] {
+  return matches(value, settings);
+}
+
+export function findPasswords(value: string): readonly FoundPassword[] {
+  return matches(value, [...settings, ...credentials]);
+}
+
+/** The word in `scheme://word@host`, which redis-cli treats as a password. */
+export function findBareCredentials(value: string): readonly FoundPassword[] {
+  return matches(value, [/(?<=:\/)(\/)([^\s/:]+)(@)/g]);
+}
+
+function matches(value: string, patterns: readonly RegExp[]): readonly FoundPassword[] {
+  return patterns
+    .flatMap((pattern) => [...value.matchAll(pattern)])
+    .map(([, prefix = '', password = '', suffix = '']) => ({ prefix, password, suffix }));
+}
