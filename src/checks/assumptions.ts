@@ -6,6 +6,7 @@ import type { CheckResult } from '../domain/verdict.ts';
 import { fields } from './event-fields.ts';
 import type { EventTable } from './event-table.ts';
 import type { Grant, HistoryFacts, LockHistory, Operation } from './history.ts';
+import { lastSeq } from './witness.ts';
 
 export const assumptionsName = 'assumptions';
 
@@ -33,19 +34,21 @@ export interface AssumptionsFound {
 
 /** Looks at one lock after the other, and concludes at the end. */
 export class AssumptionsCheck {
-  readonly #facts: Pick<HistoryFacts, 'table' | 'pairingProblem'>;
+  readonly #facts: HistoryFacts;
   readonly #brokenLocks = new Map<string, string>();
   #notRetired: Break | undefined;
 
-  constructor(facts: Pick<HistoryFacts, 'table' | 'pairingProblem'>) {
+  constructor(facts: HistoryFacts) {
     this.#facts = facts;
   }
 
   add(lock: LockHistory): void {
-    const reason =
-      brokenConcurrency(lock.operations) ?? brokenClocks(lock.clocks) ?? sharedPermitOwner(lock);
+    // Scenario workers follow the worker protocol. Other programs may overlap and retry requests.
+    const isScenario = this.#facts.header.scenario !== undefined;
+    const overlap = isScenario ? brokenConcurrency : ambiguousGrant;
+    const reason = overlap(lock.operations) ?? brokenClocks(lock.clocks) ?? sharedPermitOwner(lock);
     if (reason !== undefined) this.#brokenLocks.set(lock.name, reason);
-    this.#keepEarlier(notRetired(lock.operations));
+    if (isScenario) this.#keepEarlier(notRetired(lock.operations));
   }
 
   get found(): AssumptionsFound {
@@ -76,7 +79,7 @@ export class AssumptionsCheck {
         verdict: note === undefined ? 'held' : 'inconclusive',
         witness: [],
         exercised: table.length,
-        note: note ?? 'every completion has its invocation, and one operation at a time a worker',
+        note: note ?? 'every completion has its invocation, and no operation is ambiguous',
       },
       broken: broken ?? pairing,
       brokenLocks: this.#brokenLocks,
@@ -115,6 +118,29 @@ function brokenConcurrency(operations: readonly Operation[]): string | undefined
     lane.set(worker, operation);
   }
   return undefined;
+}
+
+/** An operation that begins during its worker's successful acquire may belong to either grant. */
+function ambiguousGrant(operations: readonly Operation[]): string | undefined {
+  const acquiring = new Map<number, readonly Operation[]>();
+  for (const operation of operations) {
+    const { invoke, outcome } = operation;
+    const acquires = invoke.action === 'acquire';
+    if (invoke.action === 'renew' || (acquires && outcome !== 'ok')) continue;
+    const worker = invoke.id(fields.worker);
+    const open = (acquiring.get(worker) ?? []).filter((one) => invoke.seq < lastSeq(one));
+    const rival = open.find((one) => !haveDifferentOwners(one, operation));
+    if (rival !== undefined) {
+      return `event ${invoke.seq}: worker ${invoke.worker} began an operation while its acquire "${rival.invoke.op}" was open; give each concurrent task its own worker or owner`;
+    }
+    if (acquires) acquiring.set(worker, [...open, operation]);
+  }
+  return undefined;
+}
+
+function haveDifferentOwners(a: Operation, b: Operation): boolean {
+  const [left, right] = [a.invoke.id(fields.owner), b.invoke.id(fields.owner)];
+  return left !== 0 && right !== 0 && left !== right;
 }
 
 function brokenClocks(clocks: ReadonlySet<string>): string | undefined {

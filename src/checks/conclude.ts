@@ -8,6 +8,8 @@ export interface Findings {
   readonly violation?: { readonly witness: readonly number[]; readonly note: string } | undefined;
   /** Why the verdict depends on something nobody knows. */
   readonly doubt?: string | undefined;
+  /** The doubt comes from ordinary overlap or a lost reply; no client event suggests a violation. */
+  readonly onlyUnobserved?: boolean;
   /** How often the history put the invariant to the test; 0 is never a pass. */
   readonly exercised: number;
   /** Sentence for `held`. */
@@ -37,11 +39,11 @@ export function perLock(
   return [...history.locks.values()].map((lock) => ({
     invariant,
     lock: lock.name,
-    ...conclude(judge(lock)),
+    ...conclude(judge(lock), lock),
   }));
 }
 
-function conclude(found: Findings): Omit<CheckResult, 'invariant' | 'lock'> {
+function conclude(found: Findings, lock: LockHistory): Omit<CheckResult, 'invariant' | 'lock'> {
   const { exercised } = found;
   const say = (note: string): string => [note, ...(found.remarks ?? [])].join('; ');
   if (found.violation !== undefined) {
@@ -54,7 +56,14 @@ function conclude(found: Findings): Omit<CheckResult, 'invariant' | 'lock'> {
     };
   }
   if (found.doubt !== undefined) {
-    return { verdict: 'inconclusive', witness: [], exercised, note: say(found.doubt) };
+    const needsServerEvidence = found.onlyUnobserved === true && lock.observations.length === 0;
+    return {
+      verdict: 'inconclusive',
+      witness: [],
+      exercised,
+      note: say(found.doubt),
+      ...(needsServerEvidence ? { needsServerEvidence } : {}),
+    };
   }
   if (exercised === 0) {
     return { verdict: 'not-exercised', witness: [], exercised, note: say(found.idle) };

@@ -81,6 +81,7 @@ function judgeOnce(lock: LockHistory, what: Counted): Findings {
   return {
     violation,
     doubt,
+    onlyUnobserved: true,
     exercised,
     held: `${count(subjects.size, noun)}, ${count(exercised, 'further attempt')}, none counted twice`,
     idle:

@@ -25,11 +25,11 @@ export const noForeignRelease: Checker = {
 
 function judge(history: HistoryIndex, lock: LockHistory): Findings {
   const reader = new SightingsReader(history, lock);
-  let exercised = 0;
+  const releases = foreignReleases(lock);
+  const exercised = releases.length;
   let violation: Findings['violation'];
   let doubt: string | undefined;
-  for (const { release, victim } of foreignReleases(lock)) {
-    exercised += 1;
+  for (const { release, victim } of releases) {
     const seen = reader.of(victim);
     const loss = lossOf(victim, release, lock, seen.loss);
     const pair = `${release.invoke.worker}'s release while ${grantName(victim)} held the lock`;
@@ -53,10 +53,25 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
   return {
     violation,
     doubt,
+    onlyUnobserved: !releases.some(({ release, victim }) => isSuspect(release, victim, lock)),
     exercised,
     held: `${count(exercised, 'release')} by somebody else, and the holder's record stayed`,
     idle: 'nobody released the lock while another held it',
   };
+}
+
+/** Whether the client events alone suggest that the release removed the victim's record. */
+function isSuspect(release: Operation, victim: Grant, lock: LockHistory): boolean {
+  if (lossOf(victim, release, lock, undefined) !== undefined) return true;
+  if (release.outcome === 'fail') return false;
+  // A retried release is refused if the first attempt succeeded, so that refusal is not a loss.
+  const lostEarly = victim.lossNs < victim.validUntilNs && victim.lossNs <= firstReleaseNs(victim);
+  return lostEarly || (release.outcome === 'ok' && release.startNs > victim.grantedNs);
+}
+
+function firstReleaseNs({ release }: Grant): number {
+  if (release === undefined) return Infinity;
+  return release.outcome === 'unknown' ? release.startNs : release.replyNs;
 }
 
 /**

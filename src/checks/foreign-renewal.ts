@@ -30,6 +30,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
     violation: (taken && accepted(taken)) ?? prolonged(history, lock) ?? recreated(lock),
     doubt:
       unknown === 0 ? undefined : `${count(unknown, 'renewal')} inside another's hold got no reply`,
+    onlyUnobserved: true,
     exercised: foreign.length,
     held: `${count(foreign.length, 'renewal')} by somebody else, each refused`,
     idle: 'nobody renewed while another held the lock',

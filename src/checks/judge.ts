@@ -148,6 +148,7 @@ function distrust(result: CheckResult, assumptions: Assumptions): CheckResult {
   const what = result.verdict === 'violated' ? `possible violation (${result.note}); ` : '';
   return {
     ...result,
+    ...(result.needsServerEvidence === true ? { needsServerEvidence: false } : {}),
     verdict: 'inconclusive',
     witness: [],
     note: `${what}an assumption does not hold: ${reason}`,

@@ -14,7 +14,12 @@ import type { Attempt, Grant, HistoryIndex, LockHistory } from './history.ts';
 import { isBusy } from './false-busy.ts';
 import { areApart, findOverlap, holdOf, recordIdentity, sightings, type Hold } from './holds.ts';
 import { findCrowd, findIntrusion, permitLimit, sharedHolds } from './shared-holds.ts';
-import { findInversion, findPossibleInversion, type Inversion } from './ranked-order.ts';
+import {
+  findInversion,
+  findPossibleInversion,
+  sentOutOfOrder,
+  type Inversion,
+} from './ranked-order.ts';
 import { grantName } from './witness.ts';
 
 type Judge = (lock: LockHistory, history: HistoryIndex) => Findings;
@@ -168,6 +173,8 @@ function judgeEffect(lock: LockHistory): Findings {
     doubt:
       possible &&
       `possible violation: it is not known whether ${workerName(possible.older)} worked after ${workerName(possible.newer)}`,
+    onlyUnobserved:
+      found === undefined && possible !== undefined && !sentOutOfOrder(ranked, rankOf),
     exercised: Math.max(0, grants.size - 1),
     held: `work of ${count(grants.size, 'grant')} arrived; what counted follows the order of the grants`,
     idle: `work of fewer than two ${lock.shared ? 'exclusive ' : ''}grants arrived at the resource`,

@@ -34,6 +34,16 @@ export function findPossibleInversion(
   return byTime(accepted, rankOf, possibly);
 }
 
+/**
+ * Whether an older attempt that may have been accepted was sent after a newer one. If not, an
+ * inversion requires a request that was delayed in the network.
+ */
+export function sentOutOfOrder(attempts: readonly Attempt[], rankOf: RankOf): boolean {
+  const accepted = attempts.filter(({ fate }) => fate === 'counted' || fate === 'maybe');
+  const sent: Effect = { doneNs: possibly.doneNs, pendingNs: surely.pendingNs };
+  return byTime(accepted, rankOf, sent) !== undefined;
+}
+
 /** Since when an attempt had taken effect, and until when it had not. */
 interface Effect {
   readonly doneNs: (attempt: Attempt) => number;

@@ -2,7 +2,7 @@
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { Attempt, LockHistory } from './history.ts';
-import { findInversion, findPossibleInversion } from './ranked-order.ts';
+import { findInversion, findPossibleInversion, sentOutOfOrder } from './ranked-order.ts';
 
 export const staleCheckpointRefused: Checker = {
   name: 'stale-checkpoint-refused',
@@ -37,6 +37,8 @@ function judge(lock: LockHistory): Findings {
   return {
     violation,
     doubt,
+    onlyUnobserved:
+      doubt !== undefined && ![...tasks.values()].some((task) => sentOutOfOrder(task, attemptOf)),
     exercised,
     held: `${count(exercised, 'older checkpoint')} arrived after a newer one, and each was refused`,
     idle: 'no checkpoint of an older attempt arrived after a newer one had been accepted',

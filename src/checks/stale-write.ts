@@ -7,7 +7,7 @@ import { count, perLock, type Findings } from './conclude.ts';
 import { fields } from './event-fields.ts';
 import type { ExactNumber } from './event-table.ts';
 import type { Attempt, LockHistory } from './history.ts';
-import { compare, findInversion, findPossibleInversion } from './ranked-order.ts';
+import { compare, findInversion, findPossibleInversion, sentOutOfOrder } from './ranked-order.ts';
 
 export const noStaleWriteAccepted: Checker = {
   name: 'no-stale-write-accepted',
@@ -36,6 +36,7 @@ function judge(lock: LockHistory): Findings {
   return {
     violation,
     doubt,
+    onlyUnobserved: doubt !== undefined && ![...rows.values()].some(isSuspect),
     exercised,
     held: `${count(exercised, 'older write')} arrived after a newer one, and each was refused`,
     idle: unfenced
@@ -46,6 +47,11 @@ function judge(lock: LockHistory): Findings {
         ? []
         : [`${count(falseRefusals, 'refusal')} as stale that no newer write explains`],
   };
+}
+
+function isSuspect(written: Attempt | readonly Attempt[]): boolean {
+  const row = [written].flat();
+  return sentOutOfOrder(row, tokenOf) || possiblyShared(row) !== undefined;
 }
 
 /** What was written with a token, by row. */

@@ -9,7 +9,9 @@ export interface JudgedResult extends CheckResult {
 }
 
 export interface JudgedHistory {
+  /** For a merged history, the file names joined by ` + `. */
   readonly file: string;
+  readonly files?: readonly string[];
   readonly events: number;
   readonly locks: number;
   /** What was filled in or assumed while reading. */

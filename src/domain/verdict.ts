@@ -31,4 +31,6 @@ export interface CheckResult {
   readonly exercised: number;
   /** One sentence for people. */
   readonly note: string;
+  /** The client events show nothing wrong, and the history has no observations that could decide. */
+  readonly needsServerEvidence?: boolean;
 }

@@ -12,7 +12,13 @@ function clean(text: string): string {
   return printable(text).replaceAll('\n', ' ');
 }
 
+/** Whether the invariant was skipped because the history has only client events. */
+export function isNotChecked(result: JudgedResult): boolean {
+  return result.verdict === 'not-exercised' && result.needsServerEvidence === true;
+}
+
 interface Row {
+  readonly notChecked?: boolean;
   readonly invariant: string;
   readonly lock: string;
   readonly verdict: Verdict;
@@ -40,7 +46,8 @@ function table(history: JudgedHistory, paint: Paint, fitTo: number | undefined):
     { title: 'LOCK', cell: ({ lock }) => lock, shrinkTo: 8 },
     {
       title: 'VERDICT',
-      cell: ({ verdict }) => verdictWords[verdict],
+      cell: ({ verdict, notChecked }) =>
+        notChecked === true ? 'not checked' : verdictWords[verdict],
       paint: (padded, { verdict }) => paintVerdict(padded, verdict, paint),
     },
     { title: 'NOTE', cell: ({ note }) => note },
@@ -53,11 +60,13 @@ function table(history: JudgedHistory, paint: Paint, fitTo: number | undefined):
 function rowsOf({ results, locks }: JudgedHistory): readonly Row[] {
   const rows: Row[] = [];
   const idle = new Map<string, number>();
-  for (const { invariant, lock, verdict, note } of results) {
-    if (verdict === 'not-exercised' && locks > 1) {
+  for (const result of results) {
+    const { invariant, lock, verdict, note } = result;
+    const notChecked = isNotChecked(result);
+    if (verdict === 'not-exercised' && !notChecked && locks > 1) {
       idle.set(invariant, (idle.get(invariant) ?? 0) + 1);
     } else {
-      rows.push({ invariant, lock: clean(lock ?? ''), verdict, note: clean(note) });
+      rows.push({ invariant, lock: clean(lock ?? ''), verdict, notChecked, note: clean(note) });
     }
   }
   for (const [invariant, amount] of idle) {

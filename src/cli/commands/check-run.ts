@@ -4,14 +4,21 @@ import { rowOf } from '../../checks/event-rows.ts';
 import type { EventTable } from '../../checks/event-table.ts';
 import { invariantName } from '../../checks/conclude.ts';
 import { defaultInvariants, invariantsCalled } from '../../checks/registry.ts';
+import { findTimeUnitProblem, withTimeUnit } from '../../checks/time-unit.ts';
 import type { JudgedHistory } from '../../domain/check-report.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../domain/errors.ts';
 import { cutShortFault, type HistoryHeader } from '../../domain/event.ts';
 import type { InvariantSpec } from '../../domain/scenario.ts';
 import { joinVerdicts, type CheckResult, type Verdict } from '../../domain/verdict.ts';
 import type { Crew } from '../../judging/crew.ts';
-import { judgeFile } from '../../judging/judge-file.ts';
-import { checkJson, checkJunit, renderCheck } from '../../reports/check-results.ts';
+import { judgeHistory, loadHistory } from '../../judging/judge-file.ts';
+import { mergeHistories } from '../../judging/merge-histories.ts';
+import {
+  groupByRun,
+  type HistoryGroup,
+  type NamedHistory,
+} from '../../judging/related-histories.ts';
+import { checkJson, checkJunit, isNotChecked, renderCheck } from '../../reports/check-results.ts';
 import { printable } from '../../reports/escape.ts';
 import { toJsonText } from '../../reports/json.ts';
 import type { Io } from '../io.ts';
@@ -20,12 +27,14 @@ import { lineWriter, paintFor } from '../output.ts';
 export interface CheckOptions {
   readonly invariant?: readonly string[];
   readonly lease?: number;
+  /** Undefined: merge the files that belong to one run. */
+  readonly merge?: boolean;
   readonly schema?: true;
   readonly output: string;
 }
 
 /**
- * Judges each file; `-` is stdin. The crew is for large ones. Every file is read before anything is printed.
+ * Checks each run; `-` is stdin. The crew is for large ones. Every file is read before anything is printed.
  * @throws {UsageError} no file, an unknown invariant, a file that cannot be read
  * @throws {InputFileError} a history that is malformed, with its place
  */
@@ -52,8 +61,8 @@ export async function checkHistories(
     specs: invariantsCalled(text),
   }));
   const judged: JudgedHistory[] = [];
-  for (const file of files) {
-    judged.push(await judgedFile(file, { invariants, leaseMs: options.lease, crew }, io.signal));
+  for await (const parts of readRuns(files, options.merge, io.signal, crew)) {
+    judged.push(await judgeRun(parts, { invariants, leaseMs: options.lease, crew }, io.signal));
   }
   await print(judged, options.output, io);
   return exitCode(judged.map(({ verdict }) => verdict));
@@ -71,33 +80,52 @@ interface Judging {
   readonly crew: Crew | undefined;
 }
 
-async function judgedFile(
-  file: string,
+async function* readRuns(
+  files: readonly string[],
+  merge: boolean | undefined,
+  signal: AbortSignal,
+  crew: Crew | undefined,
+): AsyncGenerator<HistoryGroup> {
+  const histories: NamedHistory[] = [];
+  for (const file of files) {
+    const name = file === '-' ? 'stdin' : file;
+    const history = { ...(await loadHistory(file, name, signal, crew)), name };
+    if (merge === false) yield [history];
+    else histories.push(history);
+  }
+  const [first, ...others] = histories;
+  if (merge === true && first !== undefined) yield [first, ...others];
+  else yield* groupByRun(histories);
+}
+
+async function judgeRun(
+  parts: HistoryGroup,
   { invariants, leaseMs, crew }: Judging,
   signal: AbortSignal,
 ): Promise<JudgedHistory> {
-  const name = file === '-' ? 'stdin' : file;
-  let asked: readonly Asked[] | undefined;
-  const choose = (header: HistoryHeader): readonly InvariantSpec[] => {
-    asked = invariants ?? declaredInvariants(header);
-    return asked?.flatMap(({ specs }) => specs) ?? defaultInvariants();
-  };
-  const { history, results: judged } = await judgeFile(
-    { file, name },
-    choose,
+  const history = mergeHistories(parts);
+  const { name, header, table, notes } = history;
+  const asked = invariants ?? declaredInvariants(header);
+  const judged = await judgeHistory(
+    history,
+    asked?.flatMap(({ specs }) => specs) ?? defaultInvariants(),
     leaseMs === undefined ? {} : { leaseMs },
     signal,
     crew,
   );
-  const { table, notes } = history;
-  const cutShort = whyCutShort(table);
-  const results = cutShort === undefined ? judged : judged.map((one) => soFar(one, cutShort));
+  const [cutShort] = parts.flatMap((part) => whyCutShort(part.table) ?? []);
+  const timeUnit = findTimeUnitProblem(table);
+  const results = judged
+    .map((result) => (asked === undefined ? skipWithoutEvidence(result) : result))
+    .map((result) => withTimeUnit(result, timeUnit))
+    .map((result) => (cutShort === undefined ? result : soFar(result, cutShort)));
   const describe = describer(table);
   return {
     file: name,
+    files: parts.map((part) => part.name),
     events: table.length,
     locks: new Set(results.flatMap(({ lock }) => lock ?? [])).size,
-    notes,
+    notes: timeUnit === undefined ? notes : [...notes, timeUnit.warning],
     results: results.map((result) => ({
       ...result,
       witnessLines: result.witness.map(describe),
@@ -105,6 +133,13 @@ async function judgedFile(
     })),
     verdict: verdictOf(results, asked),
   };
+}
+
+/** A client-only history does not fail for lack of evidence that a client cannot record. */
+function skipWithoutEvidence(result: CheckResult): CheckResult {
+  if (result.needsServerEvidence !== true) return result;
+  const note = 'requires observations of the lock server or the resource; the history has none';
+  return { ...result, verdict: 'not-exercised', exercised: 0, note };
 }
 
 /** What the history's author declared must hold; undefined where nothing was declared. */
@@ -212,13 +247,15 @@ function summary(judged: readonly JudgedHistory[]): string {
   const results = judged.flatMap((history) => history.results);
   const count = (wanted: Verdict): number =>
     results.filter(({ verdict }) => verdict === wanted).length;
+  const notChecked = results.filter(isNotChecked).length;
   const events = judged.reduce((sum, history) => sum + history.events, 0);
   return [
     `${events} events`,
     `${count('held')} held`,
     `${count('violated')} violated`,
     `${count('inconclusive')} inconclusive`,
-    `${count('not-exercised')} not exercised`,
+    `${count('not-exercised') - notChecked} not exercised`,
+    ...(notChecked === 0 ? [] : [`${notChecked} not checked`]),
   ].join(' · ');
 }
 

@@ -10,11 +10,12 @@ Examples:
   my-soak-test | fencepost check - --invariant mutual-exclusion --lease 10s
   fencepost check --schema > history.schema.json
 
-Without --invariant, what the history's header declares is judged (a run
-declares its scenario's invariants). Where nothing is declared everything is
-judged that the history puts to the test; what it does not is listed and no
-failure, unless nothing is left. A named or declared invariant that is not
-exercised exits 3.`;
+By default, all applicable invariants are checked. At least one must apply.
+Those that need server evidence are listed as not checked if there is none.
+An invariant requested by --invariant or by the history's header must be
+exercised and conclusive; otherwise the exit code is 3.
+
+Files that share a clock, a start time and a lock are merged into one history.`;
 
 export const registerCheck: RegisterCommand = (program, io, setExit) => {
   const command = program
@@ -24,6 +25,8 @@ export const registerCheck: RegisterCommand = (program, io, setExit) => {
     .argument('[files...]', 'histories, or folders of runs; - reads from stdin')
     .option('--invariant <name>', 'judge this one; may be given several times', listValue)
     .option('--lease <duration>', 'lease of grants for which the history names none', durationValue)
+    .option('--merge', 'check all files as one history')
+    .option('--no-merge', 'check each file as a separate run')
     .option('--schema', 'print the JSON Schema of one line, and do nothing else');
   addOutputOption(command, ['table', 'json', 'junit'])
     .addHelpText('after', details)

@@ -51,12 +51,13 @@ describe('assumptions', () => {
     expect(second?.witness).toEqual([]);
   });
 
-  test('a worker that goes on after an unknown outcome is told, and verdicts stand', () => {
+  test('a scenario worker that goes on after an unknown outcome is told, and verdicts stand', () => {
     const history = violated()
       .op('write', 'A', [100, 110], 'unknown')
       .op('write', 'A', [120, 130], 'ok')
       .build();
-    const [first, second] = judge(history, exclusion);
+    const header = { ...history.header, scenario: 'reply-lost' };
+    const [first, second] = judge({ ...history, header }, exclusion);
     expect(first?.verdict).toBe('inconclusive');
     expect(second?.verdict).toBe('violated');
   });
