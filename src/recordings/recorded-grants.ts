@@ -8,23 +8,28 @@ import type { LowestTtl, RecordedAnomaly, RecordedHold, RecordedLock } from './r
 export const recordingSource = 'recording';
 
 /**
- * The server's records in their order, completed by the recording, and what only the recording knows
- * at its place among them.
+ * Merges the server's records with the recording, in time order. Both are already in that order.
+ * Tokens do not give the order, because they fall when a server loses data.
  */
 export function withRecorded(
   server: readonly FenceRecord[],
   { holds, anomalies }: RecordedLock,
 ): readonly FenceRecord[] {
   const records = [...server];
-  for (const hold of holds) {
-    const flags = flagsOf(hold, anomalies);
-    const at = records.findIndex((record) => isGrant(record, hold));
+  const forgotten: RecordedHold[] = [];
+  // Newest first: if an owner received the same token twice, the server knows the later grant.
+  for (const hold of [...holds].reverse()) {
+    const at = records.findLastIndex(
+      (record) => record.seen === undefined && isGrant(record, hold),
+    );
     const found = records[at];
-    if (found !== undefined) records[at] = completed(found, hold, flags);
-    else {
-      const place = records.findIndex((record) => isLater(record, hold));
-      records.splice(place < 0 ? records.length : place, 0, recordOf(hold, flags));
-    }
+    if (found === undefined) forgotten.push(hold);
+    else records[at] = completed(found, hold, flagsOf(hold, anomalies));
+  }
+  for (const hold of forgotten.reverse()) {
+    // A server forgets its oldest grants or all of them, so its undated records are taken as later.
+    const place = records.findLastIndex((record) => isEarlier(record, hold)) + 1;
+    records.splice(place, 0, recordOf(hold, flagsOf(hold, anomalies)));
   }
   return records;
 }
@@ -44,19 +49,17 @@ function flagsOf(hold: RecordedHold, anomalies: readonly RecordedAnomaly[]): rea
 }
 
 function isGrant(record: FenceRecord, hold: RecordedHold): boolean {
+  if (record.ended.how === 'holding' && hold.end !== undefined) return false;
   const owner = valueOf(record.owner);
   if (owner !== undefined && owner !== hold.owner) return false;
   if (record.fence.kind === 'token') return record.fence.token === hold.fence;
   return owner !== undefined && record.ended.how === 'holding' && hold.end === undefined;
 }
 
-function isLater(record: FenceRecord, hold: RecordedHold): boolean {
-  const at = valueOf(record.grantedAt) ?? record.seen?.at;
-  if (at !== undefined) return Date.parse(at) > Date.parse(hold.seenAt);
-  if (record.fence.kind === 'token' && hold.fence !== undefined) {
-    return record.fence.token > hold.fence;
-  }
-  return record.ended.how === 'holding' || record.ended.how === 'waiting';
+function isEarlier(record: FenceRecord, hold: RecordedHold): boolean {
+  // Prefer the recorder's clock, which also timed the hold.
+  const at = record.seen?.at ?? valueOf(record.grantedAt);
+  return at !== undefined && Date.parse(at) <= Date.parse(hold.seenAt);
 }
 
 function completed(record: FenceRecord, hold: RecordedHold, flags: readonly string[]): FenceRecord {

@@ -165,9 +165,16 @@ function join(holds: RecordedHold[], hold: RecordedHold): void {
 function isSame(a: RecordedHold, b: RecordedHold): boolean {
   if (!isSameTarget(a.target, b.target) || a.convention !== b.convention || a.owner !== b.owner)
     return false;
-  if (a.fence !== undefined && b.fence !== undefined) return a.fence === b.fence;
+  if (a.fence !== undefined && b.fence !== undefined) {
+    // After a counter reset, one owner can receive the same token again.
+    return a.fence === b.fence && !endedBefore(a, b) && !endedBefore(b, a);
+  }
   // Without a token only their times tell: one owner may have held it twice.
   return meets(a, b) && meets(b, a);
+}
+
+function endedBefore(a: RecordedHold, b: RecordedHold): boolean {
+  return a.end !== undefined && a.end.at < b.seenAt;
 }
 
 /** Between the last word of a recorder that was killed and the first of the next. */

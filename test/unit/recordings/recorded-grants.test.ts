@@ -55,7 +55,7 @@ test('one token under two owners stays two grants', () => {
     holds: [hold('A', 8n, 0, 2), hold('B', 8n, 2)],
     anomalies: [],
   });
-  expect(joined.map(({ owner }) => valueOf(owner)).sort()).toEqual(['A', 'B']);
+  expect(joined.map(({ owner }) => valueOf(owner))).toEqual(['A', 'B']);
 });
 
 test('a late renewal and a fence that fell are flags of their grant', () => {
@@ -89,4 +89,22 @@ test('a time of the grant that the server knows stays, beside that of the look',
   const [joined] = withRecorded([known8], { holds: [hold('B', 8n, 2)], anomalies: [] });
   expect(joined?.grantedAt).toEqual(known(time(1)));
   expect(joined?.seen?.at).toBe(time(2));
+});
+
+const beforeReset = [hold('A', 7n, 0, 2), hold('B', 8n, 2, 4)];
+
+test.each([
+  ['continued', [...beforeReset, hold('C', 1n, 6, 8), hold('D', 2n, 8)]],
+  ['missed a grant', [...beforeReset, hold('D', 2n, 8)]],
+  ['stopped', beforeReset],
+])('grants stay in time order when tokens fall and the recording %s', (_name, holds) => {
+  const server = [record('C', 1n, { how: 'deleted' }), record('D', 2n, { how: 'holding' })];
+  const joined = withRecorded(server, { holds, anomalies: [] });
+  expect(joined.map(({ owner }) => valueOf(owner))).toEqual(['A', 'B', 'C', 'D']);
+});
+
+test('an owner that receives the same token after a reset has two grants', () => {
+  const holds = [hold('A', 1n, 0, 2), hold('B', 2n, 2, 4), hold('A', 1n, 6)];
+  const joined = withRecorded([record('A', 1n, { how: 'holding' })], { holds, anomalies: [] });
+  expect(joined.map(({ seen }) => seen?.at)).toEqual([time(0), time(2), time(6)]);
 });
