@@ -1,9 +1,11 @@
 /** Checks of what no server tells: whether the resources refuse a paused owner, as the profile declares. */
 import type { Judgement } from '../domain/audit-report.ts';
 import { valueOf } from '../domain/known.ts';
+import type { LockSnapshot } from '../domain/lock.ts';
 import type { LockGroup } from '../domain/profile.ts';
 import type { AuditFacts, Check, Limits } from './check.ts';
 import { declaration, groupOf } from './lock-group.ts';
+import { nothingSeen } from './locks.ts';
 import { notApplicable } from './readings.ts';
 
 export const checkedFences: Check = {
@@ -25,12 +27,13 @@ export function judgeDeclaredFences(
   const wanted = 'a fence, and a resource that checks it, for each group of locks';
   const needing = groups.filter(({ purpose }) => purpose !== 'efficiency');
   const evidence = needing.map((group) => ({ command: 'the profile', value: declared(group) }));
-  const bad = needing.filter((group) => faultOf(group) !== undefined);
-  if (bad.length > 0) {
-    const found = bad.map((group) => `${namesOf(group)}: ${faultOf(group) ?? ''}`).join('; ');
-    return { state: 'fail', found, wanted, evidence };
-  }
   const sampled = valueOf(locks)?.locks ?? [];
+  const faults = needing.flatMap((group) => {
+    const members = sampled.filter(({ ref }) => groupOf(ref.name, groups) === group);
+    const fault = faultOf(group, members);
+    return fault === undefined ? [] : [`${namesOf(group)}: ${fault}`];
+  });
+  if (faults.length > 0) return { state: 'fail', found: faults.join('; '), wanted, evidence };
   const ownerless = sampled.find(({ ref }) => groupOf(ref.name, groups) === undefined);
   if (ownerless !== undefined || groups.length === 0) {
     const whose = ownerless === undefined ? 'any lock' : ownerless.ref.name;
@@ -42,11 +45,27 @@ export function judgeDeclaredFences(
     };
   }
   if (needing.length === 0) return notApplicable('all locks are declared to be for efficiency');
-  return { state: 'pass', found: needing.map(declared).join('; '), wanted, evidence };
+  const pass: Judgement = {
+    state: 'pass',
+    found: needing.map(declared).join('; '),
+    wanted,
+    evidence,
+  };
+  // Every etcd key and ZooKeeper node has a revision, but an unread Redis lock may lack a counter.
+  const usesCounters = needing.some(({ fenceSource }) => fenceSource === 'redis-counter');
+  return usesCounters ? nothingSeen(locks, pass) : pass;
 }
 
-function faultOf({ fenceSource, checkedBy }: LockGroup): string | undefined {
+function faultOf(
+  { fenceSource, checkedBy }: LockGroup,
+  members: readonly LockSnapshot[],
+): string | undefined {
   if (fenceSource === 'none') return 'no fence';
+  // A fence from the resource's database is not visible on the lock server.
+  const unfenced = members.find(({ fence }) => fence.kind === 'none');
+  if (unfenced !== undefined && fenceSource !== 'sql-column') {
+    return `the profile declares ${fenceSource}, but ${unfenced.ref.name} has no fence`;
+  }
   return checkedBy === undefined ? 'no resource is named that checks the fence' : undefined;
 }
 

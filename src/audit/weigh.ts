@@ -34,6 +34,8 @@ export function weigh(
     return { judgement, severity: worst.severity, basis };
   }
   if (!fails || undeclared === undefined) return { judgement, severity, basis: undefined };
+  if (weights.undeclared !== undefined)
+    return { judgement, severity: weights.undeclared, basis: undefined };
   return {
     judgement: undecided(judgement, undeclared, server.kind),
     severity,

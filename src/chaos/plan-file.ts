@@ -3,6 +3,7 @@
  * plays the run again. Equal input gives an equal file on every machine; only a user's own worker
  * brings the folder along in which it runs.
  */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { systemReason, UsageError } from '../domain/errors.ts';
@@ -76,6 +77,14 @@ export function readPlanFile(
       scenario: parse(text, join(folder, `${name}.yaml`)),
     })),
   };
+}
+
+/** A scenario as stored in a plan. It has a `folder` only if it names a worker command. */
+export type PlanSource = z.output<typeof fileShape>['sources'][number];
+
+/** The unparsed scenarios of a plan. Empty if the file is missing or is not a scenario plan. */
+export function readPlanSources(file: string): readonly PlanSource[] {
+  return existsSync(file) ? (fileShape.safeParse(readJson(file)).data?.sources ?? []) : [];
 }
 
 /** @throws {UsageError} `bad-plan`: what would be run is not what the file's hash stands for */

@@ -6,8 +6,11 @@ import type { Excuse } from './waiver.ts';
 export const severities = ['low', 'med', 'high', 'crit'] as const;
 export type Severity = (typeof severities)[number];
 
-/** Severity of a check for locks of these purposes; of the others its own. */
-export type Weights = Partial<Readonly<Record<Purpose, Severity>>>;
+/**
+ * Severity of a check by lock purpose; other purposes use the check's own. A failure on locks with
+ * no declared purpose is reported as unknown, unless `undeclared` gives it a severity.
+ */
+export type Weights = Partial<Readonly<Record<Purpose | 'undeclared', Severity>>>;
 
 /** One fact a judgement stands on: what was asked, and what the server answered. */
 export interface AuditEvidence {

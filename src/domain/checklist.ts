@@ -61,11 +61,13 @@ export interface KeptAudit {
 /**
  * - `ok`: says yes, and is young enough
  * - `contradicted`: says no
+ * - `below-threshold`: a check failed below its audit's `--fail-on`; it does not block the point
  * - `unknown`: was asked, and could not tell; a person may answer in its place
  * - `missing`, `stale`: not there, or too old
  * - `idle`: does not apply
  */
-export type SourceState = 'ok' | 'contradicted' | 'unknown' | 'missing' | 'stale' | 'idle';
+export type SourceState =
+  'ok' | 'contradicted' | 'below-threshold' | 'unknown' | 'missing' | 'stale' | 'idle';
 
 export interface SourceResult {
   /** `check R04 on redis://h:1`, `scenario paused-holder-resumes`, `Ana Lima`. */

@@ -20,6 +20,7 @@ const pointWords: Readonly<Record<PointResult['state'], string>> = {
 const sourceWords: Readonly<Record<SourceState, string>> = {
   ok: 'ok',
   contradicted: 'says no',
+  'below-threshold': 'failed, below the threshold',
   unknown: 'unknown',
   missing: 'missing',
   stale: 'stale',

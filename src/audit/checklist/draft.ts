@@ -45,6 +45,9 @@ function pointLines(point: Point, number: number, draft: Draft): readonly string
   return [
     `  # ${number}. ${question}`,
     ...(person === undefined ? [] : [`  #    A person must sign: ${person}.`]),
+    ...(point.codeInvariants === undefined
+      ? []
+      : ['  #    Requires a scenario that runs your own worker, or a signed answer.']),
     fields.length === 0 ? `  ${id}: {} # the answer comes in place of {}` : `  ${id}:`,
     ...fields,
     ...(answer === undefined && person !== undefined ? exampleLines : []),

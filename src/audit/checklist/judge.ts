@@ -11,6 +11,7 @@ import {
   answerResult,
   checkResults,
   coverageResult,
+  provenByCustomWorker,
   scenarioResult,
   type KeptEvidence,
 } from './sources.ts';
@@ -61,14 +62,27 @@ function sourcesOf(
     ...given.checks.flatMap((check) => checkResults(check, given, evidence)),
     ...given.scenarios.map((scenario) => scenarioResult(scenario, given, evidence)),
     ...(coverage === undefined ? [] : [coverage]),
-    ...(answer === undefined ? personMissing(point) : [answerResult(answer, evidence.nowMs)]),
+    ...(answer === undefined
+      ? answerMissing(point, given, evidence)
+      : [answerResult(answer, evidence.nowMs)]),
   ];
 }
 
-function personMissing({ person, id }: Point): readonly SourceResult[] {
-  if (person === undefined) return [];
-  const next = `sign an answer under points.${id}.answer`;
-  return [{ source: 'a person', state: 'missing', text: person, next }];
+function answerMissing(
+  { person, id, codeInvariants }: Point,
+  given: PointSources,
+  evidence: KeptEvidence,
+): readonly SourceResult[] {
+  const sign = `sign an answer under points.${id}.answer`;
+  if (person !== undefined)
+    return [{ source: 'a person', state: 'missing', text: person, next: sign }];
+  if (codeInvariants === undefined || provenByCustomWorker(codeInvariants, given, evidence))
+    return [];
+  const shown =
+    codeInvariants.length === 0 ? 'passed' : `shown that ${codeInvariants.join(', ')} holds`;
+  const text = `no run of your own worker has ${shown}`;
+  const next = `list a scenario with your worker under points.${id}.scenarios, or ${sign}`;
+  return [{ source: 'your code', state: 'missing', text, next }];
 }
 
 /** One no fails. A person may answer what a machine was asked and could not tell, and nothing else. */
@@ -78,5 +92,5 @@ function join(sources: readonly SourceResult[], answeredByPerson: boolean): Poin
   if (has('contradicted')) return 'failed';
   if (has('missing', 'stale')) return 'unanswered';
   if (has('unknown') && !answeredByPerson) return 'unanswered';
-  return has('ok') ? 'answered' : 'unanswered';
+  return has('ok', 'below-threshold') ? 'answered' : 'unanswered';
 }

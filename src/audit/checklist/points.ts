@@ -6,6 +6,11 @@ export interface Point {
   readonly question: string;
   /** Why no machine can answer it alone; undefined where evidence is enough. */
   readonly person?: string;
+  /**
+   * Set if the point is about the team's code. It then requires a signed answer, or a run of the
+   * team's worker in which these invariants held.
+   */
+  readonly codeInvariants?: readonly string[];
   /** Checks and shipped scenarios that speak of it; those of other kinds of service are left out. */
   readonly checks: readonly string[];
   readonly scenarios: readonly string[];
@@ -46,6 +51,7 @@ export const points: readonly Point[] = [
   {
     id: 'owner',
     question: 'Does the value identify one acquisition, and are release and renewal atomic on it?',
+    codeInvariants: ['no-foreign-release'],
     checks: ['R07', 'Z03'],
     scenarios: ['unlock-after-expiry'],
   },
@@ -67,6 +73,7 @@ export const points: readonly Point[] = [
   {
     id: 'fence-checked',
     question: 'Does the real resource check the fencing token of a resumed old holder?',
+    codeInvariants: ['no-stale-write-accepted'],
     checks: ['X01'],
     scenarios: ['paused-holder-resumes'],
   },
@@ -94,6 +101,7 @@ export const points: readonly Point[] = [
   {
     id: 'fault-tests',
     question: 'Do fault tests cover pause, expiry, takeover, resumption and failover?',
+    codeInvariants: [],
     checks: [],
     scenarios: ['paused-holder-resumes'],
   },

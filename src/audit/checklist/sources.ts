@@ -5,10 +5,15 @@ import { isPast } from '../../domain/day.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { CellReport, RunReport } from '../../domain/run-report.ts';
 
+export interface SavedRun extends RunReport {
+  /** Names of the scenarios that ran the team's own program. */
+  readonly customWorkerScenarios: readonly string[];
+}
+
 /** All that was kept, and the present. */
 export interface KeptEvidence {
   readonly audits: readonly KeptAudit[];
-  readonly runs: readonly RunReport[];
+  readonly runs: readonly SavedRun[];
   readonly nowMs: number;
 }
 
@@ -39,6 +44,13 @@ function checkResult(id: string, audit: KeptAudit, maxAgeMs: number, nowMs: numb
   const tooOld = staleText(audit.at, maxAgeMs, nowMs);
   if (state === 'fail' && counts) return { source, state: 'contradicted', text, next };
   if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, next: 'audit again' };
+  if (state === 'fail')
+    return {
+      source,
+      state: 'below-threshold',
+      text: `${text} (severity ${severity}, --fail-on ${audit.failOn})`,
+      next,
+    };
   if (state === 'unknown') return { source, state: 'unknown', text, next };
   if (state === 'not-applicable') return { source, state: 'idle', text };
   return { source, state: 'ok', text };
@@ -67,15 +79,39 @@ export function scenarioResult(
   if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, next };
   // A machine can answer it, and has not: no person stands in for that.
   if (bad.length > 0) return { source, state: 'missing', text, next: report };
-  return { source, state: 'ok', text };
+  if (run.customWorkerScenarios.includes(name)) return { source, state: 'ok', text };
+  return { source, state: 'idle', text: `${text}, with built-in workers instead of your code` };
+}
+
+/** Whether one of the point's scenarios passed with the team's worker, and all `invariants` held. */
+export function provenByCustomWorker(
+  invariants: readonly string[],
+  { scenarios }: PointSources,
+  { runs }: KeptEvidence,
+): boolean {
+  return passedCustomCells(scenarios, runs).some((cell) =>
+    invariants.every((invariant) => held(cell, invariant)),
+  );
+}
+
+function passedCustomCells(
+  scenarios: readonly string[],
+  runs: readonly SavedRun[],
+): readonly CellReport[] {
+  return scenarios
+    .flatMap((named) => newestRun(named, runs) ?? [])
+    .flatMap(({ run, cells }) =>
+      cells.filter(({ scenario }) => run.customWorkerScenarios.includes(scenario)),
+    )
+    .filter(({ outcome }) => outcome === 'passed');
 }
 
 interface ScenarioRun {
-  readonly run: RunReport;
+  readonly run: SavedRun;
   readonly cells: readonly CellReport[];
 }
 
-function newestRun(named: string, runs: readonly RunReport[]): ScenarioRun | undefined {
+function newestRun(named: string, runs: readonly SavedRun[]): ScenarioRun | undefined {
   const [scenario = '', column] = named.split('@');
   return runs
     .map((run) => ({
@@ -104,15 +140,13 @@ export function coverageResult(
   { runs }: KeptEvidence,
 ): SourceResult | undefined {
   if (scenarios.length === 0) return undefined;
-  const cells = scenarios
-    .flatMap((named) => newestRun(named, runs)?.cells ?? [])
-    .filter(({ outcome }) => outcome === 'passed');
+  const cells = passedCustomCells(scenarios, runs);
   const lacking = Object.entries(coverage)
     .filter(([, shows]) => !cells.some(shows))
     .map(([name]) => name);
   const source = 'coverage of the runs';
   if (lacking.length === 0) return { source, state: 'ok', text: Object.keys(coverage).join(', ') };
-  const text = `no run named here shows ${lacking.join(', ')}`;
+  const text = `no listed run of your own worker covers ${lacking.join(', ')}`;
   return { source, state: 'unknown', text, next: 'name a scenario that does, or answer why not' };
 }
 

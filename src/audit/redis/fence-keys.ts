@@ -1,11 +1,13 @@
 /** Check of the counters that give out fencing tokens: a number that falls back fences nobody. */
 import type { Weights } from '../../domain/audit-report.ts';
+import { valueOf } from '../../domain/known.ts';
 import type { RedisCheck } from '../check.ts';
 import { nothingSeen } from '../locks.ts';
 import { either, judgeBy, notApplicable, reading } from '../readings.ts';
 import { info, setting } from './readings.ts';
 
-const weights: Weights = { efficiency: 'low' };
+/** A fence counter shows that its locks rely on fencing, so a hazard fails without a profile. */
+const weights: Weights = { efficiency: 'low', undeclared: 'high' };
 
 export const lastingFences: RedisCheck = {
   id: 'R18',
@@ -29,32 +31,40 @@ export const lastingFences: RedisCheck = {
       if (first === undefined) return 'no TTL';
       return `${first.key}${more.length === 0 ? '' : ` and ${more.length} more`} with a TTL`;
     });
-    return judgeBy(
-      [
-        keys,
-        either(setting(facts, 'maxmemory-policy'), info(facts, 'maxmemory_policy')),
-        either(setting(facts, 'maxmemory'), info(facts, 'maxmemory')),
-        either(setting(facts, 'appendonly'), info(facts, 'aof_enabled')),
-        setting(facts, 'appendfsync'),
-        info(facts, 'connected_slaves'),
-      ],
-      ([ttl = '', policy = '', memory = '', aof = '', fsync = '', replicas = '']) => {
-        const faults = [
-          ttl === 'no TTL' ? '' : ttl,
-          memory !== '0' && policy.startsWith('allkeys') ? `may be evicted (${policy})` : '',
-          restartFault(aof, fsync),
-          replicas === '0' ? '' : 'may fall back by a failover (replicas follow later)',
-        ].filter((fault) => fault !== '');
-        return {
-          ok: faults.length === 0,
-          found:
-            faults.length === 0 ? 'without a TTL, not evicted, on disk at once' : faults.join('; '),
-          wanted: 'counters that last',
-        };
-      },
-    );
+    const readings = [
+      keys,
+      either(setting(facts, 'maxmemory-policy'), info(facts, 'maxmemory_policy')),
+      either(setting(facts, 'maxmemory'), info(facts, 'maxmemory')),
+      either(setting(facts, 'appendonly'), info(facts, 'aof_enabled')),
+      setting(facts, 'appendfsync'),
+      info(facts, 'connected_slaves'),
+    ];
+    const wanted = 'counters that last';
+    const hazards = hazardsOf(readings.map(({ answer }) => valueOf(answer)));
+    if (hazards.length === 0) {
+      return judgeBy(readings, () => ({
+        ok: true,
+        found: 'without a TTL, not evicted, on disk at once',
+        wanted,
+      }));
+    }
+    // One definite hazard fails the check, even if other settings could not be read.
+    const available = readings.filter(({ answer }) => answer.kind !== 'unknown');
+    return judgeBy(available, () => ({ ok: false, found: hazards.join('; '), wanted }));
   },
 };
+
+/** An unread value is undefined and shows no hazard. Without a known counter there is none at all. */
+function hazardsOf(values: readonly (string | undefined)[]): readonly string[] {
+  const [ttl, policy = '', memory = '0', aof = '', fsync = 'always', replicas = '0'] = values;
+  if (ttl === undefined) return [];
+  return [
+    ttl === 'no TTL' ? '' : ttl,
+    memory !== '0' && policy.startsWith('allkeys') ? `may be evicted (${policy})` : '',
+    restartFault(aof, fsync),
+    replicas === '0' ? '' : 'may fall back by a failover (replicas follow later)',
+  ].filter((hazard) => hazard !== '');
+}
 
 function restartFault(appendOnly: string, fsync: string): string {
   if (['no', '0'].includes(appendOnly)) return 'lost by a restart (no append-only file)';

@@ -1,7 +1,6 @@
 /** The work of `checklist`: gathers what was kept, has the points judged, and prints them. */
 import { judgeChecklist } from '../../audit/checklist/judge.ts';
 import { allChecks } from '../../audit/registry.ts';
-import { readRuns } from '../../chaos/run-folder.ts';
 import { parseChecklist } from '../../config/checklist-schema.ts';
 import { readKeptAudits } from '../../config/kept-audit.ts';
 import type { ChecklistReport } from '../../domain/checklist.ts';
@@ -16,6 +15,7 @@ import {
 import type { Io } from '../io.ts';
 import { paintFor } from '../output.ts';
 import { readText, writtenByHand } from '../../files/bounded-text.ts';
+import { readSavedRuns } from './checklist-runs.ts';
 
 export interface ChecklistOptions {
   readonly audit?: readonly string[];
@@ -35,7 +35,7 @@ export async function checklist(
   const nowMs = Date.now();
   const given = parseChecklist(await readChecklist(file), file, allChecks, nowMs);
   const audits = (await Promise.all((options.audit ?? []).map(readKeptAudits))).flat();
-  const runs = readRuns(options.runs).map(({ report }) => report);
+  const runs = readSavedRuns(options.runs);
   const report = judgeChecklist(given, { audits, runs, nowMs });
   await io.out(`${(await rendered(report, options.output, io)).trimEnd()}\n`);
   return {

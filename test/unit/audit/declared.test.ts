@@ -1,10 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { findCheck } from '../../../src/audit/registry.ts';
+import type { Fence } from '../../../src/domain/fence.ts';
 import type { LockGroup } from '../../../src/domain/profile.ts';
 import { facts, lock, lockSample, soundGroup } from '../../helpers/audit-facts.ts';
 
-function judge(id: string, groups: readonly LockGroup[], name = 'order:1') {
-  const plain = { ...lock(name, 9000), fence: { kind: 'none' } } as const;
+const counter: Fence = { kind: 'token', token: 1n, source: 'counter' };
+const none: Fence = { kind: 'none' };
+
+function judge(id: string, groups: readonly LockGroup[], name = 'order:1', fence: Fence = counter) {
+  const plain = { ...lock(name, 9000), fence };
   const of = facts({ locks: lockSample([plain]) });
   return findCheck(id).judge(of, { leaseMs: 10_000, groups });
 }
@@ -40,7 +44,11 @@ describe('X01, the resources that check the fence', () => {
   });
 });
 
-test('a fence in the resource’s own database leaves no trace on the server, and counts', () => {
-  expect(judge('R17', [orders])).toMatchObject({ state: 'fail' });
-  expect(judge('R17', [{ ...orders, fenceSource: 'sql-column' }])).toMatchObject({ state: 'pass' });
-});
+test.each(['R17', 'X01'])(
+  '%s fails for a lock without a fence, unless the database issues it',
+  (id) => {
+    expect(judge(id, [orders], 'order:1', none)).toMatchObject({ state: 'fail' });
+    const fromDatabase: LockGroup = { ...orders, fenceSource: 'sql-column' };
+    expect(judge(id, [fromDatabase], 'order:1', none)).toMatchObject({ state: 'pass' });
+  },
+);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { judgeChecklist } from '../../../../src/audit/checklist/judge.ts';
-import type { KeptEvidence } from '../../../../src/audit/checklist/sources.ts';
+import type { KeptEvidence, SavedRun } from '../../../../src/audit/checklist/sources.ts';
 import type {
   Answer,
   KeptAudit,
@@ -8,7 +8,7 @@ import type {
   PointResult,
   PointSources,
 } from '../../../../src/domain/checklist.ts';
-import type { CellReport, RunOutcome, RunReport } from '../../../../src/domain/run-report.ts';
+import type { CellReport, RunOutcome } from '../../../../src/domain/run-report.ts';
 
 const nowMs = Date.parse('2026-12-10T12:00:00Z');
 const dayMs = 86_400_000;
@@ -28,7 +28,7 @@ function audit(state: KeptAudit['checks'][number]['state'], daysAgo = 1, more = 
   return { target: 'redis://h:1', at: at(daysAgo), failOn: 'med', checks: [check] };
 }
 
-function run(outcome: RunOutcome, daysAgo = 1, main?: CellReport['main']): RunReport {
+function run(outcome: RunOutcome, daysAgo = 1, main?: CellReport['main']): SavedRun {
   const cell: CellReport = {
     scenario: 'paused-holder-resumes',
     title: '',
@@ -54,6 +54,7 @@ function run(outcome: RunOutcome, daysAgo = 1, main?: CellReport['main']): RunRe
     undoFailed: false,
     cells: [cell],
     notApplicable: [],
+    customWorkerScenarios: [cell.scenario],
   };
 }
 
@@ -84,7 +85,10 @@ describe('a point', () => {
     ['failed', 'failed', 'contradicted'],
     ['inconclusive', 'unanswered', 'missing'],
   ] as const)('is %s by its scenario: %s', (outcome, state, source) => {
-    expect(states(point('owner', scenario, { runs: [run(outcome)] }))).toEqual([state, source]);
+    expect(states(point('fence-source', scenario, { runs: [run(outcome)] }))).toEqual([
+      state,
+      source,
+    ]);
   });
 
   test.each([
@@ -99,14 +103,14 @@ describe('a point', () => {
 
   test('does not fail by what was below --fail-on in its audit', () => {
     const audits = [audit('fail', 1, { severity: 'low' })];
-    expect(point('isolation', check, { audits }).state).toBe('answered');
+    expect(states(point('isolation', check, { audits }))).toEqual(['answered', 'below-threshold']);
   });
 
   test('is open when its evidence is too old, though a failure counts however old it is', () => {
     const old = (of: KeptAudit) => states(point('isolation', check, { audits: [of] }));
     expect(old(audit('pass', 8))).toEqual(['unanswered', 'stale']);
     expect(old(audit('fail', 8))).toEqual(['failed', 'contradicted']);
-    const late = point('owner', scenario, { runs: [run('passed', 8)] });
+    const late = point('fence-source', scenario, { runs: [run('passed', 8)] });
     expect(states(late)).toEqual(['unanswered', 'stale']);
   });
 
@@ -116,14 +120,14 @@ describe('a point', () => {
     const other = { ...audit('fail', 2), target: 'redis://other:1' };
     expect(point('isolation', check, { audits: [...audits, other] }).state).toBe('failed');
     const runs = [run('failed', 3), run('passed', 1)];
-    expect(point('owner', scenario, { runs }).state).toBe('answered');
+    expect(point('fence-source', scenario, { runs }).state).toBe('answered');
   });
 
   test('takes the word of a person for what a check could not tell, not for what is missing', () => {
     const unknown = { audits: [audit('unknown')] };
     expect(point('isolation', { ...check, answer }, unknown).state).toBe('answered');
     expect(point('isolation', { ...check, answer }).state).toBe('unanswered');
-    expect(point('owner', { ...scenario, answer }).state).toBe('unanswered');
+    expect(point('fence-source', { ...scenario, answer }).state).toBe('unanswered');
   });
 
   test('fails when evidence contradicts a person', () => {
@@ -152,7 +156,7 @@ describe('a point', () => {
   test('asks for one column of a matrix by name', () => {
     const runs = [run('passed')];
     const on = (column: string) =>
-      point('owner', { scenarios: [`paused-holder-resumes@${column}`] }, { runs }).state;
+      point('fence-source', { scenarios: [`paused-holder-resumes@${column}`] }, { runs }).state;
     expect([on('redis'), on('etcd')]).toEqual(['answered', 'unanswered']);
   });
 });
@@ -182,7 +186,7 @@ describe('the fault tests', () => {
     tookMs: 1,
     steps: [],
     faults: faults.map((name) => fault(name, proven)),
-    invariants: ['takeover', 'no-stale-write-accepted'].map(invariant),
+    invariants: ['takeover', 'no-foreign-release', 'no-stale-write-accepted'].map(invariant),
     timeline: [],
     problems: [],
     schedulerLagMs: 0,
@@ -196,10 +200,26 @@ describe('the fault tests', () => {
     }
   });
 
+  test.each(['owner', 'fence-checked', 'fault-tests'] as const)(
+    'answer %s only with a custom worker or a signature',
+    (id) => {
+      const custom = run('passed', 1, main(['pause', 'failover']));
+      const builtIn = { runs: [{ ...custom, customWorkerScenarios: [] }], audits: [audit('pass')] };
+      expect(point(id, { ...check, ...scenario }, builtIn).state).toBe('unanswered');
+      expect(point(id, check, builtIn).state).toBe('unanswered');
+      expect(point(id, { ...scenario, answer }, builtIn).state).toBe('answered');
+      expect(point(id, scenario, { runs: [custom] }).state).toBe('answered');
+      // This run passed, but did not test the point's invariant.
+      expect(point(id, scenario, { runs: [run('passed')] }).state).toBe('unanswered');
+    },
+  );
+
   test('are open while one was not, and say which', () => {
     const found = covered(main(['pause']));
     expect(found.state).toBe('unanswered');
-    expect(found.sources.at(-1)).toMatchObject({ text: 'no run named here shows failover' });
+    expect(found.sources.at(-1)).toMatchObject({
+      text: 'no listed run of your own worker covers failover',
+    });
     expect(covered(main(['pause', 'lose-primary'], false)).state).toBe('unanswered');
   });
 });
