@@ -11,7 +11,14 @@ type ProjectOptions = NonNullable<TestProjectInlineConfiguration['test']>;
 /** Projects run in this order, so that CPU-bound tests do not delay tests that hold short leases. */
 const projects: readonly ProjectOptions[] = [
   // Unit tests change no global state, so each worker loads the sources only once.
-  { name: 'unit', include: [unit], exclude: [full], isolate: false, maxWorkers: 2 },
+  {
+    name: 'unit',
+    include: [unit],
+    exclude: [full],
+    isolate: false,
+    maxWorkers: 2,
+    setupFiles: ['test/helpers/seed-properties.ts'],
+  },
   { name: 'race', include: [race] },
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
   { name: 'full', include: [full], exclude: [soak], testTimeout: 300_000 },

@@ -28,7 +28,7 @@ const lastsMs = 700;
 /** So long also after a mutant has given up half-way. */
 const longerMs = 1100;
 
-/** Titles begin with `FAULT on BACKEND`: by them coverage.test.ts sees that none is missing. */
+/** Titles begin with `FAULT on BACKEND`: by them coverage.full.test.ts sees that none is missing. */
 export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: FaultFacts): void {
   const { fault, variant = '', options = {}, mutants, mutantsLastMs = longerMs } = facts;
   describe(`${fault.name} on ${lab.system} ${variant}`.trimEnd(), () => {

@@ -53,11 +53,12 @@ export function describeReleaseRace(
       tally: Tally,
       of: number,
       release: Release,
+      paces: Map<string, Pace>,
       enough?: (tally: Tally) => boolean,
     ): Promise<void> => {
       const first = used;
       used += of;
-      await runRace(arena(), tally, { first, rounds: of, release, enough });
+      await runRace(arena(), tally, { first, rounds: of, release, paces, enough });
     };
 
     beforeAll(async () => {
@@ -72,9 +73,11 @@ export function describeReleaseRace(
       const guarded: Release = (seen) =>
         arena().backend.release(seen, { timeoutMs: 10_000 }, never());
       const tally = newTally();
+      // An extended race keeps the timing that it has learned.
+      const paces = new Map<string, Pace>();
       let stretches = 0;
       do {
-        await race(tally, rounds, guarded);
+        await race(tally, rounds, guarded, paces);
         stretches += 1;
       } while (stretches <= prolongations && lacksMoments(tally));
       tellRace(name, tally, seed);
@@ -97,6 +100,7 @@ export function describeReleaseRace(
             await naive.release(seen);
             return undefined;
           },
+          new Map(),
           ({ foreign }) => foreign >= wantedCatches,
         );
         tellNaive(name, naive.title, tally, seed);
@@ -110,13 +114,14 @@ interface Race {
   readonly first: number;
   readonly rounds: number;
   readonly release: Release;
+  readonly paces: Map<string, Pace>;
   readonly enough: ((tally: Tally) => boolean) | undefined;
 }
 
 /** Adds what the rounds bring to `tally`. */
 async function runRace(arena: ReleaseArena, tally: Tally, race: Race): Promise<void> {
   const limit = pLimit(concurrency);
-  const paces = new Map<string, Pace>();
+  const { paces } = race;
   const numbers = Array.from({ length: race.rounds }, (_, index) => race.first + index);
   await limit.map(numbers, async (number) => {
     if (race.enough?.(tally) === true) return;

@@ -1,5 +1,4 @@
 /** Tab in the shells themselves: what they insert must name the lock, whatever is in its name. */
-import { spawnSync } from 'node:child_process';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,9 +40,7 @@ const shells = [
 ];
 
 for (const { shell, start, load } of shells) {
-  const installed = spawnSync(shell, ['-c', 'exit 0']).status === 0;
-
-  test.skipIf(!installed)(`Tab in ${shell} completes a command, a context and a lock`, async () => {
+  test(`Tab in ${shell} completes a command, a context and a lock`, async () => {
     const file = join(folder, `shown-by-${shell}`);
     const env = {
       HOME: folder,

@@ -32,7 +32,7 @@ export function describeWorkerFaults(
 ): void {
   const of = <T extends object>(mutants: T): T | Record<string, never> =>
     withMutants ? mutants : {};
-  // Its mutants are in whole runs: test/contract/chaos/injector-mutants.test.ts.
+  // Its mutants are in whole runs: test/contract/chaos/injector-mutants.full.test.ts.
   describeFault(lab, protocol, { fault: pause, mutants: {} });
   describeCrash(lab, protocol);
   describeFault(lab, protocol, { fault: starve, mutants: of(starveMutants) });
