@@ -1,6 +1,7 @@
 /** Checks that make sense for every kind of lock service. */
+import { valueOf } from '../domain/known.ts';
 import type { Check } from './check.ts';
-import { partOnly, sampleReads } from './locks.ts';
+import { partOnly, rangeNote, sampleReads } from './locks.ts';
 import { judgeBy, reading } from './readings.ts';
 
 const asked = {
@@ -28,7 +29,10 @@ export const knownLayouts: Check = {
           ? partOnly
           : {
               ok: names === 'none',
-              found: names === 'none' ? 'every one is in a known layout' : names,
+              found:
+                names === 'none'
+                  ? `every one is in a known layout${rangeNote(valueOf(locks))}`
+                  : names,
               wanted: 'every record that is named like a lock',
             },
     ),

@@ -21,6 +21,8 @@ export interface LockSample {
   readonly alike: readonly Text[];
   /** Whether there is nothing beyond the sample. */
   readonly complete: boolean;
+  /** Set if the sample covers only these key ranges, because the account may read no others. */
+  readonly ranges?: readonly string[] | undefined;
 }
 
 /** All that checks may look at. */

@@ -23,7 +23,16 @@ export const noLocks = notApplicable('there is no lock at this moment');
 export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgement {
   if (sample.kind === 'unknown')
     return judgeBy([reading('fencepost ls', sample, () => '')], () => whole);
+  // Finding no lock in some ranges says nothing about the server.
+  if (sample.value.ranges !== undefined && sample.value.locks.length === 0) {
+    return { ...partOnly, reason: `no locks found${rangeNote(sample.value)}` };
+  }
   return sample.value.complete ? whole : partOnly;
+}
+
+/** Qualifies a result that covers only the ranges that the account may read. */
+export function rangeNote(sample: LockSample | undefined): string {
+  return sample?.ranges === undefined ? '' : ` (only ${sample.ranges.join(', ')} is readable)`;
 }
 
 /** Fails when `fault` finds one in any lock; a part of the locks proves nothing of the rest. */
@@ -48,12 +57,16 @@ export function judgeLocks(
     const more = bad.length > 1 ? ` and ${bad.length - 1} more` : '';
     return judgeBy([words], () => ({ ok: false, found: `${first}${more}`, wanted }));
   }
-  if (locks.length === 0 && complete) return noLocks;
+  if (locks.length === 0 && complete) return nothingSeen(sample, noLocks);
   if (!complete) {
     return {
       ...partOnly,
       reason: `${partOnly.reason}: ${locks.length} locks seen, all of them sound`,
     };
   }
-  return judgeBy([words], () => ({ ok: true, found: `${locks.length} sound`, wanted }));
+  return judgeBy([words], () => ({
+    ok: true,
+    found: `${locks.length} sound${rangeNote(sample.value)}`,
+    wanted,
+  }));
 }

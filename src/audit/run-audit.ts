@@ -99,6 +99,7 @@ export async function sampleLocks(
   const query = {
     pattern: undefined,
     all: false,
+    readableOnly: true,
     conventions: undefined,
     ratePerSecond: undefined,
   };
@@ -124,6 +125,7 @@ export async function sampleLocks(
   return known({
     locks,
     read: tally.read,
+    ranges: tally.ranges,
     others: tally.others,
     alike: tally.alike ?? [],
     complete: complete && tally.hidden === 0,

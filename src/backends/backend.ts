@@ -40,6 +40,8 @@ export interface LockQuery {
   readonly ratePerSecond: number | undefined;
   /** Nobody looks at the leases: where they cost requests of their own they may be left unknown. */
   readonly withoutLeases?: boolean;
+  /** If the account may read only some key ranges, list those instead of failing. */
+  readonly readableOnly?: boolean;
 }
 
 /** Counters of one listing, updated while it streams. */
@@ -54,6 +56,8 @@ export interface ListTally {
   alike?: Text[];
   /** Others whose names say nothing, but which are held as a lock is: by a random token, lease or session. */
   perhaps?: Perhaps;
+  /** The key ranges to which `readableOnly` limited the listing. */
+  ranges?: readonly string[];
   /** Who answered: it matters most where no lock was found to say it. */
   server?: ServerView;
   /** Sentences about parts that could not be listed, or not as of one moment. */

@@ -29,6 +29,14 @@ export function readTlsFiles({ caFile, certFile, keyFile }: TlsOptions): TlsFile
   return { ...ca, cert: cert.bytes, key: key.bytes };
 }
 
+/** The common name of the client certificate, if there is one. */
+export function clientCommonName(tls: TlsOptions | undefined): string | undefined {
+  if (tls?.certFile === undefined) return undefined;
+  const { subject } = read('cert', tls.certFile, toCertificate).parsed.toLegacyObject();
+  // If the subject has several, etcd uses the last.
+  return [subject.CN].flat().at(-1);
+}
+
 function read<T>(
   option: 'ca' | 'cert' | 'key',
   file: string,

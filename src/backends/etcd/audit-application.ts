@@ -117,10 +117,10 @@ function tryLock(
   return [{ own: mayWrite, denied }];
 }
 
-function reads({ permType }: IPermission): boolean {
+export function reads({ permType }: IPermission): boolean {
   return permType !== 'Write';
 }
 
-function rangeOf({ key, range_end: end }: IPermission): KeyRange {
+export function rangeOf({ key, range_end: end }: IPermission): KeyRange {
   return { from: key, end: end.length === 0 ? undefined : end };
 }

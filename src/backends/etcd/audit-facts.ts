@@ -1,14 +1,15 @@
 /** Reads what an audit judges of an etcd cluster: cheap reads of every member named, and nothing else. */
-import { EtcdLink, type Call, type MemberAnswer } from '../../clients/etcd/link.ts';
+import type { Call, EtcdLink, MemberAnswer } from '../../clients/etcd/link.ts';
 import { readMetrics } from '../../clients/etcd/metrics.ts';
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from '../../domain/etcd-facts.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import { known, partial, unknown, type Known } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock.ts';
-import { displayEndpoint, shownUser, type Target } from '../../domain/target.ts';
+import { displayEndpoint, type Target } from '../../domain/target.ts';
 import { stringToText, type Text } from '../../domain/text.ts';
 import type { BackendOptions } from '../backend.ts';
-import { permissionsOf, readApplication, writes, writesAll } from './audit-application.ts';
+import { readAccount } from './audit-account.ts';
+import { permissionsOf, readApplication, writesAll } from './audit-application.ts';
 import { readLeases } from './leases.ts';
 import { pause } from './pause.ts';
 import { orUnknown, readAlarms, readMembers } from './probe.ts';
@@ -35,7 +36,7 @@ export async function readAuditFacts(
   const { link, target } = way;
   const at = new Date().toISOString();
   const peers = await orUnknown(readMembers(link, signal));
-  const openToAll = await isOpen(way, signal);
+  const { openToAll, account, mayWrite } = await readAccount(link, target, way.options, signal);
   return {
     kind: 'etcd',
     server: link.member,
@@ -60,8 +61,8 @@ export async function readAuditFacts(
     ...(user === undefined
       ? {}
       : { application: await readApplication(link, user, { locks, openToAll }, signal) }),
-    account: known(stringToText(shownUser(target) ?? 'no user')),
-    mayWrite: await mayWrite(way, openToAll, signal),
+    account,
+    mayWrite,
   };
 }
 
@@ -117,22 +118,6 @@ function bothLooks(looks: readonly LeaseList[]): Known<readonly (readonly string
   return hole ?? known(looks.flatMap((look) => (look.kind === 'unknown' ? [] : [look.value])));
 }
 
-/** A request without a user, for a key that nobody has: refused once users are switched on. */
-async function isOpen({ target, options }: Way, signal: AbortSignal): Promise<Known<boolean>> {
-  const nobody = new EtcdLink({ ...target, username: undefined, password: undefined }, options);
-  const key = Buffer.from('fencepost:audit');
-  try {
-    await nobody.read((api, how) => api.kv.range({ key, count_only: true }, how), { signal });
-    return known(true);
-  } catch (error) {
-    if (!(error instanceof FencepostError)) throw error;
-    const refused = ['password-needed', 'permission-denied'].includes(error.code);
-    return refused ? known(false) : unknown(error.message, error.hint);
-  } finally {
-    nobody.close();
-  }
-}
-
 async function readLeaseKeys(
   link: EtcdLink,
   locks: readonly LockSnapshot[],
@@ -179,26 +164,4 @@ async function readWideRoles(link: EtcdLink, signal: AbortSignal): Promise<EtcdF
     if (writesAll(await permissionsOf(link, name, signal))) wide.push(stringToText(name));
   }
   return known(wide);
-}
-
-/** By the roles of this account, which every account may read of itself. */
-async function mayWrite(
-  { link, target }: Way,
-  openToAll: Known<boolean>,
-  signal: AbortSignal,
-): Promise<Known<boolean>> {
-  if (openToAll.kind === 'unknown' || openToAll.value) return openToAll;
-  const { username } = target;
-  if (username === undefined) return known(false);
-  const own = await orUnknown(
-    link.read((api, how) => api.auth.userGet({ name: username }, how), { signal }),
-  );
-  if (own.kind === 'unknown') return own;
-  for (const role of own.value.roles) {
-    if (role === 'root') return known(true);
-    const may = await orUnknown(permissionsOf(link, role, signal));
-    if (may.kind === 'unknown') return may;
-    if (may.value.some(writes)) return known(true);
-  }
-  return known(false);
 }

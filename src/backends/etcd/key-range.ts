@@ -30,7 +30,7 @@ export function prefixRange(prefix: Uint8Array): KeyRange {
 }
 
 /** The first key after the range; undefined: it goes to the last key. */
-function endOf({ from, end }: KeyRange): Uint8Array | undefined {
+export function endOf({ from, end }: KeyRange): Uint8Array | undefined {
   if (end === undefined) return Buffer.concat([from, Buffer.of(0)]);
   return end.length === 1 && end[0] === 0 ? undefined : end;
 }

@@ -17,6 +17,7 @@ import { LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from './pause.ts';
 import { prefixRange, type KeyRange } from './key-range.ts';
 import { readRange, type RangePage } from './range.ts';
+import { formatRange, restrictedRanges } from './readable-ranges.ts';
 import { isLock, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
 import { explainRefusal } from './refusal.ts';
 import { readContext } from './server-view.ts';
@@ -40,7 +41,7 @@ export async function* listLocks(
   const grouper = new Grouper();
   const choose = chooser(world.conventions, query, tally);
   const pages = paced(
-    consistentPages(link, range, query, tally, signal),
+    readablePages(link, range, query, tally, signal),
     pacer(query.ratePerSecond, signal),
   );
   const leases = query.withoutLeases === true ? undefined : new LeaseMemory(link, signal);
@@ -87,6 +88,18 @@ async function* paced(
     yield page;
     await pace(page.keys.length);
   }
+}
+
+async function* readablePages(
+  link: EtcdLink,
+  range: KeyRange,
+  query: LockQuery,
+  tally: ListTally,
+  signal: AbortSignal,
+): AsyncGenerator<RangePage> {
+  const ranges = query.readableOnly === true ? await restrictedRanges(link, signal) : undefined;
+  if (ranges !== undefined) tally.ranges = ranges.map(formatRange);
+  for (const part of ranges ?? [range]) yield* consistentPages(link, part, query, tally, signal);
 }
 
 /** All pages at one revision; when that is compacted meanwhile, the rest at the present one. */

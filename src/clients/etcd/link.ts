@@ -8,6 +8,7 @@ import type { CallOptions } from '@grpc/grpc-js';
 import { FencepostError, Interrupted, PermissionError, TargetError } from '../../domain/errors.ts';
 import { displayTarget, type Target } from '../../domain/target.ts';
 import { untilAborted } from '../../domain/waiting.ts';
+import { clientCommonName } from '../tls-files.ts';
 import { statusCall, type MemberStatus, type UnaryCall } from './calls.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
 import { callOptions, Member, readCredentials, type CallSetup, type EtcdApi } from './member.ts';
@@ -62,8 +63,9 @@ export class EtcdLink {
     return (this.#current ?? this.#members[0])?.name ?? '';
   }
 
+  /** Without a user name in the target, etcd uses the client certificate's common name. */
   get username(): string | undefined {
-    return this.#target.username;
+    return this.#target.username ?? clientCommonName(this.#target.tls);
   }
 
   /** Sends a call without effect; on another member, or with a new token, when that may help. */
