@@ -160,7 +160,7 @@ export interface Backend {
   inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined>;
   history(ref: LockRef, signal: AbortSignal): LockHistory;
   /**
-   * Watches one grant. `forMs` 'auto' is two thirds of the lease, at most 20 s.
+   * Watches one grant. `forMs` 'auto' ends when a renewal is seen or overdue, within 20 s.
    * Samples across a role, term or epoch change are discarded, and the outcome says so.
    */
   sample(

@@ -37,6 +37,7 @@ const lease: z.ZodType<Lease> = z.discriminatedUnion('kind', [
     ttlMs: z.number(),
     grantedMs: knownShape(z.number()),
     id: text.exactOptional(),
+    epoch: text.exactOptional(),
     shared: knownShape(z.array(text)).exactOptional(),
   }),
   z.object({

@@ -7,6 +7,7 @@ import type { LockNote } from '../domain/lock.ts';
 import { parseText, stringToText, type Text } from '../domain/text.ts';
 import type { Decoded, RedisConvention, RedisRecord } from './convention.ts';
 import { stringLock } from './string-lock.ts';
+import { everyHalf } from './renewal.ts';
 
 const jobLock = /^[^:]+:.+:[^:]+:lock$/;
 /** `<worker uuid>:<count>`. */
@@ -16,6 +17,7 @@ const processedBy = stringToText('pb');
 const base = stringLock({
   id: 'bullmq',
   title: 'BullMQ job lock',
+  renewal: everyHalf,
   recognises: '<prefix>:<queue>:<job>:lock → <uuid>:<n>',
   matches(value, key) {
     if (!key.endsWith(':lock') || !jobLock.test(key)) return undefined;

@@ -9,6 +9,7 @@ import type { Known } from '../domain/known.ts';
 import type { Lease } from '../domain/lease.ts';
 import type { Confidence, ConventionId, LockMode, LockNote, LockState } from '../domain/lock.ts';
 import type { Text } from '../domain/text.ts';
+import type { RenewalSchedule } from './renewal.ts';
 
 /** A Redis key as read, with the siblings that its conventions asked for. */
 export interface RedisRecord extends RedisSibling {
@@ -232,6 +233,8 @@ interface ConventionBase<R extends LockRecord> {
   readonly wakes?: string;
   /** The layout must never be force-released, with the reason. */
   readonly forbidden?: string;
+  /** Undefined: unknown, so the absence of renewals says nothing about the holder. */
+  readonly renewal?: RenewalSchedule;
   /** How sure this record is in this layout, or undefined: not at all. Must not throw on any bytes. */
   matches(record: R): Confidence | undefined;
   /** Called only after `matches`, or when the caller forces this convention on a fitting type. */

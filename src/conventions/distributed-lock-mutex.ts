@@ -7,6 +7,7 @@ import type { OwnerPlace } from '../domain/holder.ts';
 import { known, unknown, type Known } from '../domain/known.ts';
 import { parseText, type Text } from '../domain/text.ts';
 import { oneOfSeveral, stringLock } from './string-lock.ts';
+import { everyThird } from './renewal.ts';
 
 const handle = /^(.+)_(\d{1,10})_[0-9a-f]{32}$/;
 
@@ -26,6 +27,7 @@ export function handlePlace(value: Text): Known<OwnerPlace> {
 export const distributedLockMutex = stringLock({
   id: 'distributed-lock-mutex',
   title: 'DistributedLock mutex',
+  renewal: everyThird,
   recognises: '<name> → <machine>_<pid>_<32 hex>',
   matches: (value) => (isHandle(value) ? 'high' : undefined),
   place: handlePlace,

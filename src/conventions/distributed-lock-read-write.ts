@@ -19,6 +19,7 @@ import { memberGrant } from './redis-members.ts';
 import { heldForUnknown } from './string-lock.ts';
 import { unknown } from '../domain/known.ts';
 import type { Lease } from '../domain/lease.ts';
+import { everyThird } from './renewal.ts';
 
 const writerSuffix = '.writer';
 const readersSuffix = '.readers';
@@ -27,6 +28,7 @@ const waitingSuffix = '_WRITERWAITING';
 export const distributedLockReadWrite: RedisConvention = {
   id: 'distributed-lock-read-write',
   title: 'DistributedLock read/write lock',
+  renewal: everyThird,
   recognises: '<name>.writer, <name>.readers → <machine>_<pid>_<32 hex>',
   system: 'redis',
   types: ['string', 'set', 'none'],

@@ -14,10 +14,12 @@ import {
   scoredHolders,
 } from './redis-members.ts';
 import { heldForUnknown } from './string-lock.ts';
+import { everyThird } from './renewal.ts';
 
 export const distributedLockSemaphore: RedisConvention = {
   id: 'distributed-lock-semaphore',
   title: 'DistributedLock semaphore',
+  renewal: everyThird,
   recognises: '<name>, sorted set of <machine>_<pid>_<32 hex>',
   system: 'redis',
   types: ['zset'],

@@ -6,10 +6,12 @@
  */
 import type { EtcdConvention, EtcdRecord } from './convention.ts';
 import { decodeQueue, isOnOwnLease, queueOf } from './etcd-queue.ts';
+import { everyThird } from './renewal.ts';
 
 export const etcdConcurrency: EtcdConvention = {
   id: 'etcd-concurrency',
   title: 'etcd concurrency mutex',
+  renewal: everyThird,
   recognises: '<name>/<lease id>, empty: Go concurrency, etcdctl lock, v3lock, jetcd',
   system: 'etcd',
   layout: 'prefix',
@@ -20,6 +22,7 @@ export const etcdConcurrency: EtcdConvention = {
 export const etcdElection: EtcdConvention = {
   id: 'etcd-election',
   title: 'etcd concurrency election',
+  renewal: everyThird,
   recognises: '<name>/<lease id> → proposal: Go concurrency, etcdctl elect',
   system: 'etcd',
   layout: 'prefix',

@@ -5,6 +5,7 @@ import { parseText, stringToText, textToBytes, type Text } from '../domain/text.
 import type { Decoded, EtcdConvention, EtcdKey, EtcdRecord } from './convention.ts';
 import { decodeKey, isOnOwnLease, leaseHex } from './etcd-queue.ts';
 import { machineOf } from './time-uuid.ts';
+import { everyThird } from './renewal.ts';
 
 /** The only key of a record, when it is named as the record is. */
 function onlyKey(record: EtcdRecord): EtcdKey | undefined {
@@ -29,6 +30,7 @@ const watched: Waiters = {
 export const etcd3Lock: EtcdConvention = {
   id: 'etcd3-lock',
   title: 'etcd3 (npm) lock',
+  renewal: everyThird,
   recognises: '<name>, empty, on a lease',
   system: 'etcd',
   layout: 'key',

@@ -9,6 +9,7 @@ import type { RedisConvention } from './convention.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
 import { machineOf, madeAtMs } from './time-uuid.ts';
 import { beginsWithToken, tokenShape, type TokenShape } from './token-shapes.ts';
+import { everyHalf } from './renewal.ts';
 
 /** A key that starts with `prefix` and goes on, with a value of this shape. */
 function shaped(shape: TokenShape, sure: Confidence, prefix = ''): StringLayout['matches'] {
@@ -22,6 +23,7 @@ function shaped(shape: TokenShape, sure: Confidence, prefix = ''): StringLayout[
 const redlockNet = stringLock({
   id: 'redlock-net',
   title: 'RedLock.net',
+  renewal: everyHalf,
   recognises: 'redlock:<name> → uuid',
   matches: shaped('uuid', 'medium', 'redlock:'),
   warnings: [recreates, oneOfSeveral],

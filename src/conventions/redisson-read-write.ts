@@ -19,6 +19,7 @@ import type {
 } from './convention.ts';
 import { orphansOn, subscribedWaiters } from './redis-members.ts';
 import { holdCount, prefixed, suffixed } from './redisson-names.ts';
+import { redissonWatchdog } from './renewal.ts';
 
 const channelPrefix = 'redisson_rwlock';
 const modeField = stringToText('mode');
@@ -29,6 +30,7 @@ const most = { holders: 20, holds: 4 };
 export const redissonReadWrite: RedisConvention = {
   id: 'redisson-read-write',
   title: 'Redisson read/write lock',
+  renewal: redissonWatchdog,
   recognises: '<name>, hash with mode',
   wakes: 'PUBLISH redisson_rwlock:{<name>} 1',
   system: 'redis',

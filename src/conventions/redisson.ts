@@ -19,6 +19,7 @@ import type {
   RedisSibling,
 } from './convention.ts';
 import { exactOwner, holdCount, looseOwner, nameAfterPrefix, prefixed } from './redisson-names.ts';
+import { redissonWatchdog } from './renewal.ts';
 
 const channelPrefix = 'redisson_lock__channel';
 const queuePrefix = 'redisson_lock_queue';
@@ -29,6 +30,7 @@ const latchPrefix = 'redisson_unlock_latch';
 export const redisson: RedisConvention = {
   id: 'redisson',
   title: 'Redisson lock',
+  renewal: redissonWatchdog,
   recognises: '<name>, hash: <uuid>:<thread> → holds',
   wakes: 'PUBLISH redisson_lock__channel:{<name>} 0; of a fair queue its head',
   system: 'redis',

@@ -15,6 +15,7 @@ import type {
   RedisSibling,
 } from './convention.ts';
 import { heldForUnknown } from './string-lock.ts';
+import { everyHalf } from './renewal.ts';
 
 const shape = /^(rueidislock):(\d+):(.+)$/s;
 /** Keys asked for: a majority of up to five. */
@@ -25,6 +26,7 @@ const fewest = 3;
 export const rueidislock: RedisConvention = {
   id: 'rueidislock',
   title: 'rueidislock',
+  renewal: everyHalf,
   recognises: '<prefix>:<n>:<name>, one value in most of them',
   system: 'redis',
   types: ['string', 'none'],

@@ -9,6 +9,7 @@ import type { Confidence, ConventionId, LockNote } from '../domain/lock.ts';
 import type { Text } from '../domain/text.ts';
 import type { Decoded, RedisConvention, RedisHold, RedisRecord } from './convention.ts';
 import { placeInValue, weakness } from './owner-shape.ts';
+import type { RenewalSchedule } from './renewal.ts';
 
 export interface StringLayout {
   readonly id: ConventionId;
@@ -16,6 +17,7 @@ export interface StringLayout {
   /** As in `RedisConvention`, and so is `wakes`. */
   readonly recognises: string;
   readonly wakes?: string;
+  readonly renewal?: RenewalSchedule;
   matches(value: Text, key: Text): Confidence | undefined;
   /** What names the owner in the value, where that is not all of it; undefined: nothing does. */
   owner?(value: Text): Text | undefined;
@@ -46,6 +48,7 @@ export function stringLock(layout: StringLayout): RedisConvention {
     title: layout.title,
     recognises: layout.recognises,
     ...(layout.wakes === undefined ? {} : { wakes: layout.wakes }),
+    ...(layout.renewal === undefined ? {} : { renewal: layout.renewal }),
     system: 'redis',
     types: ['string'],
     matches: ({ value, key }) => (value === undefined ? undefined : layout.matches(value, key)),

@@ -12,6 +12,8 @@ export type Lease =
       readonly grantedMs: Known<number>;
       /** Server-side id of the lease (etcd: hex), if leases have ids. */
       readonly id?: Text;
+      /** The raft term of the reading (etcd). A new term resets every TTL. */
+      readonly epoch?: string;
       /** Other records that end with this lease. */
       readonly shared?: Known<readonly Text[]>;
     }
@@ -43,7 +45,7 @@ export interface LeaseObservation {
 export interface RenewalSample {
   /** How long we watched. */
   readonly windowMs: number;
-  /** How long we would have to watch to call a silent holder likely dead: 2/3 of the lease, or more. */
+  /** The window after which a renewal is overdue. Unknown: silence is no evidence of death. */
   readonly neededMs: Known<number>;
   readonly observations: readonly LeaseObservation[];
   /** Number of times the deadline moved forward beyond jitter. Unknown where nothing renews. */

@@ -299,9 +299,12 @@ function leaseOf(
   if (lock.lease.kind !== 'ttl' || holdersOf(lock).length === 0) {
     return { track: undefined, news: [] };
   }
-  const { ttlMs } = lock.lease;
+  const { ttlMs, epoch = lock.server.endpoint } = lock.lease;
   const grantedMs = valueOf(lock.lease.grantedMs);
-  const reading = { startedMs: look.startedMs, endedMs: look.endedMs, ttlMs, grantedMs };
+  // Only an etcd election raises a TTL above the granted length.
+  if (lock.lease.epoch !== undefined && ttlMs > (grantedMs ?? ttlMs))
+    return { track: undefined, news: [] };
+  const reading = { startedMs: look.startedMs, endedMs: look.endedMs, ttlMs, grantedMs, epoch };
   return before === undefined ? firstReading(reading) : nextReading(before, reading);
 }
 

@@ -12,9 +12,12 @@ export interface TtlReading {
   readonly ttlMs: number;
   /** Granted length, where the server tells. */
   readonly grantedMs: number | undefined;
+  /** Identifies the server or raft term that counted it. TTLs are comparable only within one. */
+  readonly epoch: string;
 }
 
 export interface LeaseTrack {
+  readonly epoch: string;
   /** Earliest deadline that any look since the last renewal gives. */
   readonly deadlineMs: number;
   /** Longest time to live seen or granted: the length of the lease as far as known. */
@@ -55,6 +58,7 @@ export function firstReading(reading: TtlReading): {
   readonly news: readonly LeaseNews[];
 } {
   const track: LeaseTrack = {
+    epoch: reading.epoch,
     deadlineMs: reading.endedMs + reading.ttlMs,
     fullMs: Math.max(reading.ttlMs, reading.grantedMs ?? 0),
     lowMs: reading.ttlMs,
@@ -72,6 +76,7 @@ export function nextReading(
   before: LeaseTrack,
   reading: TtlReading,
 ): { readonly track: LeaseTrack; readonly news: readonly LeaseNews[] } {
+  if (reading.epoch !== before.epoch) return firstReading(reading);
   const deadlineMs = reading.endedMs + reading.ttlMs;
   const fullMs = Math.max(before.fullMs, reading.ttlMs, reading.grantedMs ?? 0);
   const movedMs = deadlineMs - before.deadlineMs;
@@ -84,6 +89,7 @@ export function nextReading(
   // The first renewal seen tells no time between two: the lease may have begun at another length.
   const everyMs = before.renewals === 0 ? undefined : movedMs;
   const track: LeaseTrack = {
+    epoch: reading.epoch,
     deadlineMs,
     fullMs,
     lowMs: reading.ttlMs,

@@ -139,6 +139,7 @@ export function toLease(
     ttlMs: Math.max(0, state.ttlMs),
     grantedMs: known(state.grantedMs),
     id: leaseHex(lease),
+    epoch: epochOf(state.raftTerm),
     shared: sharedKeys(state.keys, lock),
   };
 }
@@ -151,4 +152,9 @@ function sharedKeys(keys: readonly Text[] | undefined, lock: EtcdRecord): Known<
   if (keys === undefined) return sharingUnknown;
   const own = new Set(lock.keys.map(({ key }) => key));
   return known(keys.filter((key) => !own.has(key)));
+}
+
+/** TTLs are comparable only within one raft term. */
+export function epochOf(raftTerm: bigint): string {
+  return `raft term ${raftTerm}`;
 }

@@ -4,7 +4,7 @@
  * unknown, with the permission that would answer it.
  */
 import { formatDuration } from '../../domain/duration.ts';
-import { known, unknown, valueOf, type Known } from '../../domain/known.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../domain/known.ts';
 import type { LockSnapshot, OwnerEvidence } from '../../domain/lock.ts';
 import { stringToText, textToBytes, type Text } from '../../domain/text.ts';
 import type { Sender } from './connection.ts';
@@ -18,9 +18,6 @@ interface World {
 
 /** Milliseconds since the key was last read or written by anybody. */
 export type IdleTime = Known<number>;
-
-/** A no-TTL lock untouched for this long points to a dead owner. A guess, and a weak one. */
-const longIdleMs = 600_000;
 
 /** Must be asked before the keys are read: reading resets it (before 7.2, for every reader). */
 export async function idleTime(
@@ -51,20 +48,16 @@ export async function gatherEvidence(
   idle: IdleTime,
 ): Promise<OwnerEvidence[]> {
   if (snapshot.state === 'free' || snapshot.state === 'orphan-waiters') return [];
-  return [idleEvidence(snapshot, idle), await connectionEvidence(world, snapshot)];
+  return [idleEvidence(idle), await connectionEvidence(world, snapshot)];
 }
 
-function idleEvidence(snapshot: LockSnapshot, idle: IdleTime): OwnerEvidence {
-  const base = { name: 'idle-time', source: 'OBJECT IDLETIME' };
-  if (idle.kind === 'unknown') return { ...base, points: 'none', finding: idle };
-  const long = snapshot.lease.kind === 'never' && idle.value >= longIdleMs;
-  return {
-    ...base,
-    points: long ? 'likely-dead' : 'none',
-    finding: known(
-      `untouched for ${formatDuration(idle.value)}${long ? '' : '; a short time proves nothing, because failed attempts of waiters and readers reset it'}`,
-    ),
-  };
+/** For information only: a live holder may never touch its key, and any reader resets the time. */
+function idleEvidence(idle: IdleTime): OwnerEvidence {
+  const finding = mapKnown(
+    idle,
+    (ms) => `untouched for ${formatDuration(ms)}; this does not show whether the holder is alive`,
+  );
+  return { name: 'idle-time', source: 'OBJECT IDLETIME', points: 'none', finding };
 }
 
 /** One row of CLIENT LIST, as far as it matters here. */

@@ -43,6 +43,7 @@ import {
 } from './redlock-view.ts';
 import { joinProbes, refuseTwice, withUnproven, type AnsweringServer } from './redlock-servers.ts';
 import { releaseLock } from './release.ts';
+import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from './sample.ts';
 import { readServerFacts, toServerView } from './server-view.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
@@ -268,24 +269,21 @@ class RedlockBackend implements Backend {
     return { records: presentHolders(views), completeness: () => none };
   }
 
-  /** On the servers that have it: it is renewed when a majority of them was. */
+  /** Observes every server that has a copy. */
   async sample(...args: Parameters<Backend['sample']>): Promise<RenewalSample> {
     const [seen, forMs, signal, onProgress] = args;
     if (seen.identity === undefined) return this.#sampleOne(seen, args);
     const { nodes, grants } = readRedlockIdentity(seen.identity.record);
-    const samples = await Promise.all(
+    const sample = await combineSamples(
       grants.flatMap((grant) => {
         const member = this.#memberAt(grant.endpoint);
         return member === undefined
           ? []
           : [this.#sampleOn(member, grantOn(seen, grant), [forMs, signal, onProgress])];
       }),
+      nodes,
     );
-    const renewed = samples.filter(({ outcome }) => outcome === 'renewed');
-    const rest = samples.filter(({ outcome }) => outcome !== 'renewed');
-    const shown = renewed.length >= majorityOf(nodes) ? renewed[0] : (rest[0] ?? renewed[0]);
-    if (shown === undefined) return this.#sampleOne(seen, args);
-    return { ...shown, note: `${shown.note} (renewed on ${renewed.length} of ${nodes} servers)` };
+    return sample ?? this.#sampleOne(seen, args);
   }
 
   #sampleOne(seen: LockSnapshot, args: Parameters<Backend['sample']>): Promise<RenewalSample> {

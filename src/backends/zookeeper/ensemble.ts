@@ -5,6 +5,7 @@ import { displayEndpoint, displayTarget, type Target } from '../../domain/target
 import { stringToText } from '../../domain/text.ts';
 import type { Session } from '../../clients/zookeeper/session.ts';
 import { askAdminServer } from '../../clients/zookeeper/admin-server.ts';
+import { isNodeError, isRefused, zooKeeperCodes } from '../../clients/zookeeper/errors.ts';
 import { askWord } from '../../clients/zookeeper/four-letter-words.ts';
 import { memberName } from '../../clients/zookeeper/members.ts';
 
@@ -86,4 +87,16 @@ export async function readServerView(
   const endpoint = used === undefined ? displayTarget(target) : displayEndpoint(used);
   if (index === -1) return { endpoint, role: unknown('which member answers is not known') };
   return { endpoint, role: (await readMember(target, index, timeoutMs)).role };
+}
+
+/** The number of configured members, including observers. Undefined if it cannot be read. */
+export async function countMembers(session: Session): Promise<number | undefined> {
+  try {
+    const { data } = await session.getData('/zookeeper/config');
+    // A standalone server has an empty configuration.
+    return data.toString().match(/^server\./gm)?.length ?? 1;
+  } catch (error) {
+    if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return undefined;
+    throw error;
+  }
 }

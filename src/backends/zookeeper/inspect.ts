@@ -1,6 +1,6 @@
 /** Reads one lock in full: contenders in order, sessions and their clients, who watches whom. */
 import type { ZooKeeperRecord } from '../../conventions/convention.ts';
-import { known, unknown, valueOf } from '../../domain/known.ts';
+import { known, partial, unknown, valueOf } from '../../domain/known.ts';
 import type {
   LockDetail,
   LockRef,
@@ -8,9 +8,10 @@ import type {
   OwnerEvidence,
   ServerView,
 } from '../../domain/lock.ts';
-import type { Target } from '../../domain/target.ts';
+import { displayEndpoint, type Target } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import { readConnections, readWatches } from '../../clients/zookeeper/members.ts';
+import { countMembers } from './ensemble.ts';
 import { withSharedSession } from './ephemerals.ts';
 import { findLock, type FindWorld } from './find.ts';
 import { readIdentity } from './identity.ts';
@@ -61,10 +62,30 @@ export async function inspectLock(
   const shared = await withSharedSession(world, watched, chroot);
   const lock = {
     ...shared,
-    evidence: evidenceOf(shared, record, connections),
+    evidence: evidenceOf(shared, record, await withCoverage(world, connections)),
     facts: { parentCversion: String(record.cversion) },
   };
   return { lock, record };
+}
+
+/** A missing connection is evidence only if the target names every member of the ensemble. */
+async function withCoverage(
+  { session, target, server }: InspectWorld,
+  connections: Connections,
+): Promise<Connections> {
+  if (connections.kind !== 'known' || valueOf(server.role) === 'standalone') return connections;
+  const members = await countMembers(session);
+  const queried = new Set(target.endpoints.map(displayEndpoint)).size;
+  if (members !== undefined && queried >= members) return connections;
+  const why =
+    members === undefined
+      ? '/zookeeper/config cannot be read'
+      : `the target names ${queried} of ${members}`;
+  return partial(
+    connections.value,
+    `the client may be connected to another member: ${why}`,
+    'list every member of the ensemble in the target, without a chroot',
+  );
 }
 
 /** With its slash; empty for none. */

@@ -3,13 +3,12 @@ import { formatDuration } from '../../domain/duration.ts';
 import { known, unknown, valueOf, type Known } from '../../domain/known.ts';
 import type { LeaseObservation, RenewalSample } from '../../domain/lease.ts';
 import type { LockSnapshot } from '../../domain/lock.ts';
+import { autoLimitMs } from '../lease-sampler.ts';
 import { readIdentity } from './identity.ts';
 import type { InspectWorld } from './inspect.ts';
 import { look, type Look } from './look.ts';
 import { readConnections } from '../../clients/zookeeper/members.ts';
 import { pause } from './rate.ts';
-
-const autoLimitMs = 20_000;
 
 /** Packets received from the owner's session since the window began are its renewals. */
 export async function sampleSession(
@@ -28,7 +27,7 @@ export async function sampleSession(
   const startedAt = performance.now();
   const observations: LeaseObservation[] = [];
   const sessionId = BigInt(seen.lease.sessionId);
-  let first: number | undefined;
+  let first: Heard | undefined;
   for (;;) {
     const elapsedMs = performance.now() - startedAt;
     const now = await look(world, identity, seen);
@@ -36,11 +35,14 @@ export async function sampleSession(
     observations.push({ atMs: elapsedMs, ttlMs: undefined, incarnation, epoch: undefined });
     const over = endOfGrant(now);
     if (over !== undefined) return ended(over[0], elapsedMs, observations, over[1]);
-    const heard = await packetsOf(world, sessionId);
-    if (typeof heard === 'string') return ended('not-applicable', elapsedMs, observations, heard);
+    const heard = await connectionOf(world, sessionId);
     first ??= heard;
-    if (heard > first || elapsedMs >= totalMs) {
-      return counted(heard - first, elapsedMs, observations, neededMs);
+    const packets = packetsBetween(first, heard);
+    if (heard.kind === 'unknown' || elapsedMs >= totalMs || packets !== 0) {
+      const end = uncounted(first, heard, packets);
+      return end === undefined
+        ? counted(packets, elapsedMs, observations, neededMs)
+        : ended(end[0], elapsedMs, observations, end[1]);
     }
     onProgress?.(elapsedMs, totalMs);
     await pause(Math.min(500, Math.max(20, totalMs - elapsedMs)), signal);
@@ -64,13 +66,40 @@ function endOfGrant(now: Look): readonly [RenewalSample['outcome'], string] | un
   }
 }
 
-/** Packets received from the session so far, or why they cannot be counted. */
-async function packetsOf(world: InspectWorld, sessionId: bigint): Promise<number | string> {
+type Heard =
+  | { readonly kind: 'connected'; readonly socket: string; readonly packets: number }
+  | { readonly kind: 'disconnected' | 'unknown'; readonly reason: string };
+
+async function connectionOf(world: InspectWorld, sessionId: bigint): Promise<Heard> {
   const connections = await readConnections(world.target, world.timeoutMs);
-  const packets = valueOf(connections)?.get(sessionId)?.packetsReceived;
-  if (packets !== undefined) return packets;
-  const why = connections.kind === 'known' ? 'no member shows its connection' : connections.reason;
-  return `its session cannot be heard: ${why}`;
+  const found = valueOf(connections)?.get(sessionId);
+  if (found?.packetsReceived !== undefined) {
+    const socket = `${found.address} ${found.member}`;
+    return { kind: 'connected', socket, packets: found.packetsReceived };
+  }
+  return connections.kind === 'known'
+    ? { kind: 'disconnected', reason: 'no queried member has its connection' }
+    : { kind: 'unknown', reason: connections.reason };
+}
+
+/** Counters are per connection. Only a live client opens a new one, for example after an election. */
+function packetsBetween(first: Heard, now: Heard): number {
+  if (now.kind !== 'connected') return 0;
+  return first.kind === 'connected' && first.socket === now.socket
+    ? now.packets - first.packets
+    : Math.max(1, now.packets);
+}
+
+/** Why the packet count is not usable, if it is not. */
+function uncounted(
+  first: Heard,
+  now: Heard,
+  packets: number,
+): readonly [RenewalSample['outcome'], string] | undefined {
+  if (packets < 0) return ['discarded', 'the server’s packet counters were reset'];
+  if (now.kind === 'connected') return undefined;
+  const outcome = first.kind === 'connected' ? 'discarded' : 'not-applicable';
+  return [outcome, `its session cannot be observed: ${now.reason}`];
 }
 
 function counted(

@@ -4,7 +4,7 @@ import { exitCodes, FencepostError, LockChanged, type ExitCode } from '../../dom
 import type { FenceRecord } from '../../domain/fence.ts';
 import { partial, unknown, valueOf } from '../../domain/known.ts';
 import type { RenewalSample } from '../../domain/lease.ts';
-import { judgeLiveness } from '../../domain/liveness.ts';
+import { judgeLiveness, sampleBefore } from '../../domain/liveness.ts';
 import type { LockDetail, LockRef } from '../../domain/lock.ts';
 import { lockNow } from '../../domain/lock-now.ts';
 import { fillOwnerLink, type FilledLink, type OwnerLink } from '../../domain/owner-link.ts';
@@ -129,9 +129,15 @@ async function watchLease(
 ): Promise<RenewalSample | undefined> {
   if (options.observe === 'off' || lock.identity === undefined) return undefined;
   const { observe } = options;
-  return telling('watching the lease', io, (say, tell) =>
-    backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell)),
-  );
+  try {
+    return await telling('watching the lease', io, (say, tell) =>
+      backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell)),
+    );
+  } catch (error) {
+    if (!(error instanceof FencepostError) || error.exitCode !== exitCodes.target) throw error;
+    io.err('fencepost: the target failed during the observation; showing the last state read\n');
+    return sampleBefore(error);
+  }
 }
 
 /** The newest few fences. A history that cannot be read is a hole to name, not a reason to show nothing. */

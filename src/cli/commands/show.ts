@@ -12,9 +12,9 @@ Examples:
   fencepost show sku:12 --target redis://10.0.0.4 --convention redisson
   fencepost show report:eod --target redis://10.0.0.4 --observe off -o json
 
-The lease is watched for two thirds of its length, at most 20 s, unless
---observe says otherwise: a shorter look can show that a holder lives, never
-that it is dead.
+By default the lease is observed for up to 20 s. A renewal shows that the
+holder is alive. The absence of one counts only if the library's renewal
+schedule is known and a renewal is overdue.
 Exit code 6 when there is no such lock, 2 when the record cannot be in the
 layout that was forced.`;
 

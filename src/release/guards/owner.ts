@@ -1,6 +1,8 @@
 /** Guards about the owner: does it still live, and would the lease end by itself. */
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
+import type { RenewalSample } from '../../domain/lease.ts';
+import { explainSilence, renewalIsOverdue } from '../../domain/liveness.ts';
 import type { OwnerEvidence } from '../../domain/lock.ts';
 import { watchedLease } from '../../domain/lock-now.ts';
 import { blocks, type Guard, type GuardInput } from '../guard.ts';
@@ -65,7 +67,7 @@ export function watchingHelps(
   );
 }
 
-/** G8. Strong evidence of life; its absence proves death only over a window that is long enough. */
+/** G8. A renewal shows a live holder. Silence counts only once a known renewal point has passed. */
 export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
   const base = { name: 'no-renewal', level: 'soft' } as const;
   if (sample === undefined) {
@@ -86,7 +88,7 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
         remedy: 'let it finish, or stop its process first',
       };
     case 'not-renewed':
-      return windowState(sample.windowMs, valueOf(sample.neededMs), note);
+      return silenceGuard(sample);
     case 'not-applicable':
       return { ...base, state: 'warn', text: note };
     case 'discarded':
@@ -97,19 +99,19 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
   }
 }
 
-function windowState(windowMs: number, neededMs: number | undefined, note: string): Guard {
-  const base = { name: 'no-renewal', level: 'soft' } as const;
-  if (neededMs === undefined || windowMs < neededMs) {
-    const needed = neededMs === undefined ? 'a longer time' : formatDuration(neededMs);
-    return {
-      ...base,
-      state: 'unknown',
-      text: `watched for ${formatDuration(windowMs)} only, ${needed} is needed: ${note}`,
-      // Whole seconds, rounded up: a window that is a little too short is too short.
-      remedy: `--observe ${neededMs === undefined ? 20 : Math.ceil(neededMs / 1000)}s`,
-    };
-  }
-  return { ...base, state: 'ok', text: note };
+/** Checking the holder's process is quicker than observing for longer than this. */
+const maxAdvisedWindowMs = 300_000;
+
+function silenceGuard(sample: RenewalSample): Guard {
+  const text = `${sample.note}; ${explainSilence(sample)}`;
+  const base = { name: 'no-renewal', level: 'soft', text } as const;
+  if (renewalIsOverdue(sample)) return { ...base, state: 'ok' };
+  const neededMs = valueOf(sample.neededMs) ?? Infinity;
+  const remedy =
+    neededMs <= maxAdvisedWindowMs
+      ? `--observe ${Math.ceil(neededMs / 1000)}s`
+      : 'confirm that the holder’s process has stopped, then override this guard';
+  return { ...base, state: 'unknown', remedy };
 }
 
 /** G9. One guard for all that points to a living owner besides renewal. */

@@ -1,6 +1,7 @@
 /** How a lease is watched, and what the past of a lock is. */
 import { describe, expect, test } from 'vitest';
 import { valueOf } from '../../../src/domain/known.ts';
+import { judgeLiveness } from '../../../src/domain/liveness.ts';
 import { collect, elapsed, forever, type World } from './subject.ts';
 
 /** Registers this part. */
@@ -10,7 +11,7 @@ export function describeWatching(world: World): void {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const sample = await world.backend.sample(await world.look(grant.ref), 1_500, forever);
       expect(sample).toMatchObject({ outcome: 'not-renewed', renewals: { value: 0 } });
-      expect(valueOf(sample.neededMs)).toBeGreaterThan(10_000);
+      expect(judgeLiveness([], sample).verdict).toBe('undecided');
       await world.seeder.end(grant);
     });
 

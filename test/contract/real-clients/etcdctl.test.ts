@@ -24,6 +24,11 @@ function etcdctl(...args: readonly string[]): ClientCommand {
   return { file, args: ['--endpoints', endpoint, ...args], env: { ETCDCTL_API: '3' } };
 }
 
+test('etcdctl lock with its default lease is alive', async () => {
+  await start(etcdctl('lock', 'jobs/default')).says('jobs/default/');
+  expect(await operator.liveness(await operator.look('jobs/default'))).toBe('alive');
+});
+
 test.each([
   {
     verb: ['lock', '--ttl', '60'],

@@ -25,6 +25,7 @@ export async function handOver(
   },
 ): Promise<HandedOver> {
   const { waiter, record, begins = 'holds ' } = to;
+  expect(await operator.liveness(lock)).not.toMatch(/dead/);
   const plan = await operator.plan(lock);
   // Nobody watched for renewals, and these owners live on or cannot be looked up.
   expect(plan.refusedBy).toEqual(['no-renewal', 'owner-connection']);

@@ -8,7 +8,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { z } from 'zod';
 import type { Backend } from '../../../src/backends/backend.ts';
+import { autoLimitMs } from '../../../src/backends/lease-sampler.ts';
 import { openBackend } from '../../../src/backends/registry.ts';
+import { valueOf } from '../../../src/domain/known.ts';
+import { judgeLiveness, type LivenessVerdict } from '../../../src/domain/liveness.ts';
 import type { LockDetail } from '../../../src/domain/lock.ts';
 import { parseTarget } from '../../../src/domain/target.ts';
 import { parseText } from '../../../src/domain/text.ts';
@@ -36,6 +39,8 @@ export type Executed = z.output<typeof executedSchema>;
 
 export interface Operator {
   look(name: string): Promise<LockDetail>;
+  /** The verdict of `show`. Observes for the default window if silence could count as evidence. */
+  liveness(seen: LockDetail): Promise<LivenessVerdict>;
   /** What a release of exactly the grant seen would do, and which guards want an operator's word. */
   plan(seen: LockDetail): Promise<Plan>;
   /**
@@ -45,7 +50,7 @@ export interface Operator {
   execute(seen: LockDetail, overrides: readonly string[]): Promise<Executed>;
 }
 
-/** Registers hooks. Nobody watches for renewals: real clients do renew. */
+/** Registers hooks. Releases skip the observation, because real clients do renew. */
 export function useOperator(lab: LabHandle): Operator {
   let folder = '';
   let backend: Backend | undefined;
@@ -75,6 +80,13 @@ export function useOperator(lab: LabHandle): Operator {
       const seen = await backend?.inspect({ name: parseText(name) }, forever);
       if (seen === undefined) throw new Error(`${name} is not there`);
       return seen;
+    },
+    async liveness(seen) {
+      const brief = await backend?.sample(seen, 0, forever);
+      const neededMs = (brief && valueOf(brief.neededMs)) ?? Infinity;
+      const settled = neededMs > autoLimitMs || brief?.outcome === 'renewed';
+      const sample = settled ? brief : await backend?.sample(seen, 'auto', forever);
+      return judgeLiveness(seen.evidence, sample).verdict;
     },
     plan: async (seen) => planSchema.parse(await release(seen, 5, [])),
     async execute(seen, overrides) {
