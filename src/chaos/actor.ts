@@ -115,6 +115,7 @@ export class Actor {
       this.#tries += 1;
       const nonce = randomBytes(6).toString('hex');
       const owner = stringToText(`${this.id}.${this.#tries}.${nonce}`);
+      this.proxies.traffic.expectToken(owner);
       const asked = { ...base, action: order.action, waitMs: order.waitMs, owner };
       if (order.lock !== undefined) return { ...asked, lock: this.#fullName(order.lock) };
       this.#owner = owner;

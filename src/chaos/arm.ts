@@ -8,7 +8,6 @@ import { FencepostError } from '../domain/errors.ts';
 import type { History } from '../domain/event.ts';
 import type { OwnerToken } from '../domain/holder.ts';
 import type { ArmReport } from '../domain/run-report.ts';
-import type { Scenario } from '../domain/scenario.ts';
 import type { CheckResult } from '../domain/verdict.ts';
 import type { LedgerRow } from '../resources/resource.ts';
 import type { ArmContext, ArmRequest } from './arm-request.ts';
@@ -20,10 +19,10 @@ import { ClockMeter } from './clock-meter.ts';
 import { LagMeter, type SilentTime } from './lag-meter.ts';
 import type { Recorder } from './recorder.ts';
 import { isProbe } from './probes.ts';
+import { coded, withProblems, type Problem } from './problems.ts';
 import { runScript, scriptNotRun, type ScriptResult } from './script.ts';
 import { setUpStage, type Stage } from './stage.ts';
 import { timelineOf } from './timeline.ts';
-import { usesLock } from './worker-demands.ts';
 import { heartbeatEveryMs } from './timing.ts';
 import { Undoing } from './undoing.ts';
 import { invariantReports } from './verdicts.ts';
@@ -51,10 +50,11 @@ export async function runArm(request: ArmRequest, context: ArmContext): Promise<
   }
   const cutShort = context.whyEnded();
   if (cutShort === undefined) return { ...conclude(request, observed), undoFailures };
-  const report = {
+  const report: ArmReport = {
     ...seenIn(request, observed),
     invariants: [],
     problems: [cutShort],
+    reasons: ['ended-early'],
     cutShort,
   };
   return { report, history: observed.recorder.history(), undoFailures };
@@ -69,8 +69,9 @@ interface Observed {
   readonly grantOwners: readonly OwnerToken[] | undefined;
   readonly expiredOwners: readonly OwnerToken[];
   readonly schedulerLagMs: number;
+  readonly totalLagMs: number;
   readonly clockStepMs: number | undefined;
-  readonly notes: readonly string[];
+  readonly notes: readonly Problem[];
   readonly own: readonly CheckResult[];
 }
 
@@ -90,16 +91,17 @@ async function observe(
   await stage.ways.atEnd();
   const schedulerLagMs = lag.stop(silentTimes(stage));
   const clockStepMs = clock.stop();
-  const seenWrong = unwell.length > 0 ? unwell : notesOf(stage, request);
-  const notes = [...stage.notes, ...seenWrong];
-  const { ledger, grantOwners } = await readWitnesses(stage, notes);
+  const seenWrong = unwell.length > 0 ? coded('no-steady-state', unwell) : notesOf(stage, request);
+  const unread: string[] = [];
+  const { ledger, grantOwners } = await readWitnesses(stage, unread);
+  const notes = [...stage.notes, ...seenWrong, ...coded('evidence-missing', unread)];
   if (unwell.length === 0) await stage.probes.ask('after', 'at the end');
   const own = stage.probes.results();
   const expiredOwners = (grantOwners ?? []).filter(
     (owner) => stage.watch.endOf(owner)?.cause === 'expired',
   );
   const { recorder, faults } = stage;
-  const machine = { schedulerLagMs, clockStepMs };
+  const machine = { totalLagMs: lag.totalMs, schedulerLagMs, clockStepMs };
   return { recorder, script, faults, ledger, grantOwners, expiredOwners, ...machine, notes, own };
 }
 
@@ -135,18 +137,19 @@ function silentTimes({ faults, recorder }: Stage): readonly SilentTime[] {
   }));
 }
 
-function notesOf(stage: Stage, { scenario }: ArmRequest): readonly string[] {
-  return [...workerNotes(stage, scenario), ...stage.ways.problems, ...stage.faults.failures];
-}
-
-function workerNotes({ actors }: Stage, scenario: Scenario): readonly string[] {
-  return [...actors.values()].flatMap(({ id, handle, proxies }) => {
-    const broken = handle.problems().map(({ message }) => message);
-    const used = proxies.service.some((proxy) => proxy.counters('to-server').bytesIn > 0);
-    return !used && usesLock(scenario, id)
-      ? [...broken, `worker ${id} went round its proxies`]
-      : broken;
-  });
+function notesOf(
+  { actors, bypass, ways, faults }: Stage,
+  { scenario }: ArmRequest,
+): readonly Problem[] {
+  const errors = [...actors.values()].flatMap(({ handle }) =>
+    handle.problems().map(({ message }) => message),
+  );
+  return [
+    ...coded('worker-error', errors),
+    ...coded('proxy-bypassed', bypass.problems(scenario)),
+    ...ways.problems,
+    ...coded('undo-failed', faults.failures),
+  ];
 }
 
 /** Workers are ended first: what is still on its way must have arrived, or never will. */
@@ -229,6 +232,7 @@ function conclude(
     expiredOwners: observed.expiredOwners,
     schedulerLagMs,
     clockStepMs,
+    totalLagMs: observed.totalLagMs,
     leaseMs: script.leaseMs,
     machine: hostname(),
     notes: observed.notes,
@@ -236,10 +240,10 @@ function conclude(
   const report = {
     ...seen,
     invariants: invariantReports(scenario, results, describe),
-    problems,
+    problems: [],
     shortfalls: shortfallsIn(history, protocol.shortfallCodes),
   };
-  return { report, history };
+  return { report: withProblems(report, problems), history };
 }
 
 /** Counted in the history: renewals by a worker's own timer are no steps. */

@@ -5,6 +5,7 @@
 import type { FaultReport, StepReport } from '../domain/run-report.ts';
 import type { Scenario } from '../domain/scenario.ts';
 import type { LedgerRow } from '../resources/resource.ts';
+import { coded, type Problem } from './problems.ts';
 import type { Performed } from './script.ts';
 
 export interface ArmFacts {
@@ -19,23 +20,26 @@ export interface ArmFacts {
   /** Owners whose lease ran out by the service's own clock. */
   readonly expiredOwners: readonly string[];
   readonly schedulerLagMs: number;
+  /** The sum of all delays of the runner. */
+  readonly totalLagMs: number;
   readonly clockStepMs: number | undefined;
   readonly leaseMs: number;
   readonly machine: string;
   /** Other things that went wrong on the way. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Problem[];
 }
 
 /** Why a run proves less than it should; empty when nothing is missing. */
-export function missingEvidence(facts: ArmFacts): readonly string[] {
+export function missingEvidence(facts: ArmFacts): readonly Problem[] {
   return [
     ...facts.notes,
-    ...stepProblems(facts.steps),
-    ...faultProblems(facts),
-    ...operationProblems(facts),
-    ...ownerProblems(facts),
-    ...lagProblems(facts),
-    ...clockProblems(facts),
+    ...coded('step-failed', stepProblems(facts.steps)),
+    ...coded('fault-not-proven', faultProblems(facts)),
+    ...coded('not-exercised', operationProblems(facts)),
+    ...coded('not-exercised', ownerProblems(facts)),
+    ...coded('lease-expired', expiryProblems(facts)),
+    ...coded('scheduler-lag', lagProblems(facts)),
+    ...coded('clock-step', clockProblems(facts)),
   ];
 }
 
@@ -76,7 +80,7 @@ function operationProblems({ scenario, performed, ledger, steps }: ArmFacts): re
     );
     if (!some && !refusedOnly.has(kind)) problems.push(`no ${kind} was ever answered ok`);
   }
-  if (ledger === undefined) return [...problems, 'the ledger could not be read at the end'];
+  if (ledger === undefined) return problems;
   for (const { step, result } of performed) {
     if (step.kind !== 'business' || keptBack.includes(result.code ?? '')) continue;
     if (result.outcome === 'unknown') continue;
@@ -87,7 +91,7 @@ function operationProblems({ scenario, performed, ledger, steps }: ArmFacts): re
 }
 
 function ownerProblems({ scenario, grantOwners, steps }: ArmFacts): readonly string[] {
-  if (grantOwners === undefined) return ["the service's own grants could not be read at the end"];
+  if (grantOwners === undefined) return [];
   const wanted = new Set(
     scenario.steps.flatMap((step) => (step.kind === 'acquire' ? [step.worker] : [])),
   ).size;
@@ -98,28 +102,31 @@ function ownerProblems({ scenario, grantOwners, steps }: ArmFacts): readonly str
 }
 
 /** On a slow machine a healthy holder's lease runs out, and everything after it means nothing. */
-function lagProblems(facts: ArmFacts): readonly string[] {
-  const { schedulerLagMs, leaseMs, machine, performed, faults, expiredOwners } = facts;
+function expiryProblems(facts: ArmFacts): readonly string[] {
+  const { leaseMs, performed, faults, expiredOwners } = facts;
   const struck = new Set(faults.map(({ target }) => target));
   const unforeseen = performed.flatMap(({ step, op }) => {
     const expired = op.action === 'acquire' && expiredOwners.includes(op.owner);
     return expired && 'worker' in step && !struck.has(step.worker) ? [step.worker] : [];
   });
-  const lost = unforeseen.map(
-    (worker) =>
-      `the lease of ${worker} ran out although nothing held it up: ` +
-      `${machine} is too slow for a lease of ${leaseMs} ms`,
+  return unforeseen.map(
+    (worker) => `the ${leaseMs} ms lease of ${worker} expired although no fault targeted it`,
   );
-  if (schedulerLagMs <= leaseMs / 4) return lost;
+}
+
+function lagProblems(facts: ArmFacts): readonly string[] {
+  const { schedulerLagMs, totalLagMs, leaseMs, machine } = facts;
+  // Many short delays matter only if a lease was lost.
+  const lagMs = Math.max(schedulerLagMs, expiryProblems(facts).length > 0 ? totalLagMs : 0);
+  if (lagMs <= leaseMs / 4) return [];
   return [
-    ...lost,
-    `${machine} ran ${schedulerLagMs} ms late, more than a quarter of the lease (${leaseMs} ms)`,
+    `scheduler lag on ${machine} was ${lagMs} ms, more than a quarter of the lease (${leaseMs} ms)`,
   ];
 }
 
 function clockProblems({ clockStepMs, machine }: ArmFacts): readonly string[] {
   if (clockStepMs === undefined) return [];
   return [
-    `the clock of ${machine} was set by ${clockStepMs} ms: leases that end by it tell nothing`,
+    `the clock of ${machine} stepped by ${clockStepMs} ms, so lease expiry times are unreliable`,
   ];
 }

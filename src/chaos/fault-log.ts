@@ -4,6 +4,7 @@ import type { Evidence } from '../domain/evidence.ts';
 import type { EvidenceReport, FaultReport } from '../domain/run-report.ts';
 import type { Step } from '../domain/scenario.ts';
 import type { Actor } from './actor.ts';
+import type { BypassCheck } from './bypass-check.ts';
 import type { ActiveFault, Fault, FaultContext, FaultScene } from './faults/fault.ts';
 import type { Recorder } from './recorder.ts';
 import type { UndoJournal } from './undo-journal.ts';
@@ -15,6 +16,7 @@ interface Entry {
   readonly active: ActiveFault;
   readonly journalIds: readonly number[];
   readonly timer: NodeJS.Timeout;
+  readonly proxyEvidence: () => readonly Evidence[];
   report: FaultReport;
 }
 
@@ -23,6 +25,7 @@ export interface FaultLogOptions {
   readonly journal: UndoJournal;
   readonly findFault: (name: string) => Fault | undefined;
   readonly scene: FaultScene;
+  readonly bypass?: BypassCheck;
   readonly signal: AbortSignal;
 }
 
@@ -55,7 +58,7 @@ export class FaultLog {
 
   /** Begins the fault of a step. Its end comes by `end`, `endAll`, or after `lifetimeMs`. */
   async begin(step: FaultStep, actor: Actor, lifetimeMs: number): Promise<FaultReport> {
-    const { recorder, journal, findFault, scene, signal } = this.#options;
+    const { recorder, journal, findFault, scene, signal, bypass } = this.#options;
     const fault = findFault(step.fault);
     if (fault === undefined) {
       throw new FencepostError(`there is no fault "${step.fault}"`, { code: 'unknown-fault' });
@@ -88,7 +91,11 @@ export class FaultLog {
         if (this.#entries.has(step.id)) this.#fail(step.id, error);
       });
     }, lifetimeMs);
-    this.#entries.set(step.id, { step, active, journalIds, timer, report });
+    // A lost write concerns the proxy to the resource, which only the worker uses.
+    const checked = fault.needsProxies === true && step.options['of'] !== 'write';
+    const proxyEvidence = (): readonly Evidence[] =>
+      checked && bypass !== undefined ? [bypass.evidence(actor, recorder.nowNs())] : [];
+    this.#entries.set(step.id, { step, proxyEvidence, active, journalIds, timer, report });
     return fault.kind === 'instant' ? this.end(step.id) : report;
   }
 
@@ -99,7 +106,7 @@ export class FaultLog {
       throw new FencepostError(`fault ${id} has ended already`, { code: 'fault-ended' });
     }
     clearTimeout(entry.timer);
-    const evidence = [...extra, ...(await entry.active.end())];
+    const evidence = [...extra, ...(await entry.active.end()), ...entry.proxyEvidence()];
     const { recorder, journal } = this.#options;
     // Somebody else may have waited for the same end.
     if (!this.#entries.delete(id)) {

@@ -37,8 +37,10 @@ export interface Http2RelayOptions extends Pick<
 }
 
 /** Listens on a free port of 127.0.0.1. */
-export async function startHttp2Relay(options: Http2RelayOptions): Promise<WorkerProxy> {
-  const faults = new ProxyFaults(options.name, options.originNs);
+export async function startHttp2Relay(
+  options: Http2RelayOptions,
+  faults = new ProxyFaults(options.name, options.originNs),
+): Promise<WorkerProxy> {
   const sessions = new Set<RelaySession>();
   const halves = new Halves(sessions);
   const { workerTls } = options;

@@ -3,7 +3,6 @@
  * that no fault silences. A verdict about leases means nothing on a machine that stands still
  * for a good part of one.
  */
-import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 import type { Actor } from './actor.ts';
 
 export interface SilentTime {
@@ -22,24 +21,41 @@ const resolutionMs = 10;
 const gapsKept = 50;
 
 export class LagMeter {
-  readonly #loop: IntervalHistogram = monitorEventLoopDelay({ resolution: resolutionMs });
+  readonly #timer = setInterval(() => {
+    this.#tick();
+  }, resolutionMs).unref();
+  #lastTickMs = performance.now();
+  #maxMs = 0;
+  #totalMs = 0;
   readonly #heartbeatEveryMs: number;
   readonly #gaps: Gap[] = [];
 
   constructor(actors: Iterable<Actor>, heartbeatEveryMs: number) {
     this.#heartbeatEveryMs = heartbeatEveryMs;
-    this.#loop.enable();
     for (const actor of actors) this.#listen(actor);
   }
 
   /** The longest delay in ms; gaps that overlap a silencing fault do not count. */
   stop(silent: readonly SilentTime[]): number {
-    this.#loop.disable();
-    const own = Math.max(0, this.#loop.max / 1e6 - resolutionMs);
+    clearInterval(this.#timer);
+    this.#tick();
     const late = this.#gaps
       .filter((gap) => !silent.some((time) => overlaps(gap, time)))
       .map(({ fromNs, toNs }) => Number(toNs - fromNs) / 1e6 - this.#heartbeatEveryMs);
-    return Math.round(Math.max(own, 0, ...late));
+    return Math.round(Math.max(this.#maxMs, ...late));
+  }
+
+  /** The sum of our own delays, without ordinary timer jitter. */
+  get totalMs(): number {
+    return Math.round(this.#totalMs);
+  }
+
+  #tick(): void {
+    const nowMs = performance.now();
+    const lateMs = nowMs - this.#lastTickMs - resolutionMs;
+    this.#lastTickMs = nowMs;
+    this.#maxMs = Math.max(this.#maxMs, lateMs);
+    if (lateMs > resolutionMs) this.#totalMs += lateMs;
   }
 
   #listen(actor: Actor): void {

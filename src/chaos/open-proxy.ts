@@ -1,7 +1,7 @@
 /** Opens the proxies of one worker: to each endpoint of the lock service, and to the resource. */
 import { urlWithoutPassword } from '../domain/full-url.ts';
 import { displayEndpoint, type Endpoint, type NatEntry, type Target } from '../domain/target.ts';
-import type { WireFormat } from '../protocols/protocol.ts';
+import type { WireFormat, WireRequest } from '../protocols/protocol.ts';
 import { tlsOptions } from '../protocols/tls-options.ts';
 import {
   linesFraming,
@@ -11,9 +11,11 @@ import {
   type Framing,
 } from './framing.ts';
 import { startHttp2Relay } from './http2-relay.ts';
-import type { WorkerProxy } from './proxy.ts';
+import { ProxyFaults } from './proxy-faults.ts';
+import type { RequestAction, ServiceProxy, TcpProxyOptions, WorkerProxy } from './proxy.ts';
 import { startTcpProxy } from './tcp-proxy.ts';
 import type { WorkerTls } from './worker-tls.ts';
+import { WorkerTraffic } from './worker-traffic.ts';
 
 /** gRPC is no byte stream that could be split: it has a relay of its own. */
 const framings: Readonly<Record<Exclude<WireFormat['framing'], 'grpc'>, Framing>> = {
@@ -29,6 +31,13 @@ export interface ServiceWay {
   readonly workerTls?: WorkerTls | undefined;
 }
 
+interface ServiceProxies {
+  readonly proxies: readonly ServiceProxy[];
+  readonly url: string;
+  readonly probeUrl: string;
+  readonly traffic: WorkerTraffic;
+}
+
 /**
  * A worker's proxies to every endpoint of `target`, in its order, then to the servers that these send
  * clients to; and the URL that leads through them all.
@@ -39,42 +48,74 @@ export async function openServiceProxies(
   wire: WireFormat | undefined,
   originNs: bigint,
   { servers = [], workerTls }: ServiceWay = {},
-): Promise<{ readonly proxies: readonly WorkerProxy[]; readonly url: string }> {
+): Promise<ServiceProxies> {
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
-  const open = (upstream: Endpoint, index: number): Promise<WorkerProxy> => {
+  const traffic = new WorkerTraffic();
+  const open = (upstream: Endpoint, index: number): Promise<ServiceProxy> => {
     const name =
       target.endpoints.length === 1 ? `${worker} to service` : `${worker} to service ${index + 1}`;
-    const common = { name, upstream, tls, workerTls, originNs };
-    if (wire?.framing === 'grpc') {
-      return startHttp2Relay({
-        ...common,
-        requestAction: (request) => wire.requestAction(request),
-      });
-    }
-    return startTcpProxy({
-      ...common,
-      framing: wire === undefined ? rawFraming : framings[wire.framing],
-      requestAction: (bytes) => wire?.requestAction({ bytes }),
-    });
+    return openServiceProxy({ name, upstream, tls, workerTls, originNs }, wire, traffic);
   };
-  const proxies = new Map<string, WorkerProxy>();
+  const proxies = new Map<string, ServiceProxy>();
   for (const upstream of [...target.endpoints, ...servers.map(({ reachable }) => reachable)]) {
     const name = displayEndpoint(upstream);
     if (!proxies.has(name)) proxies.set(name, await open(upstream, proxies.size));
   }
-  const through = (upstream: Endpoint): Endpoint =>
-    proxies.get(displayEndpoint(upstream))?.endpoint ?? upstream;
-  const [first, ...rest] = target.endpoints;
-  const seen: Target = {
-    ...target,
-    tls: workerTls === undefined ? undefined : { caFile: workerTls.caFile },
-    endpoints: [through(first), ...rest.map(through)],
-    natMap: servers.map(({ announced, reachable }) => ({
-      announced,
-      reachable: through(reachable),
-    })),
+  const urlOf = (port: 'endpoint' | 'probeEndpoint'): string => {
+    const through = (upstream: Endpoint): Endpoint =>
+      proxies.get(displayEndpoint(upstream))?.[port] ?? upstream;
+    const [first, ...rest] = target.endpoints;
+    const seen: Target = {
+      ...target,
+      tls: workerTls === undefined ? undefined : { caFile: workerTls.caFile },
+      endpoints: [through(first), ...rest.map(through)],
+      natMap: servers.map(({ announced, reachable }) => ({
+        announced,
+        reachable: through(reachable),
+      })),
+    };
+    return serviceUrl(seen);
   };
-  return { proxies: [...proxies.values()], url: serviceUrl(seen) };
+  return {
+    proxies: [...proxies.values()],
+    url: urlOf('endpoint'),
+    probeUrl: urlOf('probeEndpoint'),
+    traffic,
+  };
+}
+
+async function openServiceProxy(
+  options: Omit<TcpProxyOptions, 'framing' | 'requestAction'>,
+  wire: WireFormat | undefined,
+  traffic: WorkerTraffic,
+): Promise<ServiceProxy> {
+  const listen = (faults: ProxyFaults, recorder?: WorkerTraffic): Promise<WorkerProxy> => {
+    const requestAction = (request: WireRequest): RequestAction | undefined => {
+      recorder?.recordRequest(request.bytes);
+      return wire?.requestAction(request);
+    };
+    if (wire?.framing === 'grpc') return startHttp2Relay({ ...options, requestAction }, faults);
+    const framing = wire === undefined ? rawFraming : framings[wire.framing];
+    return startTcpProxy(
+      { ...options, framing, requestAction: (bytes) => requestAction({ bytes }) },
+      faults,
+    );
+  };
+  const workerFaults = new ProxyFaults(options.name, options.originNs);
+  const worker = await listen(workerFaults, traffic);
+  const probe = await listen(new ProxyFaults(options.name, options.originNs, workerFaults));
+  return {
+    ...worker,
+    probeEndpoint: probe.endpoint,
+    workerBytes: (way) => workerFaults.listenerBytes[way],
+    heal() {
+      worker.heal();
+      probe.heal();
+    },
+    async close() {
+      await Promise.all([worker.close(), probe.close()]);
+    },
+  };
 }
 
 /** A worker's proxy to the business resource. */

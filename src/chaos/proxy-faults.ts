@@ -36,23 +36,28 @@ interface Cut {
   readonly sinceNs: bigint;
 }
 
+interface State {
+  readonly counters: Record<Direction, Counters>;
+  readonly delayMs: Record<Direction, number>;
+  readonly armed: Armed[];
+  readonly past: Evidence[];
+  cut: Cut | undefined;
+}
+
 const ways = ['to-server', 'to-worker'] as const;
 
 export class ProxyFaults {
   readonly #name: string;
   readonly #originNs: bigint;
-  readonly #counters: Record<Direction, Counters> = {
-    'to-server': noBytes(),
-    'to-worker': noBytes(),
-  };
-  readonly #delayMs: Record<Direction, number> = { 'to-server': 0, 'to-worker': 0 };
-  readonly #armed: Armed[] = [];
-  readonly #past: Evidence[] = [];
-  #cut: Cut | undefined;
+  readonly #state: State;
+  /** Bytes received by this listener alone. */
+  readonly listenerBytes: Record<Direction, number> = { 'to-server': 0, 'to-worker': 0 };
 
-  constructor(name: string, originNs: bigint) {
+  /** @param shared another listener of the same proxy, with the same faults and counters */
+  constructor(name: string, originNs: bigint, shared?: ProxyFaults) {
     this.#name = name;
     this.#originNs = originNs;
+    this.#state = shared === undefined ? initialState() : shared.#state;
   }
 
   arm(rule: SwallowRule): ArmedSwallow {
@@ -61,7 +66,7 @@ export class ProxyFaults {
       settle = resolve;
     });
     const armed: Armed = { rule, left: rule.nth, over: false, settle };
-    this.#armed.push(armed);
+    this.#state.armed.push(armed);
     return {
       hit,
       disarm: () => {
@@ -73,48 +78,52 @@ export class ProxyFaults {
   cut(way: Direction | 'both'): void {
     this.#endCut();
     const before = {
-      'to-server': { ...this.#counters['to-server'] },
-      'to-worker': { ...this.#counters['to-worker'] },
+      'to-server': { ...this.#state.counters['to-server'] },
+      'to-worker': { ...this.#state.counters['to-worker'] },
     };
-    this.#cut = { way, before, sinceNs: process.hrtime.bigint() };
+    this.#state.cut = { way, before, sinceNs: process.hrtime.bigint() };
   }
 
   delay(way: Direction, delayMs: number): void {
-    this.#delayMs[way] = delayMs;
+    this.#state.delayMs[way] = delayMs;
     if (delayMs > 0) {
       this.#note(`every frame ${way} waits ${delayMs} ms`, 'a delay was on', true);
     }
   }
 
   delayMs(way: Direction): number {
-    return this.#delayMs[way];
+    return this.#state.delayMs[way];
   }
 
   heal(): void {
     this.#endCut();
-    for (const way of ways) this.#delayMs[way] = 0;
+    for (const way of ways) this.#state.delayMs[way] = 0;
   }
 
   isCut(way: Direction): boolean {
-    return this.#cut !== undefined && (this.#cut.way === 'both' || this.#cut.way === way);
+    return (
+      this.#state.cut !== undefined &&
+      (this.#state.cut.way === 'both' || this.#state.cut.way === way)
+    );
   }
 
   counters(way: Direction): DirectionCounters {
-    return { ...this.#counters[way] };
+    return { ...this.#state.counters[way] };
   }
 
   received(way: Direction, bytes: number, frames: number): void {
-    this.#counters[way].bytesIn += bytes;
-    this.#counters[way].framesIn += frames;
+    this.listenerBytes[way] += bytes;
+    this.#state.counters[way].bytesIn += bytes;
+    this.#state.counters[way].framesIn += frames;
   }
 
   forwarded(way: Direction, bytes: number): void {
-    this.#counters[way].bytesForwarded += bytes;
+    this.#state.counters[way].bytesForwarded += bytes;
   }
 
   dropped(way: Direction, bytes: number): void {
-    this.#counters[way].bytesDropped += bytes;
-    this.#counters[way].framesDropped += 1;
+    this.#state.counters[way].bytesDropped += bytes;
+    this.#state.counters[way].framesDropped += 1;
   }
 
   /**
@@ -152,39 +161,39 @@ export class ProxyFaults {
     const armed = exchange?.swallow;
     if (armed === undefined || armed.over) return true;
     armed.left = 1;
-    this.#armed.unshift(armed);
+    this.#state.armed.unshift(armed);
     return true;
   }
 
   /** Past faults and, while one is on, the cut as it stands. */
   evidence(): readonly Evidence[] {
-    return this.#cut === undefined
-      ? [...this.#past]
-      : [...this.#past, this.#cutEvidence(this.#cut)];
+    return this.#state.cut === undefined
+      ? [...this.#state.past]
+      : [...this.#state.past, this.#cutEvidence(this.#state.cut)];
   }
 
   /** Settles what is still armed. */
   close(): void {
     this.#endCut();
-    for (const armed of [...this.#armed]) this.#disarm(armed);
+    for (const armed of [...this.#state.armed]) this.#disarm(armed);
   }
 
   /** The first armed rule that this request is the nth match of; it leaves the list. */
   #match(action: RequestAction | undefined): Armed | undefined {
-    for (const armed of this.#armed) {
+    for (const armed of this.#state.armed) {
       const wanted = armed.rule.action;
       if (action === undefined || (wanted !== undefined && wanted !== action)) continue;
       armed.left -= 1;
       if (armed.left > 0) continue;
-      this.#armed.splice(this.#armed.indexOf(armed), 1);
+      this.#state.armed.splice(this.#state.armed.indexOf(armed), 1);
       return armed;
     }
     return undefined;
   }
 
   #disarm(armed: Armed): void {
-    const at = this.#armed.indexOf(armed);
-    if (at !== -1) this.#armed.splice(at, 1);
+    const at = this.#state.armed.indexOf(armed);
+    if (at !== -1) this.#state.armed.splice(at, 1);
     armed.over = true;
     armed.settle(undefined);
   }
@@ -202,9 +211,9 @@ export class ProxyFaults {
   }
 
   #endCut(): void {
-    if (this.#cut === undefined) return;
-    this.#past.push(this.#cutEvidence(this.#cut));
-    this.#cut = undefined;
+    if (this.#state.cut === undefined) return;
+    this.#state.past.push(this.#cutEvidence(this.#state.cut));
+    this.#state.cut = undefined;
   }
 
   /**
@@ -213,8 +222,8 @@ export class ProxyFaults {
    */
   #cutEvidence(cut: Cut): Evidence {
     const since = (way: Direction): { forwarded: number; dropped: number } => ({
-      forwarded: this.#counters[way].bytesForwarded - cut.before[way].bytesForwarded,
-      dropped: this.#counters[way].bytesDropped - cut.before[way].bytesDropped,
+      forwarded: this.#state.counters[way].bytesForwarded - cut.before[way].bytesForwarded,
+      dropped: this.#state.counters[way].bytesDropped - cut.before[way].bytesDropped,
     });
     const cutWays = cut.way === 'both' ? ways : [cut.way];
     const openWays = ways.filter((way) => !cutWays.some((other) => other === way));
@@ -240,8 +249,18 @@ export class ProxyFaults {
 
   #note(fact: string, proves: string, holds: boolean): void {
     const atNs = process.hrtime.bigint() - this.#originNs;
-    this.#past.push({ source: `proxy ${this.#name}`, atNs, fact, proves, holds });
+    this.#state.past.push({ source: `proxy ${this.#name}`, atNs, fact, proves, holds });
   }
+}
+
+function initialState(): State {
+  return {
+    counters: { 'to-server': noBytes(), 'to-worker': noBytes() },
+    delayMs: { 'to-server': 0, 'to-worker': 0 },
+    armed: [],
+    past: [],
+    cut: undefined,
+  };
 }
 
 function noBytes(): Counters {

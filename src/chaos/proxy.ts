@@ -87,6 +87,13 @@ export interface WorkerProxy {
   close(): Promise<void>;
 }
 
+/** A proxy to the lock service. Our probes meet the same faults, but connect to a second port. */
+export interface ServiceProxy extends WorkerProxy {
+  readonly probeEndpoint: Endpoint;
+  /** Bytes received on the worker's own connections. `counters` includes the probes. */
+  workerBytes(way: Direction): number;
+}
+
 export interface TcpProxyOptions {
   /** For evidence, e.g. `A to redis`. */
   readonly name: string;

@@ -1,6 +1,6 @@
 /**
  * What a dry run asks before anybody relies on its plan: does the target answer our reads, and can
- * the user's own worker do what the scenario needs. Reads one lock that does not exist; writes nothing.
+ * the user's own worker do what the scenario needs. Reads one lock that does not exist; only the worker may write.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,9 +1,11 @@
 /** The shape of `run.json`, checked when a finished run is read again. */
 import { z } from 'zod';
-import type { ArmReport, RunReport } from '../domain/run-report.ts';
+import { reasonCodes, type ArmReport, type RunReport } from '../domain/run-report.ts';
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
 const outcome = z.enum(['passed', 'failed', 'inconclusive', 'interrupted', 'unreachable']);
+/** No default: it would change the digest of an older report. */
+const reasons = z.array(z.enum(reasonCodes));
 /** JSON has no undefined: a field that was not known is left out. */
 const maybeNumber = z.number().optional();
 
@@ -63,6 +65,8 @@ const arm: z.ZodType<ArmReport> = z.object({
     }),
   ),
   problems: z.array(z.string()),
+  reasons: reasons.optional(),
+  firstAttempt: z.object({ folder: z.string(), reasons, problems: z.array(z.string()) }).optional(),
   cutShort: z.string().optional(),
   schedulerLagMs: z.number(),
   clockStepMs: maybeNumber,
@@ -92,6 +96,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       seed: z.string().optional(),
       outcome,
       problems: z.array(z.string()),
+      reasons: reasons.optional(),
       main: maybeArm,
       controls: z.array(
         z.object({

@@ -14,12 +14,14 @@ import { withoutPassword } from '../resources/resource-url.ts';
 import { stockRun, type LedgerRow, type ResourceServer } from '../resources/resource.ts';
 import type { Actor } from './actor.ts';
 import type { ArmContext, ArmRequest } from './arm-request.ts';
+import { BypassCheck } from './bypass-check.ts';
 import type { SiteServers } from './drivers/driver.ts';
 import { FaultLog, type FaultLogOptions } from './fault-log.ts';
 import { untilTrue } from './faults/until-true.ts';
 import { LockWatch } from './lock-watch.ts';
 import { withGranularity } from './granularity.ts';
 import { isProbe, Probes } from './probes.ts';
+import { coded, type Problem } from './problems.ts';
 import { Recorder } from './recorder.ts';
 import { brokenRule } from './scenario-schema.ts';
 import type { Undoing } from './undoing.ts';
@@ -38,8 +40,9 @@ export interface Stage {
   readonly faults: FaultLog;
   /** Whether workers go through their proxies, as the servers see it. */
   readonly ways: WayCheck;
+  readonly bypass: BypassCheck;
   /** What went wrong in the set-up without stopping it. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Problem[];
   endWorkers(): Promise<void>;
   /** Reads every attempt that reached the resource into the history. */
   recordLedger(): Promise<readonly LedgerRow[]>;
@@ -48,11 +51,13 @@ export interface Stage {
 }
 
 const readyWithinMs = 30_000;
+/** The steady-state check does not test expiry, so its lease must not end on a slow machine. */
+const minSteadyStateLeaseMs = 10_000;
 const watchEvery = { share: 80, leastMs: 10, mostMs: 100 } as const;
 
 /**
  * @throws {TargetError} when service or resource cannot be reached, or a worker does not start
- * @throws {UsageError} before anything is touched: the user's worker cannot do what a step needs
+ * @throws {UsageError} the user's worker cannot do what a step needs
  */
 export async function setUpStage(
   asked: ArmRequest,
@@ -83,7 +88,7 @@ export async function setUpStage(
   const nextAttempt = (): number => (attempts += 1);
   const world = { ...arm, pool, resource, recorder, originNs, nextAttempt };
   const started = await Promise.all(scenario.workers.map((id) => startActor(id, world)));
-  const actors = new Map(started.map((actor) => [actor.id, actor]));
+  const bypass = new BypassCheck(started, [watch, ...others.values()], protocol);
   const clocks = await checkClocks(started);
   startWatching([watch, ...others.values()], undoing);
   const scene = {
@@ -98,17 +103,18 @@ export async function setUpStage(
     servers: request.servers,
     lookAway: <T>(work: () => Promise<T>) => watch.lookAway(work),
   };
-  const faults = openFaults({ ...context, recorder, scene }, undoing);
+  const faults = openFaults({ ...context, recorder, scene, bypass }, undoing);
   // Before the rest: without its servers nothing else can be undone.
   undoing.push('servers', () => restoreServers(request.servers, observer, lock));
   return {
     recorder,
-    actors,
+    actors: new Map(started.map((actor) => [actor.id, actor])),
+    bypass,
     watch,
     others,
     ways: waysOf(scenario, observer, started),
     faults,
-    notes: [...notes, ...clocks],
+    notes: [...coded('no-steady-state', notes), ...coded('worker-error', clocks)],
     endWorkers: () => pool.close(),
     recordLedger: () => recordLedger(resource, recorder, lock, scenario.resource.kind),
     probes: ownInvariants(arm, resource),
@@ -256,7 +262,7 @@ async function steadyState(
   const client = await protocol.connect(context);
   try {
     const owner = stringToText(`probe.${randomBytes(6).toString('hex')}`);
-    const { leaseMs } = scenario.lock;
+    const leaseMs = Math.max(scenario.lock.leaseMs, minSteadyStateLeaseMs);
     const taken = await client.acquire({ lock, owner, leaseMs, waitMs: 0 });
     if (taken.outcome !== 'ok') return [`no steady state: acquire ended ${taken.code}`];
     const held = await observer.state(lock);

@@ -1,5 +1,5 @@
 /** Starts the workers of an arm, each behind proxies of its own, and checks their clocks. */
-import { FencepostError } from '../domain/errors.ts';
+import { FencepostError, UsageError } from '../domain/errors.ts';
 import type { ResourceServer } from '../resources/resource.ts';
 import { Actor } from './actor.ts';
 import type { ArmContext, ArmRequest } from './arm-request.ts';
@@ -57,14 +57,26 @@ export async function askWorker(arm: WorkersOfArm): Promise<void> {
   undoing.push('proxies of the asked worker', () => proxies.close());
   const pool = createWorkerPool();
   const init = initMessage(id, arm, proxies);
-  const { ready } = await pool.start(init, commandOf(scenario), readyTimeoutMs, (group) => {
-    undoing.announce(`asked worker (pid ${group.pid})`, { type: 'kill-group', group }, () =>
-      pool.close(),
-    );
-    context.adopt(group);
-  });
-  await pool.close();
-  requireHonoured(scenario, protocol, ready.honours, request.controls);
+  try {
+    const { ready } = await pool.start(init, commandOf(scenario), readyTimeoutMs, (group) => {
+      undoing.announce(`asked worker (pid ${group.pid})`, { type: 'kill-group', group }, () =>
+        pool.close(),
+      );
+      context.adopt(group);
+    });
+    await pool.close();
+    requireHonoured(scenario, protocol, ready.honours, request.controls);
+  } catch (error) {
+    rethrowAfterStart(error);
+  }
+}
+
+/** A usage error normally means that nothing has happened. After a user's program ran, it does not. */
+function rethrowAfterStart(error: unknown): never {
+  if (!(error instanceof UsageError) || error.code === 'worker-not-started') throw error;
+  const note = 'The worker command was started. Any changes that it made have not been undone.';
+  const hint = error.hint === undefined ? note : `${error.hint}\n${note}`;
+  throw new UsageError(error.message, { code: error.code, hint, cause: error });
 }
 
 function commandOf({ worker }: ArmRequest['scenario']): WorkerCommand {
@@ -89,12 +101,14 @@ export async function startActor(id: string, world: World): Promise<Actor> {
   const proxies = await startWorkerProxies(id, target, protocol, endpoint, originNs, way);
   undoing.push(`proxies of ${id}`, () => proxies.close());
   const init = initMessage(id, world, proxies);
-  const handle = await pool.start(init, commandOf(scenario), readyTimeoutMs, (group) => {
-    undoing.announce(`worker ${id} (pid ${group.pid})`, { type: 'kill-group', group }, () =>
-      pool.close(),
-    );
-    context.adopt(group);
-  });
+  const handle = await pool
+    .start(init, commandOf(scenario), readyTimeoutMs, (group) => {
+      undoing.announce(`worker ${id} (pid ${group.pid})`, { type: 'kill-group', group }, () =>
+        pool.close(),
+      );
+      context.adopt(group);
+    })
+    .catch(rethrowAfterStart);
   const { clientName } = init;
   const { nextAttempt } = world;
   const { leaseMs } = scenario.lock;

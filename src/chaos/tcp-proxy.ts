@@ -19,8 +19,10 @@ import type {
 } from './proxy.ts';
 
 /** Listens on a free port of 127.0.0.1. */
-export async function startTcpProxy(options: TcpProxyOptions): Promise<WorkerProxy> {
-  const faults = new ProxyFaults(options.name, options.originNs);
+export async function startTcpProxy(
+  options: TcpProxyOptions,
+  faults = new ProxyFaults(options.name, options.originNs),
+): Promise<WorkerProxy> {
   const connections = new Set<ProxyConnection>();
   const halves = new Halves(connections);
   const take = (worker: Socket): void => {

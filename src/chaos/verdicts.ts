@@ -4,6 +4,7 @@ import type {
   CellReport,
   ControlReport,
   InvariantReport,
+  ReasonCode,
   RunOutcome,
 } from '../domain/run-report.ts';
 import type { ControlSpec, InvariantSpec, Scenario } from '../domain/scenario.ts';
@@ -115,6 +116,31 @@ export function judgeCell(
   const problems = [...new Set([ended.problem, ...own])];
   const counts = main !== undefined && ended.outcome !== 'interrupted';
   return { outcome: counts ? cellOutcome(main, problems) : ended.outcome, problems };
+}
+
+/** The reason codes of an inconclusive cell. */
+export function cellReasons(
+  main: ArmReport | undefined,
+  controls: readonly ControlReport[],
+  ended: ToldEnd | undefined,
+): readonly ReasonCode[] {
+  if (main === undefined) return [ended === undefined ? 'not-started' : 'ended-early'];
+  const reasons = [...(main.reasons ?? []), ...main.invariants.flatMap(invariantReasons)];
+  if (ended !== undefined) reasons.push('ended-early');
+  else if (controlProblems(main, controls).length > 0) {
+    const open = controls.filter(({ result }) => result !== 'went-red');
+    reasons.push('control-not-violated', ...open.flatMap(({ arm }) => arm?.reasons ?? []));
+  }
+  return [...new Set(reasons)];
+}
+
+function invariantReasons({
+  verdict,
+  expected,
+  reportOnly,
+}: InvariantReport): readonly ReasonCode[] {
+  if (reportOnly || verdict === expected) return [];
+  return [verdict === 'not-exercised' ? 'not-exercised' : 'evidence-missing'];
 }
 
 /**

@@ -5,6 +5,7 @@
 import { displayEndpoint } from '../domain/target.ts';
 import type { LockObserver, ServerConnections } from '../protocols/protocol.ts';
 import type { Actor } from './actor.ts';
+import { coded, type Problem } from './problems.ts';
 
 /** A worker as far as its connections go. */
 export type ConnectedWorker = Pick<Actor, 'id' | 'clientName'> & {
@@ -21,6 +22,7 @@ export interface CheckedWays {
 export class WayCheck {
   readonly #ways: CheckedWays;
   readonly #problems = new Set<string>();
+  readonly #doubts = new Set<string>();
   #early = false;
 
   constructor(ways: CheckedWays) {
@@ -28,8 +30,11 @@ export class WayCheck {
   }
 
   /** What was found, a sentence each; empty when every connection comes from a proxy. */
-  get problems(): readonly string[] {
-    return [...this.#problems];
+  get problems(): readonly Problem[] {
+    return [
+      ...coded('proxy-bypassed', [...this.#problems]),
+      ...coded('evidence-missing', [...this.#doubts]),
+    ];
   }
 
   /** Before the first fault, while every server must answer. Later calls do nothing. */
@@ -54,7 +59,7 @@ export class WayCheck {
       const own = [...before, ...proxied(worker)];
       for (const problem of wrongWays(worker.id, seen, own)) this.#problems.add(problem);
       if (!complete) continue;
-      for (const problem of holes(worker, seen, ownProgram)) this.#problems.add(problem);
+      for (const problem of holes(worker, seen, ownProgram)) this.#doubts.add(problem);
     }
   }
 }

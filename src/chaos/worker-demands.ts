@@ -1,6 +1,6 @@
 /**
- * What a scenario needs of a user's own worker, and the question to that worker before the run
- * touches anything: it is started once, says in `ready` what it honours, and is ended again.
+ * What a scenario needs of a user's own worker, and the question to that worker before the first
+ * step: it is started once, says in `ready` what it honours, and is ended again.
  */
 import { UsageError } from '../domain/errors.ts';
 import type { Scenario, Step } from '../domain/scenario.ts';

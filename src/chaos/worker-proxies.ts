@@ -2,13 +2,17 @@
 import type { Endpoint, Target } from '../domain/target.ts';
 import type { LockProtocol } from '../protocols/protocol.ts';
 import { openResourceProxy, openServiceProxies, type ServiceWay } from './open-proxy.ts';
-import type { WorkerProxy } from './proxy.ts';
+import type { Direction, ServiceProxy, WorkerProxy } from './proxy.ts';
+import type { WorkerTraffic } from './worker-traffic.ts';
 
 export interface WorkerProxies {
   /** Target URL that leads through the proxies; may hold the password. */
   readonly serviceUrl: string;
+  /** The same for our probes, whose traffic must not count as the worker's. */
+  readonly probeUrl: string;
+  readonly traffic: WorkerTraffic;
   /** In the order of the target's endpoints, then the servers that these send clients to. */
-  readonly service: readonly WorkerProxy[];
+  readonly service: readonly ServiceProxy[];
   readonly resource: WorkerProxy;
   close(): Promise<void>;
 }
@@ -26,10 +30,20 @@ export async function startWorkerProxies(
   const toResource = await openResourceProxy(worker, resource, originNs);
   return {
     serviceUrl: service.url,
+    probeUrl: service.probeUrl,
+    traffic: service.traffic,
     service: service.proxies,
     resource: toResource,
     async close() {
       await Promise.all([...service.proxies, toResource].map((proxy) => proxy.close()));
     },
   };
+}
+
+/** Bytes that these proxies received on the worker's own connections. */
+export function workerBytes(
+  proxies: readonly ServiceProxy[],
+  way: Direction = 'to-server',
+): number {
+  return proxies.reduce((sum, proxy) => sum + proxy.workerBytes(way), 0);
 }

@@ -47,7 +47,7 @@ export class FencepostError extends Error {
   }
 }
 
-/** Bad flag, bad URL, bad name: nothing was touched. */
+/** Bad flag, bad URL, bad name, or an unusable worker. */
 export class UsageError extends FencepostError {
   override readonly exitCode = exitCodes.usage;
 }

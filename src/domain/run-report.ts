@@ -11,6 +11,33 @@ import type { Verdict } from './verdict.ts';
  */
 export type RunOutcome = 'passed' | 'failed' | 'inconclusive' | 'interrupted' | 'unreachable';
 
+/** Why a result is inconclusive. Documented in docs/scenarios.md. */
+export const reasonCodes = [
+  'scheduler-lag',
+  'clock-step',
+  'lease-expired',
+  'no-steady-state',
+  'step-failed',
+  'fault-not-proven',
+  'proxy-bypassed',
+  'worker-error',
+  'not-exercised',
+  'evidence-missing',
+  'control-not-violated',
+  'undo-failed',
+  'ended-early',
+  'not-started',
+] as const;
+export type ReasonCode = (typeof reasonCodes)[number];
+
+/** An attempt that was discarded because of scheduler lag or a clock step. */
+interface DiscardedAttempt {
+  /** Holds its history; relative to the run's folder. */
+  readonly folder: string;
+  readonly reasons: readonly ReasonCode[];
+  readonly problems: readonly string[];
+}
+
 export interface EvidenceReport {
   readonly source: string;
   readonly atMs?: number | undefined;
@@ -78,6 +105,10 @@ export interface ArmReport {
   readonly timeline: readonly TimelineEntry[];
   /** Why this arm proves less than it should; empty for a pass. */
   readonly problems: readonly string[];
+  /** The codes of `problems`. Absent in older reports. */
+  readonly reasons?: readonly ReasonCode[] | undefined;
+  /** Present if this execution is a retry. */
+  readonly firstAttempt?: DiscardedAttempt | undefined;
   /** Why it ended before its script did. What it saw by then is not judged: it has no invariants. */
   readonly cutShort?: string | undefined;
   readonly schedulerLagMs: number;
@@ -109,6 +140,8 @@ export interface CellReport {
   readonly seed?: string | undefined;
   readonly outcome: RunOutcome;
   readonly problems: readonly string[];
+  /** Empty unless the outcome is `inconclusive`. Absent in older reports. */
+  readonly reasons?: readonly ReasonCode[] | undefined;
   readonly main?: ArmReport | undefined;
   readonly controls: readonly ControlReport[];
 }

@@ -23,6 +23,8 @@ import {
   invariantTone,
   notApplicableLines,
   notPassed,
+  problemTexts,
+  retryLines,
   summaryText,
   survivalTable,
   unexpected,
@@ -78,6 +80,7 @@ function opening(report: RunReport): string {
   return [
     element('h1', summaryText(report), good ? 'good' : 'bad'),
     element('p', about, 'faint'),
+    ...retryLines(report).map((line) => element('p', line, 'warn')),
     lookFirst(report),
   ].join('\n');
 }
@@ -90,7 +93,7 @@ function lookFirst(report: RunReport): string {
       ...unexpected(cell).map(
         (one) => `${name}: ${one.invariant} ${verdictText(one)}: ${one.note}`,
       ),
-      ...cell.problems.map((problem) => `${name}: ${problem}`),
+      ...problemTexts(cell).map((problem) => `${name}: ${problem}`),
     ];
   });
   if (lines.length === 0) return '';

@@ -5,6 +5,8 @@ import {
   cellName,
   controlText,
   notApplicableLines,
+  problemTexts,
+  retryLines,
   shortfallText,
   summaryText,
   survivalTable,
@@ -14,7 +16,14 @@ import {
 export function renderMarkdown(report: RunReport): string {
   const cells = report.cells.map((cell) => cellText(cell, report));
   const about = `Run ${report.runId}, seed ${report.seed}, fencepost ${report.tool}.`;
-  return `# ${escapeMarkdown(summaryText(report))}\n\n${escapeMarkdown(about)}\n${[...overview(report), ...leftOut(report)].join('\n')}\n${cells.join('\n')}`;
+  return `# ${escapeMarkdown(summaryText(report))}\n\n${escapeMarkdown(about)}\n${[
+    ...overview(report),
+    ...leftOut(report),
+    ...section(
+      'Retries',
+      retryLines(report).map((line) => `- ${escapeMarkdown(line)}`),
+    ),
+  ].join('\n')}\n${cells.join('\n')}`;
 }
 
 function overview(report: RunReport): readonly string[] {
@@ -54,7 +63,7 @@ function cellText(cell: CellReport, report: RunReport): string {
         `  - ${escapeMarkdown(`${holds ? '' : 'does not hold: '}${source}: ${fact}`)}`,
     ),
   ]);
-  const problems = cell.problems.map((problem) => `- ${escapeMarkdown(problem)}`);
+  const problems = problemTexts(cell).map((problem) => `- ${escapeMarkdown(problem)}`);
   return [
     `## ${escapeMarkdown(cellName(cell, report))}: ${cell.outcome}`,
     '',

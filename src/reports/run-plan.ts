@@ -37,13 +37,16 @@ export interface PlanView {
 }
 
 /** Ends with a line break. */
-export function renderPlan(plan: PlanView): string {
+export function renderPlan(plan: PlanView, workerStarted = false): string {
+  const effects = workerStarted
+    ? 'no fault was injected; the worker command was started'
+    : 'nothing was touched';
   const lines = [
     ...plan.cells.flatMap(cellLines),
     ...plan.notApplicable.map(
       ({ scenario, column, reason }) => `not run: ${scenario} on ${column}: ${reason}`,
     ),
-    `seed ${plan.seed} · plan ${plan.hash.slice(0, 12)} · each ${plan.repeat}x · nothing was touched`,
+    `seed ${plan.seed} · plan ${plan.hash.slice(0, 12)} · each ${plan.repeat}x · ${effects}`,
   ];
   return `${lines.map(printable).join('\n')}\n`;
 }

@@ -16,6 +16,8 @@ import {
   notApplicableLines,
   notApplicableWord,
   notPassed,
+  problemTexts,
+  retryLines,
   shortfallText,
   summaryText,
   survivalTable,
@@ -33,6 +35,7 @@ export function renderRun(report: RunReport, paint: Paint): readonly string[] {
   lines.push(...withGap(overviewLines(report, paint)));
   lines.push(...withGap(leftOutLines(report, paint)));
   lines.push(...problemLines(report, paint));
+  lines.push(...retryLines(report).map((line) => paint.warn(clean(line))));
   const summary = summaryText(report);
   lines.push(report.outcome === 'passed' ? paint.good(summary) : paint.bad(summary));
   return lines;
@@ -200,7 +203,7 @@ function problemLines(report: RunReport, paint: Paint): readonly string[] {
       clean(`  ${invariant.invariant}: ${verdictText(invariant)}: ${invariant.note}`),
       ...invariant.witnessLines.map((line) => clean(`      ${line}`)),
     ]),
-    ...cell.problems.map((problem) => clean(`  ${problem}`)),
+    ...problemTexts(cell).map((problem) => clean(`  ${problem}`)),
     '',
   ]);
 }

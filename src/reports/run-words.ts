@@ -166,3 +166,21 @@ export function shortfallText({ main, controls }: CellReport): string | undefine
   const total = counts.reduce((sum, one) => sum + one, 0);
   return total === 0 ? 'none' : `${total} operations`;
 }
+
+/** One line for each execution that was retried. */
+export function retryLines(report: RunReport): readonly string[] {
+  return report.cells.flatMap((cell) =>
+    [cell.main, ...cell.controls.map(({ arm }) => arm)].flatMap((arm) =>
+      arm?.firstAttempt === undefined
+        ? []
+        : [
+            `retried ${cellName(cell, report)} (${arm.arm}) once: ${arm.firstAttempt.reasons.join(', ')}`,
+          ],
+    ),
+  );
+}
+
+/** The problems of a cell, followed by its reason codes. */
+export function problemTexts({ problems, reasons = [] }: CellReport): readonly string[] {
+  return reasons.length === 0 ? problems : [...problems, `reason codes: ${reasons.join(', ')}`];
+}

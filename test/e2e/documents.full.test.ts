@@ -5,7 +5,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readConsoleBlocks, sameOutput, type ConsoleCommand } from '../helpers/console-session.ts';
 import { blocksOf, pages, textOf, type Page } from '../helpers/documents.ts';
-import { machineWasSlow } from '../helpers/in-time.ts';
 import { readerOf, withoutServers, type Reader } from '../helpers/reader-shell.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -23,7 +22,7 @@ const sessions = pages.flatMap((page) => {
 describe.each(sessions)('the session of $name', ({ page, commands }) => {
   let results: readonly Result[] = [];
   beforeAll(async () => {
-    results = await playInTime(page, commands);
+    results = await playPage(page, commands);
   }, 300_000);
 
   test('has a result of each command', () => {
@@ -94,22 +93,12 @@ function shellCommands({ text }: Page): readonly string[] {
     .flatMap(({ lines }) => lines.join('\n').split(/(?<!\\)\n/));
 }
 
-/** Again, up to five times, where a scenario was inconclusive because this machine was too slow. */
-async function playInTime(
+async function playPage(
   page: Page,
   commands: readonly ConsoleCommand[],
 ): Promise<readonly Result[]> {
-  for (let attempt = 1; ; attempt += 1) {
-    const reader = await readerOf(page);
-    const results = await play(commands, reader).finally(() => reader.leave());
-    const tooSlow = results.some(
-      ({ exitCode, output }, at) =>
-        exitCode === 3 &&
-        commands[at]?.exitCode !== 3 &&
-        output.some((line) => machineWasSlow.test(line)),
-    );
-    if (!tooSlow || attempt === 6) return results;
-  }
+  const reader = await readerOf(page);
+  return play(commands, reader).finally(() => reader.leave());
 }
 
 const mark = '@@fencepost-documents@@';

@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { askRedis } from '../../src/lab/wire.ts';
 import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
-import { inTime } from '../helpers/in-time.ts';
 import { ownEtcd, ownSentinel, upOf, useOwnServers, writeContext } from '../helpers/own-servers.ts';
 import { until } from '../helpers/until.ts';
 
@@ -101,7 +100,7 @@ describe('an etcd cluster of the user', () => {
     const override = ['--override', 'other-clients=a test of our own'];
     const dry = await run(marked, steps, ...allowed, ...override, '--dry-run');
     expect(dry).toMatchObject({ code: 0 });
-    const ran = await inTime(() => run(marked, steps, ...allowed, ...override));
+    const ran = await run(marked, steps, ...allowed, ...override);
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
     expect(ran.stdout).toMatch(/CHANGE-LEADER +etcd-\d led before, then etcd-\d/);
     expect(await upOf(own())).toEqual([true, true, true]);
@@ -183,7 +182,7 @@ describe('Redis behind a sentinel of the user', () => {
     }
     const config = writeContext(own(), 'chaos: allowed');
     const allowed = ['--context', 'staging', '--allow', fault];
-    const ran = await inTime(() => run(config, scenario(name), ...allowed));
+    const ran = await run(config, scenario(name), ...allowed);
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
     expect(ran.stdout).toMatch(seen);
     expect((await upOf(own())).every((up) => up)).toBe(true);

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pythonWith } from '../contract/real-clients/python.ts';
+import { baseScenario, cellOf, startScenario } from '../helpers/custom-scenario.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
-import { inTime } from '../helpers/in-time.ts';
 import { useLab } from '../helpers/servers.ts';
 
 const scenarios = fileURLToPath(new URL('../../scenarios/', import.meta.url));
@@ -34,7 +34,7 @@ function run(
   const text = shipped.replace(/^worker:.*$/m, '');
   writeFileSync(file, `${text}\nworker: { command: ${command} }\n`);
   const env = { XDG_STATE_HOME: join(folder, 'state') };
-  return inTime(() => fencepost(['run', file, ...where, '--out', folder], env));
+  return fencepost(['run', file, ...where, '--out', folder], env);
 }
 
 test("kazoo's lock survives the classic, with the czxid of its node as the fence", async () => {
@@ -70,4 +70,38 @@ test('the classic is refused for a worker whose lock has no fence', async () => 
   const ran = await run('paused-holder-resumes', 'redis_py_worker.py', python, inLab('redis'));
   expect(ran.stderr).toContain('protocol redis-fenced needs "fence"');
   expect(ran.code).toBe(2);
+});
+
+describe('the kazoo worker under a delay', () => {
+  const server = useLab({ system: 'zookeeper' });
+
+  test.each([
+    ['its proxy', 'passed'],
+    ['the server', 'inconclusive'],
+  ])('connected to %s: %s', async (peer, outcome) => {
+    const python = pythonWith({ module: 'kazoo', debian: 'python3-kazoo', pypi: 'kazoo' });
+    const edit = peer === 'the server' ? `1s|zk://[^"]*|${server.target}|` : '';
+    const command = [
+      'sh',
+      '-c',
+      'sed -u "$0" | "$@"',
+      edit,
+      python,
+      join(scenarios, 'workers/kazoo_worker.py'),
+    ];
+    const steps = [
+      ...baseScenario.workers.map((worker) => ({ delay: { worker, by: '200ms' } })),
+      ...baseScenario.steps,
+    ];
+    const limits = { run: '60s', fault: '30s' };
+    const ran = await startScenario({ worker: { command }, steps, limits }, [
+      '--target',
+      server.target,
+      '-o',
+      'json',
+    ]).ended;
+    const cell = cellOf(ran);
+    expect(cell.outcome, cell.problems.join('\n')).toBe(outcome);
+    expect(cell.reasons?.includes('proxy-bypassed')).toBe(peer === 'the server');
+  });
 });

@@ -11,7 +11,6 @@ import type { RunReport } from '../../src/domain/run-report.ts';
 import { renderHtml } from '../../src/reports/run-html.ts';
 import { openBrowser, openPage } from '../helpers/browser.ts';
 import { fencepost } from '../helpers/fencepost.ts';
-import { inTime } from '../helpers/in-time.ts';
 import { HistoryBuilder } from '../helpers/history-builder.ts';
 import { hostileReport, hostileText } from '../helpers/hostile-report.ts';
 
@@ -57,7 +56,7 @@ describe('the HTML report of a run', () => {
     const summary = ['--summary', join(folder, 'summary.md')];
     const args = ['run', classic, '--lab', '--seed', '7', '--out', folder, ...summary];
     const env = { XDG_STATE_HOME: join(folder, 'state') };
-    const ran = await inTime(() => fencepost(args, env));
+    const ran = await fencepost(args, env);
     expect(ran.code, ran.stdout).toBe(0);
     const file = join(folder, 'latest', 'report.html');
     expect(ran.stderr).toMatch(/^fencepost: report in .*report\.html$/m);

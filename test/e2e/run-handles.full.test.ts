@@ -15,7 +15,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
-import { inTime } from '../helpers/in-time.ts';
 
 const classic = fileURLToPath(
   new URL('../../scenarios/paused-holder-resumes.yaml', import.meta.url),
@@ -53,7 +52,7 @@ function nothingIsLeft(): void {
 describe('fencepost run in a CI job', () => {
   test('runs every scenario of a folder, and writes a summary in Markdown', async () => {
     const summary = join(folder, 'summary.md');
-    const ran = await inTime(() => run(scenarios, '--summary', summary));
+    const ran = await run(scenarios, '--summary', summary);
     expect(ran.code, ran.stdout).toBe(0);
     expect(readFileSync(summary, 'utf8')).toMatch(
       /^# every invariant as expected[^]*## paused-holder-resumes on redis: passed/,
@@ -62,7 +61,7 @@ describe('fencepost run in a CI job', () => {
 
   test('tells its verdict where its reports cannot be written, and is no pass then', async () => {
     const full = ['--junit', '/dev/full', '--summary', '/dev/full'];
-    const ran = await inTime(() => run(scenarios, ...full));
+    const ran = await run(scenarios, ...full);
     expect(ran.stdout).toContain('every invariant as expected');
     expect(ran.stderr.match(/^fencepost: \/dev\/full could not be written: ENOSPC/gm)).toHaveLength(
       2,
@@ -74,7 +73,7 @@ describe('fencepost run in a CI job', () => {
     const mute = join(folder, 'mute.yaml');
     const text = readFileSync(classic, 'utf8').replace(/^name: .*$/m, 'name: mute');
     writeFileSync(mute, `${text}\nworker: { command: [echo, hello] }\n`);
-    const ran = await inTime(() => run(mute, classic, '-o', 'json'));
+    const ran = await run(mute, classic, '-o', 'json');
     expect(ran.code, ran.stderr).toBe(3);
     expect(outcomes.parse(JSON.parse(ran.stdout)).cells).toMatchObject([
       { outcome: 'inconclusive', problems: [expect.stringContaining('not JSON: "hello"')] },

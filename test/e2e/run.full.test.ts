@@ -16,7 +16,6 @@ import { z } from 'zod';
 import { listRecords } from '../../src/lab/records.ts';
 import { openProcessReader } from '../../src/processes/process-evidence.ts';
 import { fencepost, inShell, startFencepost, type Ran } from '../helpers/fencepost.ts';
-import { inTime } from '../helpers/in-time.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
 
@@ -40,16 +39,11 @@ function run(...args: readonly string[]): Promise<Ran> {
   return fencepost(['run', ...args], env);
 }
 
-/** A run says so when this machine could not keep up with its leases; then it is run again. */
-function runInTime(...args: readonly string[]): Promise<Ran> {
-  return inTime(() => run(...args));
-}
-
 describe('fencepost run with the classic scenario', () => {
   test('passes on throwaway servers: all held, every fault proven, both controls red', async () => {
     const out = join(folder, 'pass');
     const junit = join(folder, 'result.xml');
-    const ran = await runInTime(classic, '--lab', '--seed', '7', '--out', out, '--junit', junit);
+    const ran = await run(classic, '--lab', '--seed', '7', '--out', out, '--junit', junit);
     expect(ran.code, ran.stdout).toBe(0);
     for (const line of [
       /^paused-holder-resumes: .* seed 7$/m,
@@ -81,7 +75,7 @@ describe('fencepost run with the classic scenario', () => {
   });
 
   test('gives the same verdicts every time it is repeated', async () => {
-    const ran = await runInTime(classic, '--lab', '--repeat', '3', '-o', 'json', '--out', folder);
+    const ran = await run(classic, '--lab', '--repeat', '3', '-o', 'json', '--out', folder);
     expect(ran.code, ran.stdout).toBe(0);
     const report = z
       .object({ cells: z.array(z.object({ main: z.object({ invariants: z.array(verdict) }) })) })
@@ -94,7 +88,7 @@ describe('fencepost run with the classic scenario', () => {
   test('passes on Redis, etcd and ZooKeeper, each with a control that went red', async () => {
     const columns = ['redis', 'etcd', 'zookeeper'];
     const matrix = ['--matrix', columns.join(), '-o', 'json', '--out', folder];
-    const ran = await runInTime(classic, '--lab', ...matrix);
+    const ran = await run(classic, '--lab', ...matrix);
     expect(ran.code, ran.stdout).toBe(0);
     const control = z.object({ result: z.string() });
     const cell = z.object({
@@ -160,7 +154,7 @@ describe('fencepost run against a target of the user', () => {
   });
 
   test('leaves no key behind', async () => {
-    const ran = await runInTime(classic, '--target', server.target, '--out', folder);
+    const ran = await run(classic, '--target', server.target, '--out', folder);
     expect(ran.code, ran.stdout).toBe(0);
     const left = await fencepost(['ls', '--all', '--target', server.target, '-o', 'name'], env);
     expect(left.stdout).toBe('');

@@ -55,7 +55,10 @@ export function normalise(line: string): string {
 /** Whether the printed lines are the documented ones; a documented `…` stands for any number of lines. */
 export function sameOutput(documented: readonly string[], printed: readonly string[]): boolean {
   const pattern = documented.map(normalise);
-  const lines = printed.map(normalise);
+  // `run` reports its retries, which depend on the machine.
+  const lines = printed
+    .filter((line) => !/ once: (?:scheduler-lag|clock-step)/.test(line))
+    .map(normalise);
   const match = (at: number, line: number): boolean => {
     if (at === pattern.length) return line === lines.length;
     if (pattern[at]?.trim() === '…') {

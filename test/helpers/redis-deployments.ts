@@ -10,7 +10,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LabServer, LabTopology } from '../../src/lab/lab.ts';
 import { askRedis } from '../../src/lab/wire.ts';
 import { fencepost, type Ran } from './fencepost.ts';
-import { inTime } from './in-time.ts';
 import { accounts, onCluster, onSentinel } from './documented-accounts.ts';
 import { useLab } from './servers.ts';
 
@@ -140,7 +139,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
       });
 
       test('workers take locks through their proxies', async () => {
-        const ran = await inTime(() => run('worker', 'run', unlocksLate, '--out', folder));
+        const ran = await run('worker', 'run', unlocksLate, '--out', folder);
         expect(ran.code, ran.stdout + ran.stderr).toBe(0);
       });
 

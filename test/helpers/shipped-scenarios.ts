@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { fencepost } from './fencepost.ts';
-import { inTime } from './in-time.ts';
 
 /** Registers hooks that make and remove the folder of a file's runs. @returns it, inside tests */
 function useFolder(): () => string {
@@ -42,26 +41,15 @@ async function runOnce(
   return report.parse(JSON.parse(ran.stdout)).cells;
 }
 
-const rounds = 6;
-
 /** Registers one test a column, in which its scenarios run a few at a time. */
 export function describeScenarios(columns: Readonly<Record<string, readonly string[]>>): void {
   const folder = useFolder();
   test.each(Object.entries(columns))(
     'the scenarios of %s pass, each with its faults proven and a violation seen',
     async (column, names) => {
-      let left = names;
-      let told: readonly string[] = [];
-      // A machine that is too busy for a lease makes a run inconclusive: that one is made again.
-      for (let round = 1; round <= rounds && left.length > 0; round += 1) {
-        const cells = await runOnce(left, column, folder());
-        const open = cells.filter(({ outcome }) => outcome !== 'passed');
-        left = open.map(({ scenario }) => scenario);
-        told = open.flatMap(({ scenario, problems }) =>
-          problems.map((one) => `${scenario}: ${one}`),
-        );
-      }
-      expect(left, told.join('\n')).toEqual([]);
+      const cells = await runOnce(names, column, folder());
+      expect(cells.filter(({ outcome }) => outcome !== 'passed')).toEqual([]);
+      expect(cells).toHaveLength(names.length);
     },
   );
 }
@@ -77,7 +65,7 @@ export function describeFaultScenarios(rows: readonly FaultRow[]): void {
     async (name, column, evidence) => {
       const env = { XDG_STATE_HOME: join(folder(), 'state') };
       const args = ['run', scenarioFile(name), '--lab', '--matrix', column, '--out', folder()];
-      const ran = await inTime(() => fencepost(args, env));
+      const ran = await fencepost(args, env);
       expect(ran.code, ran.stdout + ran.stderr).toBe(0);
       expect(ran.stdout).toMatch(evidence);
       expect(ran.stdout).toContain('every fault proven');

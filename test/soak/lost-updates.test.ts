@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { fencepost } from '../helpers/fencepost.ts';
-import { machineWasSlow } from '../helpers/in-time.ts';
 
 const seeds = 20;
 let folder: string;
@@ -36,7 +35,7 @@ const run = z.object({
   ),
 });
 
-/** Verdicts on the last update by seed; a round in which this machine was too slow has none. */
+/** Verdicts on the last update by seed. */
 async function verdictsOf(name: string, seed: number): Promise<ReadonlyMap<string, string>> {
   const file = fileURLToPath(new URL(`../../scenarios/${name}.yaml`, import.meta.url));
   const args = ['--lab', '--repeat', String(seeds), '--vary-seed', '--seed', `${name}-${seed}`];
@@ -45,13 +44,13 @@ async function verdictsOf(name: string, seed: number): Promise<ReadonlyMap<strin
     { XDG_STATE_HOME: join(folder, 'state') },
   );
   const { cells } = run.parse(JSON.parse(ran.stdout));
-  const sound = cells.filter(({ problems }) => !machineWasSlow.test(problems.join()));
-  for (const { main } of sound) {
+  expect(cells.flatMap(({ problems }) => problems)).toEqual([]);
+  for (const { main } of cells) {
     const pause = main.faults.find(({ fault }) => fault === 'pause');
     expect((pause?.endedAtMs ?? 0) - (pause?.beganAtMs ?? 0)).toBeGreaterThan(5000);
   }
   return new Map(
-    sound.map(({ seed: own, main }) => [
+    cells.map(({ seed: own, main }) => [
       own,
       main.invariants.find(({ invariant }) => invariant === 'last-update-kept')?.verdict ?? '',
     ]),
@@ -62,9 +61,7 @@ test.each([
   ['lost-update', 'violated'],
   ['lost-update-refused', 'held'],
 ])(`%s: the last update is %s with each of ${seeds} seeds`, async (name, verdict) => {
-  const found = new Map<string, string>();
-  for (let round = 1; found.size < seeds; round += 1) {
-    for (const [seed, one] of await verdictsOf(name, round)) found.set(seed, one);
-  }
+  const found = await verdictsOf(name, 1);
+  expect(found.size).toBe(seeds);
   expect([...found].filter(([, one]) => one !== verdict)).toEqual([]);
 });

@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { askRedis } from '../../src/lab/wire.ts';
 import { fencepost } from '../helpers/fencepost.ts';
-import { inTime } from '../helpers/in-time.ts';
 import { ownSentinel, upOf, useOwnServers, writeContext } from '../helpers/own-servers.ts';
 
 const own = useOwnServers(ownSentinel);
@@ -24,7 +23,7 @@ test('primary-crashes passes on servers of the user, and all of them serve after
     FENCEPOST_CONFIG: writeContext(own(), 'chaos: allowed'),
   };
   const allowed = ['--context', 'staging', '--allow', 'crash-primary', '--out', folder];
-  const ran = await inTime(() => fencepost(['run', scenario, ...allowed], env));
+  const ran = await fencepost(['run', scenario, ...allowed], env);
   rmSync(folder, { recursive: true });
   expect(ran.code, ran.stdout + ran.stderr).toBe(0);
   expect((await upOf(own())).every((up) => up)).toBe(true);

@@ -1,6 +1,6 @@
 /**
  * Every shipped scenario twenty times: what it shows once it must show every time, its control red
- * in each. A round in which this machine was too slow for the lease says nothing, and is made again.
+ * in each.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { fencepost } from '../helpers/fencepost.ts';
 import { pythonWith } from '../contract/real-clients/python.ts';
-import { machineWasSlow } from '../helpers/in-time.ts';
 
 const repeat = 20;
 
@@ -78,10 +77,7 @@ async function passes(
     PATH: [dirname(python), process.env.PATH].join(delimiter),
   });
   const { cells } = report.parse(JSON.parse(ran.stdout));
-  const wrong = cells.filter(
-    ({ outcome, problems }) =>
-      outcome !== 'passed' && !(outcome === 'inconclusive' && machineWasSlow.test(problems.join())),
-  );
+  const wrong = cells.filter(({ outcome }) => outcome !== 'passed');
   expect(wrong, ran.stderr).toEqual([]);
   const passed = cells.filter(({ outcome }) => outcome === 'passed');
   return new Map(
@@ -91,22 +87,9 @@ async function passes(
 
 test.each(groups)(
   `$column: $told pass ${repeat} times each, and never give another verdict`,
-  async ({ column, names, told }) => {
-    const missing = new Map(names.map((name) => [name, repeat]));
-    let slow = 0;
-    while (missing.size > 0) {
-      // Those that miss equally many go together.
-      const times = Math.max(...missing.values());
-      const due = [...missing].filter(([, left]) => left === times).map(([name]) => name);
-      for (const [name, passed] of await passes(due, column, times)) {
-        slow += times - passed;
-        if (passed === times) missing.delete(name);
-        else missing.set(name, times - passed);
-      }
-    }
-    process.stdout.write(
-      `${column}: ${told} passed ${repeat} times each; ` +
-        `${slow} rounds made again on a slow machine\n`,
+  async ({ column, names }) => {
+    expect(await passes(names, column, repeat)).toEqual(
+      new Map(names.map((name) => [name, repeat])),
     );
   },
   3 * 3_600_000,

@@ -1,6 +1,6 @@
 /** Faults of a worker's ways that may be aimed at some of the independent servers: `servers: [4, 5]`. */
 import { z } from 'zod';
-import type { WorkerProxy } from '../proxy.ts';
+import type { ServiceProxy } from '../proxy.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
 
 /** Servers by their number in the target. Options are plain values: it travels as `4,5`. */
@@ -22,7 +22,7 @@ export function cannotAim(
 }
 
 /** The worker's proxies that it concerns: to the servers it names, or to all. */
-export function aimedProxies({ proxies, options }: FaultContext): readonly WorkerProxy[] {
+export function aimedProxies({ proxies, options }: FaultContext): readonly ServiceProxy[] {
   const { servers } = options;
   if (servers === undefined) return proxies.service;
   const numbers = String(servers).split(',').map(Number);

@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Evidence } from '../../domain/evidence.ts';
 import type { Direction, WorkerProxy } from '../proxy.ts';
+import { workerBytes } from '../worker-proxies.ts';
 import { aimedProxies, cannotAim, serversOption } from './aimed-servers.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { openProbe, type Probe } from './probe.ts';
@@ -54,6 +55,7 @@ export function createCut(
     options: z.strictObject({ way: z.enum([...ways, 'both']).optional(), ...serversOption }),
     kind: 'lasting',
     silences: false,
+    needsProxies: true,
     unavailable: cannotAim,
     undo: 'bytes pass again, connections that lost some are closed; by the reaper: SIGKILL',
     begin: (context) => beginCut(context, cutter, patience),
@@ -256,7 +258,7 @@ class Probing {
 
 /** A worker that went round its proxies would not feel the cut. */
 async function usedEvidence({ worker, proxies, observer, nowNs }: FaultContext): Promise<Evidence> {
-  const bytes = proxies.service.reduce((sum, one) => sum + one.counters('to-server').bytesIn, 0);
+  const bytes = workerBytes(proxies.service);
   const ours = proxies.service.flatMap((one) => one.upstreamAddresses());
   const seen = await observer.clientAddresses();
   const strangers = seen === undefined ? [] : ours.filter((address) => !seen.includes(address));

@@ -9,6 +9,7 @@ import { parseDuration } from '../../domain/duration.ts';
 import type { Evidence } from '../../domain/evidence.ts';
 import { waitShape } from '../../files/shapes.ts';
 import type { Direction, WorkerProxy } from '../proxy.ts';
+import { workerBytes } from '../worker-proxies.ts';
 import { aimedProxies, cannotAim, serversOption } from './aimed-servers.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { openProbe, type Probe } from './probe.ts';
@@ -54,6 +55,7 @@ export function createDelay(delayer: Delayer = byProxy, patience = byDefault): F
     }),
     kind: 'lasting',
     silences: false,
+    needsProxies: true,
     unavailable: cannotAim,
     undo: 'what comes from then on passes at once; by the reaper: SIGKILL',
     begin: (context) => beginDelay(context, delayer, patience),
@@ -78,6 +80,7 @@ async function beginDelay(
     for (const proxy of service) for (const way of late) delayer(proxy, way, 0);
   };
   const asking = new Asking(probe, service);
+  const traffic = trackTraffic(context, late);
   try {
     await context.willDo(`what goes ${late.join(' and ')} of worker ${worker.id} held up`, {
       type: 'ends-with-run',
@@ -94,7 +97,7 @@ async function beginDelay(
     throw error;
   }
   const end = async (): Promise<readonly Evidence[]> => {
-    const waiting = asking.waitingEvidence(context, late);
+    const waiting = [...asking.waitingEvidence(context, late), traffic()];
     const answered = [...asking.tookMs];
     lift();
     await asking.stop();
@@ -109,6 +112,21 @@ async function beginDelay(
   };
   const evidence = asking.waitingEvidence(context, late);
   return { target: worker.id, evidence, end: endOnce(end) };
+}
+
+/** Counts from now. The probe shows that the proxy delays; this shows that the worker was affected. */
+function trackTraffic(context: FaultContext, delayed: readonly Direction[]): () => Evidence {
+  const { worker, nowNs } = context;
+  const total = (): number =>
+    delayed.reduce((sum, way) => sum + workerBytes(aimedProxies(context), way), 0);
+  const before = total();
+  return () => ({
+    source: `proxies of ${worker.id}`,
+    atNs: nowNs(),
+    fact: `${total() - before} bytes were delayed on the worker's own connections`,
+    proves: `the delay affected worker ${worker.id}`,
+    holds: total() > before,
+  });
 }
 
 /** Asks one question after the other, and sees what waits in the proxies meanwhile. */

@@ -13,6 +13,7 @@ import {
   type FaultContext,
   type FaultPlace,
 } from './fault.ts';
+import { workerBytes } from '../worker-proxies.ts';
 import { untilTrue } from './until-true.ts';
 
 /** How the worker is told; tests break it to see that the evidence notices. */
@@ -35,6 +36,7 @@ export function createExhaustPool(tell: PoolExhauster = byMessage): Fault {
     options: z.strictObject({}),
     kind: 'lasting',
     silences: false,
+    needsProxies: true,
     undo: 'connections are free again; by the reaper: SIGKILL',
     honour: 'exhaust-pool',
     unavailable,
@@ -56,8 +58,7 @@ async function beginExhaustion(context: FaultContext, tell: PoolExhauster): Prom
   tell(worker, true);
   // One question and its answer: what the worker sent before it was told has left by now.
   await worker.checkClock(2000);
-  const sent = (): number =>
-    proxies.service.reduce((sum, proxy) => sum + proxy.counters('to-server').bytesIn, 0);
+  const sent = (): number => workerBytes(proxies.service);
   const [sentBefore, sinceMs, sinceNs] = [sent(), performance.now(), process.hrtime.bigint()];
   const waiting = new Set<string>();
   let beats = 0;

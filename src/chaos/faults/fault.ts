@@ -97,6 +97,8 @@ export interface Fault {
   readonly kind: 'lasting' | 'instant';
   /** A worker under it does nothing: no step may address it until the fault has ended. */
   readonly silences: boolean;
+  /** Its effect or its evidence depends on the worker using its proxies to the lock service. */
+  readonly needsProxies?: boolean;
   /** What undoes it, for plans. */
   readonly undo: string;
   /** Acts on the servers, of which there must be so many; each arm has its own. */

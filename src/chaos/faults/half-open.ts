@@ -32,6 +32,7 @@ export function createHalfOpen(broken: Partial<Halver> = {}): Fault {
     options: z.strictObject({}),
     kind: 'lasting',
     silences: false,
+    needsProxies: true,
     undo: 'what is left of them is closed: the worker is told; by the reaper: SIGKILL',
     begin: (context) => beginHalfOpen(context, { ...byProxy, ...broken }),
   };

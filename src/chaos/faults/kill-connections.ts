@@ -30,6 +30,7 @@ export function createKillConnections(kill: ConnectionKiller = byCommand): Fault
     options: z.strictObject({}),
     kind: 'instant',
     silences: false,
+    needsProxies: true,
     unavailable: ({ protocol }: FaultPlace) =>
       protocol.family === 'redis' ? undefined : 'only Redis closes connections on request',
     live: () => [],

@@ -28,7 +28,7 @@ export async function openProbe(context: FaultContext, requestTimeoutMs: number)
       cause,
       definite: true,
     });
-  const target = parseTarget(proxies.serviceUrl);
+  const target = parseTarget(proxies.probeUrl);
   const clientName = `fencepost-probe-${worker.id}`;
   const client = await protocol
     .connect({ target, requestTimeoutMs, clientName, mutation: undefined })

@@ -9,6 +9,7 @@ import { z } from 'zod';
 import type { Evidence } from '../../domain/evidence.ts';
 import { openProcessReader, type ProcessFacts } from '../../processes/process-evidence.ts';
 import type { WorkerHandle } from '../worker.ts';
+import { workerBytes } from '../worker-proxies.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 
@@ -46,6 +47,7 @@ export function createStarve(broken: Partial<Starver> = {}, beginMs = 2000): Fau
     options: z.strictObject({}),
     kind: 'lasting',
     silences: true,
+    needsProxies: true,
     undo: 'the event loop is let go; by the reaper: SIGKILL',
     honour: 'starve',
     begin: (context) => beginStarve(context, starver, beginMs),
@@ -118,7 +120,7 @@ function cpuMs(group: readonly ProcessFacts[]): number {
 }
 
 function bytesToServers({ proxies }: FaultContext): number {
-  return proxies.service.reduce((sum, proxy) => sum + proxy.counters('to-server').bytesIn, 0);
+  return workerBytes(proxies.service);
 }
 
 /** Alive, not stopped, and at work: what tells it from a pause and from a crash. */

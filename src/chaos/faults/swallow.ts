@@ -53,6 +53,7 @@ export function createSwallow(
     options: z.strictObject({ of: z.enum(operations), nth: z.int().min(1).max(1000).optional() }),
     kind: 'lasting',
     silences: false,
+    needsProxies: true,
     undo: 'the next ones pass; by the reaper: SIGKILL',
     unavailable: notAimed,
     begin: (context) => beginSwallow(context, what, swallower),

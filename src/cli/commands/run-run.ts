@@ -5,13 +5,13 @@ import { permittedMs } from '../../chaos/live-permission.ts';
 import { planFileText, requireSamePlan } from '../../chaos/plan-file.ts';
 import { rehearse } from '../../chaos/rehearsal.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../chaos/run-folder.ts';
-import type { Progress, RunContext } from '../../chaos/run-request.ts';
+import type { Progress, RunContext, RunRequest } from '../../chaos/run-request.ts';
 import { planScenarios, runScenarios } from '../../chaos/runner.ts';
 import type { RunPlan } from '../../chaos/plan.ts';
 import { shrinkFailing, type Shrinking } from '../../chaos/shrink-run.ts';
 import { exitCodes, type ExitCode } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run-report.ts';
-import { Secret } from '../../domain/target.ts';
+import { Secret, type Target } from '../../domain/target.ts';
 import { checkResourceUrl } from '../../resources/resource-url.ts';
 import { toJsonText } from '../../reports/json.ts';
 import { renderPlan } from '../../reports/run-plan.ts';
@@ -47,10 +47,7 @@ export async function run(
   const plan = await planScenarios(request);
   if (chosen.played !== undefined) requireSamePlan(options.plan ?? '', chosen.played, plan);
   const permitted = await askTarget(site, request.scenarios, plan, options, io);
-  if (options.dryRun === true) {
-    const found = target === undefined ? [] : await rehearse(request, target, io.env, io.signal);
-    return printPlan(plan, found, options, io);
-  }
+  if (options.dryRun === true) return dryRun(plan, request, target, options, io);
   await requireCleanJournals(io.env);
   const runId = newRunId(new Date());
   const folder = makeRunFolder(options.out, runId);
@@ -87,14 +84,22 @@ export async function run(
   }
 }
 
-async function printPlan(
+async function dryRun(
   plan: RunPlan,
-  found: readonly string[],
+  request: RunRequest,
+  target: Target | undefined,
   { output }: RunOptions,
   io: Io,
 ): Promise<ExitCode> {
+  const found = target === undefined ? [] : await rehearse(request, target, io.env, io.signal);
+  const workerStarted =
+    target !== undefined &&
+    request.scenarios.some(
+      ({ name, worker }) =>
+        worker !== undefined && plan.cells.some(({ scenario }) => scenario === name),
+    );
   for (const line of found) io.err(`fencepost: ${line}\n`);
-  await io.out(output === 'json' ? `${toJsonText(plan)}\n` : renderPlan(plan));
+  await io.out(output === 'json' ? `${toJsonText(plan)}\n` : renderPlan(plan, workerStarted));
   return exitCodes.ok;
 }
 
@@ -114,6 +119,7 @@ function tellingOn(
       tell(step, nameOf(step, several), progress, io);
     },
     onNote: (note) => {
+      progress.clear();
       io.err(`fencepost: ${note}\n`);
     },
   };

@@ -23,7 +23,7 @@ interface Store {
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-const stores: Readonly<Record<LabSystem, Store>> = {
+const stores: Readonly<Record<Exclude<LabSystem, 'postgres'>, Store>> = {
   redis: {
     write: async (port) => {
       expect(await askRedis(port, [['SET', 'kept', '1']])).toContain('+OK');

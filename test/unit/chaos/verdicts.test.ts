@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { retryReasons } from '../../../src/chaos/scheduling.ts';
 import {
   cellOutcome,
   controlProblems,
@@ -7,7 +9,12 @@ import {
   judgeControl,
   runExitCode,
 } from '../../../src/chaos/verdicts.ts';
-import type { ArmReport, ControlReport, InvariantReport } from '../../../src/domain/run-report.ts';
+import {
+  reasonCodes,
+  type ArmReport,
+  type ControlReport,
+  type InvariantReport,
+} from '../../../src/domain/run-report.ts';
 import type { Verdict } from '../../../src/domain/verdict.ts';
 
 function invariant(verdict: Verdict, expected: Verdict = 'held'): InvariantReport {
@@ -139,5 +146,22 @@ describe('the exit code', () => {
     expect(joinOutcomes([])).toBe('inconclusive');
     expect(joinOutcomes([{ outcome: 'passed' }, { outcome: 'inconclusive' }])).toBe('inconclusive');
     expect(joinOutcomes([{ outcome: 'unreachable' }, { outcome: 'failed' }])).toBe('failed');
+  });
+});
+
+describe('reason codes', () => {
+  const retried = (verdict: Verdict): readonly string[] =>
+    reasonCodes.flatMap((code) =>
+      retryReasons({ ...arm(invariant(verdict)), reasons: [code] }, undefined),
+    );
+
+  test('only lag and a clock step cause a retry, and never after a violation', () => {
+    expect(retried('held')).toEqual(['scheduler-lag', 'clock-step']);
+    expect(retried('violated')).toEqual([]);
+  });
+
+  test('are all documented', () => {
+    const page = readFileSync(new URL('../../../docs/scenarios.md', import.meta.url), 'utf8');
+    expect(reasonCodes.filter((code) => !page.includes(`| \`${code}\``))).toEqual([]);
   });
 });

@@ -1,0 +1,54 @@
+/** Small scenarios that a test writes itself. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished } from 'vitest';
+import { runReportShape } from '../../src/chaos/run-report-schema.ts';
+import type { CellReport } from '../../src/domain/run-report.ts';
+import { startFencepost, type Ran, type Running } from './fencepost.ts';
+
+/** Passes as it is: A's late write is rejected, and accepted in the control. */
+export const baseScenario = {
+  name: 'custom',
+  title: 'Custom',
+  version: 1,
+  protocol: 'fenced',
+  lock: { name: 'job', lease: '10s', renew: 'off' },
+  resource: { kind: 'orders' },
+  workers: ['A', 'B'],
+  steps: [
+    { A: 'acquire' },
+    { A: 'release' },
+    { B: 'acquire' },
+    { B: { write: 'note' } },
+    { A: { write: 'note' }, expect: { accepted: false } },
+    { B: 'release' },
+  ],
+  invariants: ['no-stale-write-accepted'],
+  controls: [{ mutate: 'resource-accepts-any', expect: { 'no-stale-write-accepted': 'violated' } }],
+};
+
+/** Starts `run` on the base scenario with `changes`, in a folder that is removed after the test. */
+export function startScenario(
+  changes: object,
+  args: readonly string[],
+): Running & { readonly folder: string } {
+  const folder = mkdtempSync(join(tmpdir(), 'fencepost-custom-'));
+  onTestFinished(() => {
+    rmSync(folder, { recursive: true });
+  });
+  const file = join(folder, 'scenario.yaml');
+  writeFileSync(file, JSON.stringify({ ...baseScenario, ...changes }));
+  return {
+    folder,
+    ...startFencepost(['run', file, '--out', folder, ...args], { XDG_STATE_HOME: folder }),
+  };
+}
+
+/** The first cell of a run with `-o json`. */
+export function cellOf({ stdout, stderr }: Ran): CellReport {
+  expect(stdout, stderr).not.toBe('');
+  const [cell] = runReportShape.parse(JSON.parse(stdout)).cells;
+  if (cell === undefined) throw new Error(`nothing ran: ${stderr}`);
+  return cell;
+}
