@@ -204,6 +204,6 @@ export interface BackendOptions {
   readonly conventions?: OwnConventions;
   /** Globs over ids: records are read in these conventions only. Undefined: in all. */
   readonly onlyConventions?: readonly string[];
-  /** Names that make a plain record a lock. Default `*lock*`, `*mutex*`, `*lease*`, `*leader*`. */
+  /** Names that make a plain record a lock. Default: the words lock, mutex, lease and leader. */
   readonly lockPatterns?: readonly string[];
 }

@@ -9,7 +9,7 @@ export function addRecordOptions(command: Command): Command {
     .addOption(
       new Option('--pattern <glob>', 'names that make a plain string a lock (repeatable)')
         .argParser(listValue)
-        .default(undefined, '*lock*, *mutex*, *lease*, *leader*'),
+        .default(undefined, 'the words lock, mutex, lease, leader'),
     )
     .addOption(
       new Option(

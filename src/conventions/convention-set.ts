@@ -7,8 +7,9 @@ import { UsageError } from '../domain/errors.ts';
 import { defaultLockPatterns, globMatcher } from '../domain/glob.ts';
 import type { ConventionId } from '../domain/lock.ts';
 import { nearestName } from '../domain/nearest.ts';
-import { stringToText, type Text } from '../domain/text.ts';
+import { stringToText } from '../domain/text.ts';
 import type { EtcdConvention, RedisConvention, ZooKeeperConvention } from './convention.ts';
+import { lockNameTest, type LockNameTest } from './lock-names.ts';
 
 /** Conventions that a team describes in a file, by system. */
 export interface OwnConventions {
@@ -35,7 +36,7 @@ export class ConventionSet<
   /** Globs over the names that make a plain record a lock. */
   readonly lockPatterns: readonly string[];
   /** Whether its name makes a plain record a lock. */
-  readonly isLockName: (name: Text) => boolean;
+  readonly isLockName: LockNameTest;
 
   /**
    * @param only globs over ids; undefined: all. What must never be released stays in, so that it
@@ -49,7 +50,7 @@ export class ConventionSet<
     lockPatterns: readonly string[] = defaultLockPatterns,
   ) {
     this.lockPatterns = lockPatterns;
-    this.isLockName = globMatcher(lockPatterns);
+    this.isLockName = lockNameTest(lockPatterns);
     const fits = globMatcher(only ?? ['*']);
     const isIn = ({ id, forbidden }: C): boolean =>
       forbidden !== undefined || fits(stringToText(id));
@@ -60,8 +61,8 @@ export class ConventionSet<
   }
 
   /** As `isLockName`, for a query that may have patterns of its own. */
-  lockNames(patterns: readonly string[] | undefined): (name: Text) => boolean {
-    return patterns === undefined ? this.isLockName : globMatcher(patterns);
+  lockNames(patterns: readonly string[] | undefined): LockNameTest {
+    return patterns === undefined ? this.isLockName : lockNameTest(patterns);
   }
 
   /**

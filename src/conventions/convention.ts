@@ -247,7 +247,16 @@ export interface RedisSiblingRequest {
   readonly what: 'key' | 'channel' | 'blocked';
 }
 
+/** A match that rests only on a shape that ordinary data can have too. */
+export interface ShapeOnly {
+  /** The confidence that `matches` returns for it. Lowered unless the name or the TTL supports it. */
+  readonly confidence: Confidence;
+  /** The longest TTL that suggests a lease. Default: one hour. */
+  readonly maxTtlMs?: number;
+}
+
 export interface RedisConvention extends ConventionBase<RedisRecord> {
+  readonly shapeOnly?: ShapeOnly;
   /** Types this layout can have; anything else is `wrong-type` even when forced. */
   readonly types: readonly RedisType[];
   /**
@@ -281,6 +290,8 @@ export interface RedisConvention extends ConventionBase<RedisRecord> {
 export interface EtcdConvention extends ConventionBase<EtcdRecord> {
   /** `prefix`: contenders under `name/`; `key`: exactly one key. */
   readonly layout: 'prefix' | 'key';
+  /** Service registrations have the same shape: only the name distinguishes them. */
+  readonly resemblesRegistration?: true;
   /** What a plan of a forced release says of this layout. */
   readonly warnings?: readonly string[];
 }

@@ -27,6 +27,7 @@ export function handlePlace(value: Text): Known<OwnerPlace> {
 export const distributedLockMutex = stringLock({
   id: 'distributed-lock-mutex',
   title: 'DistributedLock mutex',
+  shapeOnly: { confidence: 'high' },
   renewal: everyThird,
   recognises: '<name> → <machine>_<pid>_<32 hex>',
   matches: (value) => (isHandle(value) ? 'high' : undefined),

@@ -22,6 +22,7 @@ export const etcdConcurrency: EtcdConvention = {
 export const etcdElection: EtcdConvention = {
   id: 'etcd-election',
   title: 'etcd concurrency election',
+  resemblesRegistration: true,
   renewal: everyThird,
   recognises: '<name>/<lease id> → proposal: Go concurrency, etcdctl elect',
   system: 'etcd',

@@ -30,6 +30,7 @@ const watched: Waiters = {
 export const etcd3Lock: EtcdConvention = {
   id: 'etcd3-lock',
   title: 'etcd3 (npm) lock',
+  resemblesRegistration: true,
   renewal: everyThird,
   recognises: '<name>, empty, on a lease',
   system: 'etcd',

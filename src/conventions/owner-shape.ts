@@ -6,6 +6,7 @@ import type { OwnerPlace } from '../domain/holder.ts';
 import { known, unknown, type Known } from '../domain/known.ts';
 import type { LockNote } from '../domain/lock.ts';
 import { stringToText, type Text } from '../domain/text.ts';
+import { payloadOf } from './serialized.ts';
 
 /** What a random token never is, and other layouts write for every holder alike. */
 const constants: readonly (readonly [RegExp, string])[] = [
@@ -19,7 +20,7 @@ const anyConstant = new RegExp(constants.map(([shape]) => shape.source).join('|'
 
 /** A number or a document: what a cache or a counter holds, and no token does. */
 export function looksLikeData(value: Text): boolean {
-  return /^(?:[[{]|[+-]?\d+(?:\.\d+)?$)/.test(value);
+  return /^(?:[[{<]|[+-]?\d+(?:\.\d+)?$)/.test(value);
 }
 
 /**
@@ -27,6 +28,28 @@ export function looksLikeData(value: Text): boolean {
  * A word, a host name, a number, a time or a JSON document may be the same for the next holder.
  */
 export function weakness(value: Text): string | undefined {
+  const payload = payloadOf(value);
+  if (payload === undefined) return textWeakness(value);
+  return payload.hasRandomBytes || payload.strings.some(isEmbeddedToken)
+    ? undefined
+    : 'is serialized data with no recognizable random token';
+}
+
+/** A few bytes of framing may be printable and stick to the text, even to a number. */
+function isEmbeddedToken(text: string): boolean {
+  return !/^\D{0,3}[\d.]+\D{0,3}$/.test(text) && textWeakness(text) === undefined;
+}
+
+/** Whether the value could identify a holder: a token, `worker-3`, `host:4711` or a pod name. */
+export function looksLikeOwner(value: Text): boolean {
+  if (value.length > 128 || looksLikeData(value) || /^(?:user|player)/i.test(value)) return false;
+  return processName.test(value) || weakness(value) === undefined;
+}
+
+const processName =
+  /^[a-z][\w.-]*-[a-z]*\d[\w.-]*$|^[\w.-]+:\d{4,}$|^[a-z]+\d[\da-f]*$|^\d+@|^(?:node|worker|host|pod|server|instance)/;
+
+function textWeakness(value: string): string | undefined {
   if (anyConstant.test(value)) {
     return constants.find(([shape]) => shape.test(value))?.[1] ?? 'is a constant';
   }
@@ -48,20 +71,17 @@ export function sharedOwnerNote(compared: string): LockNote {
 /**
  * A UUID, or a run of twelve characters with the mix that generated ids have: four digits, or
  * capitals among small letters. Hyphens end a run: `app-7d4b9c6f5-x2x9z` names a pod, not a grant.
- * Bytes that are no text (`\xNN`) are random bytes.
  */
-function hasRandomRun(value: Text): boolean {
+function hasRandomRun(value: string): boolean {
   if (value.length < 16) return false;
   // Asked for each of a million values: what cannot match is not tried.
   if (value.includes('-') && uuid.test(value)) return true;
-  if (value.includes('\\') && rawBytes.test(value)) return true;
   return (value.match(longRun) ?? []).some(
     (run) => fourDigits.test(run) || (mixedCase.test(run) && (run.length >= 20 || /\d/.test(run))),
   );
 }
 
 const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/i;
-const rawBytes = /(?:\\x[0-9a-f]{2}.*?){4}/;
 const longRun = /[A-Za-z0-9+/_=]{12,}/g;
 const fourDigits = /(?:\d[^\d]*){4}/;
 const mixedCase = /[A-Z].*[a-z].*[A-Z]|[a-z].*[A-Z].*[a-z]/;

@@ -144,6 +144,8 @@ const celeryOnce = stringLock({
 const redisPy = stringLock({
   id: 'redis-py',
   title: 'redis-py lock',
+  // Often taken for the whole run of a job, because the library does not renew.
+  shapeOnly: { confidence: 'medium', maxTtlMs: 86_400_000 },
   recognises: '<name> → time-based uuid in hex',
   matches: shaped('uuid1-hex', 'medium'),
   ...timeToken,
@@ -165,6 +167,7 @@ const nodeRedlock = stringLock({
 const redsync = stringLock({
   id: 'redsync',
   title: 'redsync mutex',
+  shapeOnly: { confidence: 'medium' },
   recognises: '<name> → 24 base64 characters that end in ==',
   matches: shaped('base64-16', 'medium'),
   warnings: [
@@ -177,6 +180,7 @@ const redsync = stringLock({
 const bsmRedislock = stringLock({
   id: 'bsm-redislock',
   title: 'bsm/redislock lock',
+  shapeOnly: { confidence: 'medium' },
   recognises: '<name> → 22 url-safe base64 characters, perhaps metadata',
   matches(value) {
     if (!beginsWithToken(value)) return undefined;

@@ -33,7 +33,12 @@ export const redissonPermits: RedisConvention = {
   matches(record): Confidence | undefined {
     const [first] = record.members ?? [];
     if (first?.score === undefined || nameOf(record.key) === undefined) return undefined;
-    return textToBytes(first.member).length === 16 ? 'high' : 'medium';
+    const { member } = first;
+    if (textToBytes(member).length === 16) return 'high';
+    // Applications keep their own deadlines in sorted sets of this name too.
+    return /^[0-9a-f]{32}$/.test(member) || /permit|semaphore/i.test(record.key + member)
+      ? 'medium'
+      : 'low';
   },
   siblings: ({ key }) => {
     const name = nameOf(key) ?? key;

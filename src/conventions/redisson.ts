@@ -30,6 +30,7 @@ const latchPrefix = 'redisson_unlock_latch';
 export const redisson: RedisConvention = {
   id: 'redisson',
   title: 'Redisson lock',
+  shapeOnly: { confidence: 'medium', maxTtlMs: Infinity },
   renewal: redissonWatchdog,
   recognises: '<name>, hash: <uuid>:<thread> → holds',
   wakes: 'PUBLISH redisson_lock__channel:{<name>} 0; of a fair queue its head',

@@ -19,6 +19,7 @@ const olderParts = ['QUEUED', 'PRIMED', 'INFO'];
 export const sidekiqUniqueJobs: RedisConvention = {
   id: 'sidekiq-unique-jobs',
   title: 'sidekiq-unique-jobs lock',
+  shapeOnly: { confidence: 'medium' },
   recognises: '<digest>:LOCKED, hash of job ids',
   system: 'redis',
   types: ['hash'],

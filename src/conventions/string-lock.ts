@@ -7,7 +7,7 @@ import type { OwnerPlace, Waiters } from '../domain/holder.ts';
 import { known, unknown, valueOf, type Known } from '../domain/known.ts';
 import type { Confidence, ConventionId, LockNote } from '../domain/lock.ts';
 import type { Text } from '../domain/text.ts';
-import type { Decoded, RedisConvention, RedisHold, RedisRecord } from './convention.ts';
+import type { Decoded, RedisConvention, RedisHold, RedisRecord, ShapeOnly } from './convention.ts';
 import { placeInValue, weakness } from './owner-shape.ts';
 import type { RenewalSchedule } from './renewal.ts';
 
@@ -17,6 +17,7 @@ export interface StringLayout {
   /** As in `RedisConvention`, and so is `wakes`. */
   readonly recognises: string;
   readonly wakes?: string;
+  readonly shapeOnly?: ShapeOnly;
   readonly renewal?: RenewalSchedule;
   matches(value: Text, key: Text): Confidence | undefined;
   /** What names the owner in the value, where that is not all of it; undefined: nothing does. */
@@ -49,6 +50,7 @@ export function stringLock(layout: StringLayout): RedisConvention {
     recognises: layout.recognises,
     ...(layout.wakes === undefined ? {} : { wakes: layout.wakes }),
     ...(layout.renewal === undefined ? {} : { renewal: layout.renewal }),
+    ...(layout.shapeOnly === undefined ? {} : { shapeOnly: layout.shapeOnly }),
     system: 'redis',
     types: ['string'],
     matches: ({ value, key }) => (value === undefined ? undefined : layout.matches(value, key)),

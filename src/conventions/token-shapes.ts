@@ -27,6 +27,7 @@ const urlBase64 = /^[A-Za-z0-9_-]{21}[AQgw]$/;
 const urlBase64Head = /^[A-Za-z0-9_-]{21}[AQgw]/;
 const base64Of18 = /^[A-Za-z0-9+/]{24}$/;
 const alphanumeric = /^[A-Za-z0-9]+$/;
+const words = /^[A-Z]?[a-z]{2,}(?:[_-]?[A-Z][a-z]{3,}|[_-][a-z]{3,})*\d*$/;
 
 type Rule = readonly [shape: TokenShape, fits: (value: string) => boolean];
 
@@ -76,5 +77,5 @@ function isRandomWord(value: string): boolean {
 
 /** Capitals and small letters: a number, a word or a hex id is not. */
 function isMixed(value: string): boolean {
-  return /[A-Z]/.test(value) && /[a-z]/.test(value);
+  return /[A-Z]/.test(value) && /[a-z]/.test(value) && !words.test(value);
 }

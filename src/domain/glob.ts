@@ -1,7 +1,7 @@
 /** Globs over names, as Redis reads them: `*`, `?`, `[abc]`, `[^a-z]`, and `\` before a literal. */
 import type { Text } from './text.ts';
 
-/** Names that make a plain record a lock, unless the context or the command says otherwise. */
+/** The default lock names. conventions/lock-names.ts narrows these globs to words. */
 export const defaultLockPatterns: readonly string[] = ['*lock*', '*mutex*', '*lease*', '*leader*'];
 
 /** Whether a pattern has no wildcard, and so means one name only. */

@@ -5,10 +5,11 @@ import {
   type ConventionId,
   type Recognition,
 } from '../../domain/lock.ts';
-import type { Text } from '../../domain/text.ts';
 import type { EtcdConvention, EtcdRecord } from '../../conventions/convention.ts';
 import type { ConventionSet } from '../../conventions/convention-set.ts';
 import { plainEtcd } from '../../conventions/etcd-single-key.ts';
+import { namesRegistration, type LockNameTest } from '../../conventions/lock-names.ts';
+import { looksLikeOwner } from '../../conventions/owner-shape.ts';
 
 export type EtcdConventions = ConventionSet<EtcdConvention>;
 
@@ -24,7 +25,7 @@ export const confidenceRank: Readonly<Record<Confidence, number>> = { high: 2, m
 /** The surest convention; undefined for what is nobody's lock. */
 export function recognise(
   record: EtcdRecord,
-  isLockName: (name: Text) => boolean,
+  isLockName: LockNameTest,
   conventions: EtcdConventions,
 ): Recognised | undefined {
   const own = surest(record, isLockName, conventions.own);
@@ -35,13 +36,15 @@ export function recognise(
 
 function surest(
   record: EtcdRecord,
-  isLockName: (name: Text) => boolean,
+  isLockName: LockNameTest,
   conventions: readonly EtcdConvention[],
 ): Recognised | undefined {
   const matching: { convention: EtcdConvention; confidence: Confidence }[] = [];
   for (const convention of conventions) {
     const confidence =
-      convention === plainEtcd ? plainConfidence(record, isLockName) : convention.matches(record);
+      convention === plainEtcd
+        ? plainConfidence(record, isLockName)
+        : confidenceOf(convention, record, isLockName);
     if (confidence !== undefined) matching.push({ convention, confidence });
   }
   const [first] = matching;
@@ -61,14 +64,29 @@ function surest(
   };
 }
 
-/** A key on a lease under a lock's name is a lock; one without a lease, or a name, may be. */
-function plainConfidence(
+function confidenceOf(
+  convention: EtcdConvention,
   record: EtcdRecord,
-  isLockName: (name: Text) => boolean,
+  isLockName: LockNameTest,
 ): Confidence | undefined {
+  const confidence = convention.matches(record);
+  if (confidence === undefined || convention.resemblesRegistration !== true) return confidence;
+  return isNamedLock(record, isLockName) || !namesRegistration(record.name) ? confidence : 'low';
+}
+
+/** An ambiguous name needs a lease or a value that could identify a holder. */
+function isNamedLock({ name, keys }: EtcdRecord, isLockName: LockNameTest): boolean {
+  return isLockName(
+    name,
+    keys.some(({ lease, value }) => lease !== 0n || looksLikeOwner(value)),
+  );
+}
+
+/** A key on a lease under a lock's name is a lock; one without a lease, or a name, may be. */
+function plainConfidence(record: EtcdRecord, isLockName: LockNameTest): Confidence | undefined {
   if (plainEtcd.matches(record) === undefined) return undefined;
   const leased = record.keys[0]?.lease !== 0n;
-  if (isLockName(record.name)) return leased ? 'medium' : 'low';
+  if (isNamedLock(record, isLockName)) return leased ? 'medium' : 'low';
   return leased ? 'low' : undefined;
 }
 
@@ -76,9 +94,11 @@ function plainConfidence(
 export function isLock(
   record: EtcdRecord,
   recognised: Recognised | undefined,
-  isLockName: (name: Text) => boolean,
+  isLockName: LockNameTest,
 ): recognised is Recognised {
-  return recognised !== undefined && (recognised.confidence !== 'low' || isLockName(record.name));
+  return (
+    recognised !== undefined && (recognised.confidence !== 'low' || isNamedLock(record, isLockName))
+  );
 }
 
 /** How a recognition is shown. */

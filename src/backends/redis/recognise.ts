@@ -9,7 +9,8 @@ import type {
   RedisRecord,
   RedisType,
 } from '../../conventions/convention.ts';
-import { looksLikeData, weakness } from '../../conventions/owner-shape.ts';
+import { namesData, type LockNameTest } from '../../conventions/lock-names.ts';
+import { looksLikeData, looksLikeOwner, weakness } from '../../conventions/owner-shape.ts';
 import { plainRedis } from '../../conventions/plain-redis.ts';
 import { operatorHoldPrefix } from '../../domain/release.ts';
 
@@ -30,7 +31,7 @@ const rank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 
  */
 export function recognise(
   record: RedisRecord,
-  isLockName: (name: Text) => boolean,
+  isLockName: LockNameTest,
   conventions: RedisConventions,
 ): Recognised | undefined {
   const own = surest(claimsOf(record, isLockName, conventions.own));
@@ -41,17 +42,47 @@ export function recognise(
 
 function claimsOf(
   record: RedisRecord,
-  isLockName: (name: Text) => boolean,
+  isLockName: LockNameTest,
   conventions: readonly RedisConvention[],
 ): readonly Claim[] {
   const claims: Claim[] = [];
   for (const convention of ofType(conventions, record.type)) {
     const confidence =
-      convention === plainRedis ? plainConfidence(record, isLockName) : convention.matches(record);
+      convention === plainRedis
+        ? plainConfidence(record, isLockName)
+        : confidenceOf(convention, record, isLockName);
     if (confidence !== undefined) claims.push({ convention, confidence });
   }
   return claims;
 }
+
+function confidenceOf(
+  convention: RedisConvention,
+  record: RedisRecord,
+  isLockName: LockNameTest,
+): Confidence | undefined {
+  const confidence = convention.matches(record);
+  const { shapeOnly } = convention;
+  if (confidence === undefined || confidence !== shapeOnly?.confidence) return confidence;
+  return isLockName(record.key) || expiresLikeLease(record, shapeOnly.maxTtlMs)
+    ? confidence
+    : 'low';
+}
+
+function expiresLikeLease({ key, ttlMs }: RedisRecord, maxTtlMs = 3_600_000): boolean {
+  return ttlMs !== undefined && ttlMs <= maxTtlMs && !namesData(key);
+}
+
+/** An ambiguous name needs a lease-like TTL or a value that could identify a holder. */
+function isNamedLock(record: RedisRecord, isLockName: LockNameTest): boolean {
+  const { key, value } = record;
+  if (isLockName(key)) return true;
+  if (value === undefined || !isLockName(key, true)) return false;
+  return looksLikeOwner(value) || (record.ttlMs ?? Infinity) <= unnamedOwnerMaxTtlMs;
+}
+
+/** Leader leases are short. Account lockouts and cache entries usually last longer. */
+const unnamedOwnerMaxTtlMs = 120_000;
 
 type ByType = Partial<Record<RedisType, readonly RedisConvention[]>>;
 const indexes = new WeakMap<readonly RedisConvention[], ByType>();
@@ -97,24 +128,25 @@ function surest(claims: readonly Claim[]): Recognised | undefined {
   };
 }
 
-function plainConfidence(
-  record: RedisRecord,
-  isLockName: (name: Text) => boolean,
-): Confidence | undefined {
+function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confidence | undefined {
   const { key, value } = record;
   // What an operator holds is a lock whatever its name.
   if (value?.startsWith(operatorHoldPrefix) === true) return 'high';
   if (isLockName(key)) return value === undefined || looksLikeData(value) ? 'low' : 'medium';
-  return value !== undefined && weakness(value) === undefined ? 'low' : undefined;
+  if (value === undefined) return undefined;
+  if (!isNamedLock(record, isLockName)) return weakness(value) === undefined ? 'low' : undefined;
+  return record.ttlMs !== undefined && looksLikeOwner(value) ? 'medium' : 'low';
 }
 
 /** Whether a listing shows the record without being asked for everything. */
 export function isLock(
   record: RedisRecord,
   recognised: Recognised | undefined,
-  isLockName: (name: Text) => boolean,
+  isLockName: LockNameTest,
 ): recognised is Recognised {
-  return recognised !== undefined && (recognised.confidence !== 'low' || isLockName(record.key));
+  return (
+    recognised !== undefined && (recognised.confidence !== 'low' || isNamedLock(record, isLockName))
+  );
 }
 
 /** Whose helper this key is: that lock's key. */

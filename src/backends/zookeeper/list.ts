@@ -115,7 +115,7 @@ function contendsAbove(
   if (stat.ephemeralOwner === 0n || sequentialNodes.contender(name) === undefined) return false;
   if (conventions?.includes(sequentialNodes.id) === false) return false;
   const parent = stringToText(path.slice(0, path.lastIndexOf('/')));
-  return all || world.conventions.lockNames(lockPatterns)(parent);
+  return all || world.conventions.lockNames(lockPatterns)(parent, true);
 }
 
 function isNamed(name: Text | undefined, matches: (name: Text) => boolean): boolean {
@@ -208,7 +208,8 @@ function claim(
   record: ZooKeeperRecord,
   query: LockQuery,
 ): Recognized | undefined {
-  const named = conventions.lockNames(query.lockPatterns)(record.path);
+  // Every claim below rests on the node's structure, which supports an ambiguous name.
+  const named = conventions.lockNames(query.lockPatterns)(record.path, true);
   const found = recognise(record, conventions, query.conventions);
   if (found !== undefined) {
     return found.recognition.confidence !== 'low' || named || query.all ? found : undefined;

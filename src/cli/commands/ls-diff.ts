@@ -1,11 +1,13 @@
 /** `ls --diff`: which locks changed hands since a capture, compared with a target or a later capture. */
-import type { LockQuery } from '../../backends/backend.ts';
+import type { Backend, LockQuery } from '../../backends/backend.ts';
 import { openCapture, type Capture } from '../../captures/read-capture.ts';
 import type { CaptureFacts } from '../../domain/capture.ts';
 import { isSameCluster } from '../../domain/cluster-id.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../domain/errors.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
-import type { LockSnapshot } from '../../domain/lock.ts';
+import { lockNameTest } from '../../conventions/lock-names.ts';
+import { defaultLockPatterns } from '../../domain/glob.ts';
+import { unrecognised, type LockSnapshot } from '../../domain/lock.ts';
 import { parseTarget } from '../../domain/target.ts';
 import { parseText } from '../../domain/text.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../reports/json.ts';
@@ -48,7 +50,7 @@ export async function diffLocks(
   io.err(`since the ${captureSentence(captureOrigin(capture.header, Date.now()))}\n`);
   const after =
     options.from === undefined
-      ? await liveSides(capture.header, pattern, options, io)
+      ? await liveSides({ ...capture.header, before }, pattern, options, io)
       : await laterSides(options.from, fits, io);
   const pairs = pairUp(before, after, io);
   const changes = pairs.flatMap(([old, now]) => changesBetween(old, now));
@@ -95,9 +97,39 @@ async function laterSides(file: string, fits: Filter, io: Io): Promise<readonly 
   return capturedSides(capture, fits);
 }
 
+/**
+ * A record without a clear lock name can drop out of the listing while it still exists, because its
+ * TTL or the recognition rules changed. Read it before reporting that it was freed.
+ */
+async function* unlistedButPresent(
+  backend: Backend,
+  before: readonly Side[],
+  listed: readonly LockSnapshot[],
+  signal: AbortSignal,
+): AsyncIterable<LockSnapshot> {
+  const names = new Set(listed.map(({ ref }) => ref.name));
+  const isLockName = lockNameTest(defaultLockPatterns);
+  const side =
+    before.length === 1 ? before[0] : before.find(({ target }) => target === backend.display);
+  for (const { ref, recognition } of side?.locks ?? []) {
+    if (names.has(ref.name) || recognition.confidence === 'high' || isLockName(ref.name)) continue;
+    const now = await backend.inspect({ name: ref.name }, signal);
+    if (now === undefined) continue;
+    const sameConvention = { name: ref.name, convention: recognition.convention };
+    const isPlain =
+      now.recognition.convention === unrecognised && recognition.convention === 'plain';
+    yield (isPlain ? await backend.inspect(sameConvention, signal).catch(ifWrongType) : now) ?? now;
+  }
+}
+
+function ifWrongType(error: unknown): undefined {
+  if (error instanceof UsageError && error.code === 'wrong-type') return undefined;
+  throw error;
+}
+
 /** Asked as the capture was, or locks that it left out would seem to be new. */
 async function liveSides(
-  { query }: CaptureFacts,
+  { query, before }: CaptureFacts & { readonly before: readonly Side[] },
   pattern: string | undefined,
   options: ListOptions,
   io: Io,
@@ -118,6 +150,8 @@ async function liveSides(
       const listing = backend.list(asked, io.signal);
       const locks: LockSnapshot[] = [];
       for await (const lock of listing.locks) if (fits(lock)) locks.push(lock);
+      for await (const lock of unlistedButPresent(backend, before, locks, io.signal))
+        locks.push(lock);
       const holes = [...listing.tally.holes];
       sides.push({ target: backend.display, atMs: Date.now(), locks, clusterId, holes });
     }

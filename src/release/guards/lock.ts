@@ -4,7 +4,10 @@ import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
 /** G4. */
-export function formatRecognised({ detail, preview }: GuardInput): Guard {
+export function formatRecognised({
+  detail,
+  preview,
+}: Pick<GuardInput, 'detail' | 'preview'>): Guard {
   const name = 'format-recognised';
   const { recognition } = detail;
   if (!preview.possible.can) {

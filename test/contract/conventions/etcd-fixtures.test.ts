@@ -123,5 +123,5 @@ test('an election is owned by its proposal, and proclaiming another moves no fen
 test('what a Patroni leader writes of its position is no leader key', async () => {
   await put('/service/pg-main/optime/leader', '67110256');
   const rows = await collect(backend.list(everyLock, forever).locks);
-  expect(rows.map(({ recognition }) => recognition.convention)).toEqual(['plain']);
+  expect(rows.map(({ recognition }) => recognition.convention)).toEqual([]);
 });

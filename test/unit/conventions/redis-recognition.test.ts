@@ -4,12 +4,11 @@ import { recognise } from '../../../src/backends/redis/recognise.ts';
 import type { RedisRecord } from '../../../src/conventions/convention.ts';
 import { ConventionSet } from '../../../src/conventions/convention-set.ts';
 import { redisConventions } from '../../../src/conventions/redis-index.ts';
-import { defaultLockPatterns, globMatcher } from '../../../src/domain/glob.ts';
 import { known } from '../../../src/domain/known.ts';
 import { parseText } from '../../../src/domain/text.ts';
 
 const conventions = new ConventionSet([], redisConventions);
-const isLockName = globMatcher(defaultLockPatterns);
+const { isLockName } = conventions;
 const uuid = '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5';
 const uuid1 = '5f1d3a2ab0c211eea1b20242ac120002';
 
