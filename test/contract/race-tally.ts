@@ -44,10 +44,13 @@ export interface Quota {
   readonly least: number;
 }
 
-/** Without these moments a race proves nothing, whatever it did not find. */
-export function quotas(tally: Tally): readonly Quota[] {
-  const { rounds, reusedNames, released, gone, changedHands, refusedByServer, savedByServer } =
-    tally;
+/**
+ * The close calls without which a race proves nothing. They are shares of the planned `rounds`,
+ * so that extending a race does not raise them.
+ */
+export function quotas(tally: Tally, rounds: number): readonly Quota[] {
+  const reusedNames = (tally.reusedNames / tally.rounds) * rounds;
+  const { released, gone, changedHands, refusedByServer, savedByServer } = tally;
   return [
     { what: 'rounds won by the release', of: released, least: rounds / 5 },
     { what: 'rounds lost by the release', of: gone + changedHands, least: rounds / 5 },
@@ -58,9 +61,9 @@ export function quotas(tally: Tally): readonly Quota[] {
 }
 
 /** Nothing went wrong, but too little could have. */
-export function lacksMoments(tally: Tally): boolean {
+export function lacksMoments(tally: Tally, rounds: number): boolean {
   const clean = tally.foreign === 0 && tally.other.length === 0;
-  return clean && quotas(tally).some(({ of, least }) => of < least);
+  return clean && quotas(tally, rounds).some(({ of, least }) => of < least);
 }
 
 export function tellRace(name: string, tally: Tally, seed: string): void {

@@ -79,12 +79,12 @@ export function describeReleaseRace(
       do {
         await race(tally, rounds, guarded, paces);
         stretches += 1;
-      } while (stretches <= prolongations && lacksMoments(tally));
+      } while (stretches <= prolongations && lacksMoments(tally, rounds));
       tellRace(name, tally, seed);
       expect(tally.other.slice(0, 3)).toEqual([]);
       expect(tally.foreign).toBe(0);
       expect(tally.rounds).toBe(stretches * rounds);
-      for (const { what, of, least } of quotas(tally)) {
+      for (const { what, of, least } of quotas(tally, rounds)) {
         expect(of, what).toBeGreaterThanOrEqual(least);
       }
     }, 1_200_000);
