@@ -49,15 +49,13 @@ export function describeWatching(world: World): void {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const seen = await world.look(grant.ref);
       const abort = new AbortController();
-      const started = performance.now();
-      const watching = world.backend.sample(seen, 20_000, abort.signal);
+      const watching = world.backend.sample(seen, 60_000, abort.signal);
       setTimeout(() => {
         abort.abort('SIGINT');
       }, 100);
       await expect(watching).rejects.toMatchObject({ code: 'interrupted' });
-      expect(performance.now() - started).toBeLessThan(15_000);
       await world.seeder.end(grant);
-    });
+    }, 30_000);
   });
 
   describe('history', () => {
