@@ -65,6 +65,8 @@ export interface PictureArrow {
 }
 
 export interface RunPicture {
+  /** Positions give the order of events and are not times, so the axis has no labels. */
+  readonly ordinal?: boolean;
   readonly durationMs: number;
   readonly lanes: readonly PictureLane[];
   readonly bands: readonly PictureBand[];

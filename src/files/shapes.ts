@@ -135,11 +135,14 @@ function keysAt(shape: z.ZodType, path: Path): readonly string[] {
   for (const part of path) {
     if (at instanceof z.ZodObject) at = unwrap(at.shape[String(part)]);
     else if (at instanceof z.ZodArray) at = unwrap(at.element);
+    else if (at instanceof z.ZodRecord) at = unwrap(at.valueType);
     else return [];
   }
   return at instanceof z.ZodObject ? Object.keys(at.shape) : [];
 }
 
 function unwrap(shape: unknown): unknown {
-  return shape instanceof z.ZodOptional ? unwrap(shape.unwrap()) : shape;
+  return shape instanceof z.ZodOptional || shape instanceof z.ZodDefault
+    ? unwrap(shape.unwrap())
+    : shape;
 }

@@ -6,49 +6,62 @@ import type { CellReport, RunReport } from '../domain/run-report.ts';
 import { escapeXml } from './escape.ts';
 import { cellName, controlText, verdictText } from './run-words.ts';
 
-interface Case {
+export interface Case {
   readonly name: string;
   readonly problem:
     | { readonly kind: 'failure' | 'error'; readonly message: string; readonly text: string }
     | undefined;
+  /** Why the case was not run. */
+  readonly skipped?: string | undefined;
+}
+
+export interface Suite {
+  readonly name: string;
+  readonly cases: readonly Case[];
+  readonly tookMs: number;
 }
 
 export function renderJunit(report: RunReport): string {
-  const suites = report.cells.map((cell) => suite(cell, cellName(cell, report)));
-  const cases = report.cells.flatMap(casesOf);
-  const { notApplicable } = report;
-  if (notApplicable.length > 0) suites.push(leftOut(notApplicable));
-  const head = `name="fencepost" ${counts(cases, notApplicable.length)} time="${seconds(report.tookMs)}"`;
-  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites ${head}>\n${suites.join('')}</testsuites>\n`;
+  const suites = report.cells.map((cell) => ({
+    name: cellName(cell, report),
+    cases: casesOf(cell),
+    tookMs: cell.main?.tookMs ?? 0,
+  }));
+  const cases = report.notApplicable.map(({ scenario, column, reason }) => ({
+    name: `${scenario} on ${column}`,
+    problem: undefined,
+    skipped: reason,
+  }));
+  if (cases.length > 0) suites.push({ name: 'not applicable', cases, tookMs: 0 });
+  return junitDocument(suites, report.tookMs);
 }
 
-function leftOut(all: RunReport['notApplicable']): string {
-  const lines = all.map(
-    ({ scenario, column, reason }) =>
-      `    <testcase classname="not applicable" name="${escapeXml(`${scenario} on ${column}`)}"><skipped message="${escapeXml(reason)}"/></testcase>\n`,
-  );
-  return `  <testsuite name="not applicable" ${counts([], all.length)} skipped="${all.length}" time="0.000">\n${lines.join('')}  </testsuite>\n`;
+export function junitDocument(suites: readonly Suite[], tookMs: number): string {
+  const head = `name="fencepost" ${counts(suites.flatMap(({ cases }) => cases))} time="${seconds(tookMs)}"`;
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites ${head}>\n${suites.map(suiteXml).join('')}</testsuites>\n`;
 }
 
-function suite(cell: CellReport, name: string): string {
-  const cases = casesOf(cell);
-  const time = seconds(cell.main?.tookMs ?? 0);
-  const lines = cases.map(
-    ({ name: title, problem }) =>
-      `    <testcase classname="${escapeXml(name)}" name="${escapeXml(title)}"${problem === undefined ? '/>' : `>${problemXml(problem)}</testcase>`}\n`,
-  );
-  return `  <testsuite name="${escapeXml(name)}" ${counts(cases)} time="${time}">\n${lines.join('')}  </testsuite>\n`;
+function suiteXml({ name, cases, tookMs }: Suite): string {
+  const lines = cases.map(({ name: title, problem, skipped }) => {
+    const start = `    <testcase classname="${escapeXml(name)}" name="${escapeXml(title)}"`;
+    if (problem !== undefined) return `${start}>${problemXml(problem)}</testcase>\n`;
+    return skipped === undefined
+      ? `${start}/>\n`
+      : `${start}><skipped message="${escapeXml(skipped)}"/></testcase>\n`;
+  });
+  const skipped = cases.filter((one) => one.skipped !== undefined).length;
+  const totals = `${counts(cases)}${skipped === 0 ? '' : ` skipped="${skipped}"`}`;
+  return `  <testsuite name="${escapeXml(name)}" ${totals} time="${seconds(tookMs)}">\n${lines.join('')}  </testsuite>\n`;
 }
 
 function problemXml({ kind, message, text }: NonNullable<Case['problem']>): string {
   return `<${kind} message="${escapeXml(message)}">${escapeXml(text)}</${kind}>`;
 }
 
-function counts(cases: readonly Case[], skipped = 0): string {
+function counts(cases: readonly Case[]): string {
   const count = (kind: 'failure' | 'error'): number =>
     cases.filter(({ problem }) => problem?.kind === kind).length;
-  const tests = cases.length + skipped;
-  return `tests="${tests}" failures="${count('failure')}" errors="${count('error')}"`;
+  return `tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}"`;
 }
 
 function seconds(ms: number): string {

@@ -46,7 +46,7 @@ export function renderPicture(picture: RunPicture, label: string): string {
   const place = placeOf(picture);
   const { durationMs } = picture;
   const parts = [
-    ticks(durationMs, place),
+    picture.ordinal === true ? '' : ticks(durationMs, place),
     ...picture.lanes.map((lane, at) => laneSvg(lane, place.y(at))),
     '<g clip-path="url(#plot)">',
     ...picture.bands.map((band) => bandSvg(band, place)),

@@ -1,8 +1,4 @@
-/**
- * A run as one HTML page that needs nothing else: its policy forbids the browser to fetch anything.
- * Every text is escaped; the timelines work without script, print, and in the dark.
- */
-import { readFileSync } from 'node:fs';
+/** A run as one HTML page. */
 import type {
   ArmReport,
   CellReport,
@@ -13,8 +9,7 @@ import type {
 } from '../domain/run-report.ts';
 import type { RunPicture } from '../domain/run-picture.ts';
 import { escapeXml } from './escape.ts';
-import { placeLabels } from './place-labels.ts';
-import { pictureDefinitions, renderPicture } from './picture-svg.ts';
+import { element, htmlPage, table, timelineHtml } from './html-page.ts';
 import {
   byScenario,
   cellName,
@@ -36,26 +31,7 @@ export type PictureOf = (arm: ArmReport) => RunPicture | undefined;
 
 export function renderHtml(report: RunReport, pictureOf: PictureOf): string {
   const title = `${[...byScenario(report).keys()].join(', ')}: ${report.outcome}`;
-  const policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${policy}">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escapeXml(title)}</title>
-<style>${asset('page.css')}</style>
-</head>
-<body>
-${pictureDefinitions}
-${opening(report)}
-${overview(report)}
-${sections(report, pictureOf).join('\n')}
-<script>${placeLabels.toString()}
-${asset('page.js')}</script>
-</body>
-</html>
-`;
+  return htmlPage(title, [opening(report), overview(report), ...sections(report, pictureOf)]);
 }
 
 /** Matrices first, to find one's way. One of a single column would say what its cell says below. */
@@ -63,15 +39,6 @@ function sections(report: RunReport, pictureOf: PictureOf): readonly string[] {
   const columns = [...byScenario(report).values()].filter((cells) => cells.length > 1);
   const cells = report.cells.map((cell) => cellHtml(cell, report, pictureOf));
   return [...columns.map(matrix), ...cells];
-}
-
-function asset(name: string): string {
-  return readFileSync(new URL(`./page/${name}`, import.meta.url), 'utf8');
-}
-
-function element(tag: string, text: string, className?: string): string {
-  const attribute = className === undefined ? '' : ` class="${className}"`;
-  return `<${tag}${attribute}>${escapeXml(text)}</${tag}>`;
 }
 
 function opening(report: RunReport): string {
@@ -204,20 +171,7 @@ function timeline(arm: ArmReport, picture: RunPicture | undefined): string {
   if (picture === undefined) {
     return element('p', `no timeline: ${arm.folder}/history.jsonl cannot be read`, 'warn');
   }
-  const buttons = [
-    ['in', '+', 'zoom in'],
-    ['out', '−', 'zoom out'],
-    ['left', '←', 'earlier'],
-    ['right', '→', 'later'],
-    ['all', 'all', 'whole run'],
-  ].map(
-    ([act, text, label]) =>
-      `<button type="button" data-do="${act}" aria-label="${label}">${text}</button>`,
-  );
-  return `<div class="timeline"><div class="tools">${buttons.join('')}</div>
-<div class="scroll">${renderPicture(picture, `timeline of ${arm.arm}`)}</div>
-<p class="legend">${legend.map((text) => element('span', text)).join('')}</p>
-${picture.leftOut.map((text) => element('p', text, 'warn')).join('')}</div>`;
+  return timelineHtml(picture, `timeline of ${arm.arm}`, legend);
 }
 
 function invariantTable(invariants: readonly InvariantReport[]): string {
@@ -267,13 +221,6 @@ function stepTable({ steps }: ArmReport): string {
   });
   const inner = table('', ['at', 'step', '', 'result', 'line'], rows);
   return rows.length === 0 ? '' : `<details><summary>Steps</summary>${inner}</details>`;
-}
-
-function table(title: string, heads: readonly string[], rows: readonly string[]): string {
-  if (rows.length === 0) return '';
-  const head = heads.map((text) => element('th', text)).join('');
-  const heading = title === '' ? '' : element('h3', title);
-  return `${heading}<div class="scroll"><table><tr>${head}</tr>\n${rows.join('\n')}\n</table></div>`;
 }
 
 function seconds(ms: number): string {

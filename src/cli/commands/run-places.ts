@@ -6,7 +6,7 @@ import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { pointLatest, writeRunFile, type FinishedRun } from '../../chaos/run-folder.ts';
 import { sealRun } from '../../chaos/run-seal.ts';
-import { systemReason, UsageError } from '../../domain/errors.ts';
+import { exitCodes, systemReason, UsageError, type ExitCode } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run-report.ts';
 import { renderJunit } from '../../reports/junit.ts';
 import { renderMarkdown } from '../../reports/run-markdown.ts';
@@ -58,10 +58,10 @@ export function writeReports(
 ): readonly string[] {
   const { folder, report } = run;
   return [
-    ...write(join(folder, 'report.html'), () => runHtml(run)),
-    ...write(join(folder, 'junit.xml'), () => renderJunit(report)),
-    ...write(junit, () => renderJunit(report)),
-    ...write(summary, () => renderMarkdown(report)),
+    ...writeReportFile(join(folder, 'report.html'), () => runHtml(run)),
+    ...writeReportFile(join(folder, 'junit.xml'), () => renderJunit(report)),
+    ...writeReportFile(junit, () => renderJunit(report)),
+    ...writeReportFile(summary, () => renderMarkdown(report)),
   ];
 }
 
@@ -76,7 +76,8 @@ export function tellFiles(folder: string, unwritten: readonly string[], io: Io):
   for (const problem of [...unwritten, ...unnamed]) io.err(`fencepost: ${problem}\n`);
 }
 
-function write(file: string | undefined, text: () => string): readonly string[] {
+/** @returns why the file could not be written */
+export function writeReportFile(file: string | undefined, text: () => string): readonly string[] {
   if (file === undefined) return [];
   return whyLost(`${file} could not be written`, () => {
     writeFileSync(file, text());
@@ -91,4 +92,16 @@ function whyLost(what: string, act: () => void): readonly string[] {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     return [`${what}: ${systemReason(error)}`];
   }
+}
+
+/**
+ * The report carries a plain number, so that it can be read again from its file. Evidence that was not kept
+ * is missing.
+ */
+export function exitOf(
+  { exitCode }: Pick<RunReport, 'exitCode'>,
+  unwritten: readonly string[],
+): ExitCode {
+  const code = Object.values(exitCodes).find((one) => one === exitCode) ?? exitCodes.bug;
+  return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;
 }

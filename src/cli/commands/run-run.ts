@@ -18,7 +18,7 @@ import { renderPlan } from '../../reports/run-plan.ts';
 import { version } from '../version.ts';
 import type { Io } from '../io.ts';
 import { progressOn } from '../output.ts';
-import { keepReport, tellFiles, writeReports } from './run-places.ts';
+import { exitOf, keepReport, tellFiles, writeReports } from './run-places.ts';
 import { printRun } from './run-output.ts';
 import type { RunOptions } from './run-options.ts';
 import { askTarget, type Permitted } from './run-permission.ts';
@@ -187,13 +187,4 @@ function tell(
   const reached =
     step.status === 'not-reached' ? 'ended early' : `${((step.atMs ?? 0) / 1000).toFixed(1)} s`;
   io.err(`fencepost: ${name}  ${done}/${total}  ${reached}\n`);
-}
-
-/**
- * The report carries a plain number, so that it can be read again from its file. Evidence that was not kept
- * is missing.
- */
-function exitOf({ exitCode }: RunReport, unwritten: readonly string[]): ExitCode {
-  const code = Object.values(exitCodes).find((one) => one === exitCode) ?? exitCodes.bug;
-  return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;
 }

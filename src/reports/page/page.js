@@ -155,6 +155,7 @@
     const power = 10 ** Math.floor(Math.log10(raw));
     const step = [1, 2, 5, 10].map((one) => one * power).find((one) => one >= raw);
     const group = svg.querySelector('.ticks');
+    if (group === null) return;
     const pattern = group.firstElementChild;
     const ticks = [];
     for (let at = Math.ceil(view.from / step) * step; at <= view.to; at += step) {
