@@ -49,6 +49,11 @@ export default tseslint.config(
     languageOptions: { globals: { process: 'readonly' } },
   },
   {
+    // Programs that `fencepost test` runs.
+    files: ['scenarios/apps/**/*.js', 'test/fixtures/apps/*.js'],
+    languageOptions: { globals: { console: 'readonly', fetch: 'readonly' } },
+  },
+  {
     // Runs in the browser, inside the report.
     files: ['src/reports/page/*.js'],
     languageOptions: {

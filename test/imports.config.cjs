@@ -144,13 +144,13 @@ module.exports = {
     only(
       'chaos-never-sees-the-command-line',
       '',
-      '^src/chaos/(?!drivers/)',
+      '^src/chaos/(?!drivers/|app/environment)',
       '^src/(chaos|proxy|files|processes|protocols|resources|checks|backends/backend[.]ts|domain)',
     ),
     only(
       'only-the-lab-driver-starts-servers',
       '',
-      '^src/chaos/drivers/',
+      '^src/chaos/(drivers/|app/environment)',
       '^src/(chaos|processes|protocols|lab|backends/backend[.]ts|domain)',
     ),
     {

@@ -10,6 +10,7 @@ import {
   signalGroup,
   type ProcessIdentity,
 } from '../processes/process-evidence.ts';
+import { signalTagged } from '../processes/tagged-processes.ts';
 import { openProtocol } from '../protocols/registry.ts';
 import { withoutPassword } from '../resources/resource-url.ts';
 import { settledWithinMs, startServer, untilDown } from './drivers/server-command.ts';
@@ -182,6 +183,9 @@ async function apply(undo: Undo, secrets: HealSecrets): Promise<void> {
   switch (undo.type) {
     case 'kill-group':
       await signalGroup(undo.group, 'SIGKILL', openProcessReader());
+      return;
+    case 'kill-tagged':
+      signalTagged(undo.tag, 'SIGKILL');
       return;
     case 'end-resource':
       return endResource(undo.group);

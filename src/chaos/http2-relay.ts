@@ -18,6 +18,7 @@ import {
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { displayEndpoint } from '../domain/target.ts';
+import { endToEnd } from '../proxy/headers.ts';
 import { listenOnLoopback } from '../proxy/listen.ts';
 import type { WireRequest } from '../protocols/protocol.ts';
 import type { Tap, TapOutput } from '../proxy/tap.ts';
@@ -124,7 +125,7 @@ class RelaySession {
         });
         return;
       }
-      const call = this.#server.request(forwardable(headers), { endStream: false });
+      const call = this.#server.request(endToEnd(headers), { endStream: false });
       new RelayCall(
         stream,
         call,
@@ -165,12 +166,6 @@ class RelaySession {
 function afterDelay(delayMs: number, act: () => void): void {
   if (delayMs === 0) act();
   else setTimeout(act, delayMs);
-}
-
-/** Everything but what belongs to the one connection that it came by. */
-function forwardable(headers: IncomingHttpHeaders): IncomingHttpHeaders {
-  const personal = new Set(['connection', 'host', 'keep-alive', 'transfer-encoding']);
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !personal.has(name)));
 }
 
 const grpcError = { text: 'error', status: 'rejected' } as const;
@@ -260,7 +255,7 @@ class RelayCall {
       if (whole) this.#refusal(headers);
       else
         this.#toWorker(0, () => {
-          this.#worker.respond(forwardable(headers), { waitForTrailers: true });
+          this.#worker.respond(endToEnd(headers), { waitForTrailers: true });
         });
     });
     this.#server.on('trailers', (trailers: IncomingHttpHeaders) => {
@@ -272,7 +267,7 @@ class RelayCall {
       for (const message of messages) this.#reply(message);
     });
     this.#worker.on('wantTrailers', () => {
-      this.#worker.sendTrailers(forwardable(this.#trailers ?? {}));
+      this.#worker.sendTrailers(endToEnd(this.#trailers ?? {}));
     });
     this.#server.on('end', () => {
       this.#toWorker(0, () => this.#worker.end());
@@ -294,7 +289,7 @@ class RelayCall {
     if (!this.#faults.reply(bytes, this.#exchanges.shift())) this.#mute = true;
     this.#inOrder('to-worker', () => this.#tap?.serverClosed(grpcError));
     this.#toWorker(bytes, () => {
-      this.#worker.respond(forwardable(headers), { endStream: true });
+      this.#worker.respond(endToEnd(headers), { endStream: true });
     });
   }
 

@@ -147,9 +147,9 @@ function lastLine(stderr: string): string {
   return line === '' ? '' : ` (${stringToText(line.slice(0, 200))})`;
 }
 
-async function askHttp(
+export async function askHttp(
   { url, status }: Probe & { kind: 'http' },
-  world: ProbeWorld,
+  world: Pick<ProbeWorld, 'signal'>,
 ): Promise<Answer> {
   const { origin, pathname } = new URL(url);
   try {

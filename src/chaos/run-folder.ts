@@ -3,9 +3,11 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { writeLine } from '../checks/write-history.ts';
+import type { AppReport } from '../domain/app-report.ts';
 import type { History } from '../domain/event.ts';
 import { failedPath, UsageError } from '../domain/errors.ts';
 import type { RunReport } from '../domain/run-report.ts';
+import { isAppReport, unsealAppReport } from './app/stored-report.ts';
 import type { ServerLog } from './drivers/driver.ts';
 import { runReportShape } from './run-report-schema.ts';
 import { checkSeal } from './run-seal.ts';
@@ -96,12 +98,14 @@ export interface FinishedRun {
  * @throws {UsageError} `no-run`
  * @throws {EvidenceLost} `run-changed` when a file of it is missing or was changed
  */
-export function readRun(run: string, out: string): FinishedRun {
+export function readRun(run: string, out: string): FinishedRun | AppReport {
   const places = [join(out, run), run];
   for (const folder of [...places, ...(existsSync(run) ? [dirname(run)] : [])]) {
     const text = readText(join(folder, 'run.json'));
     if (text === undefined) continue;
-    const parsed = runReportShape.safeParse(parseJson(text));
+    const json = parseJson(text);
+    if (isAppReport(json)) return unsealAppReport(json, folder);
+    const parsed = runReportShape.safeParse(json);
     if (parsed.success) {
       checkSeal(folder, parsed.data);
       return { folder, report: parsed.data };
@@ -126,12 +130,13 @@ export function readRun(run: string, out: string): FinishedRun {
   });
 }
 
-/** Every finished run in a folder of runs; none where there is no such folder. @throws as `readRun` */
+/** Every finished scenario run in a folder of runs; none where there is no such folder. @throws as `readRun` */
 export function readRuns(out: string): readonly FinishedRun[] {
   if (!existsSync(out)) return [];
   return readdirSync(out, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && existsSync(join(out, entry.name, 'run.json')))
-    .map(({ name }) => readRun(name, out));
+    .map(({ name }) => readRun(name, out))
+    .filter((run) => 'folder' in run);
 }
 
 function readText(file: string): string | undefined {

@@ -67,7 +67,7 @@ function digestOf(report: RunReport): string {
   return sha256(JSON.stringify(runReportShape.parse({ ...report, seal: undefined })));
 }
 
-function sha256(bytes: Uint8Array | string): string {
+export function sha256(bytes: Uint8Array | string): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 

@@ -27,6 +27,8 @@ const identity = z.object({ pid: z.int().positive(), startTime: z.string() });
 const undoShape = z.discriminatedUnion('type', [
   /** A worker's group: killed, never resumed, because a resumed orphan would write. */
   z.object({ type: z.literal('kill-group'), group: identity }),
+  /** Every process whose environment has this tag: the user's program and its descendants. */
+  z.object({ type: z.literal('kill-tagged'), tag: z.string().min(1) }),
   /** The resource: it ends by itself with its run, and by force if it is stopped or stuck. */
   z.object({ type: z.literal('end-resource'), group: identity }),
   z.object({
@@ -168,7 +170,7 @@ export class UndoJournal {
  */
 function survivesReboot(undo: Undo): boolean {
   if (undo.type === 'remove-keys') return !undo.throwaway;
-  return !['kill-group', 'end-resource', 'ends-with-run'].includes(undo.type);
+  return !['kill-group', 'kill-tagged', 'end-resource', 'ends-with-run'].includes(undo.type);
 }
 
 /** The folder of a run is shown to others, and a command of the user may hold a secret. */

@@ -19,6 +19,8 @@ export interface WireRequest {
   readonly unconditional?: boolean;
   /** The server may delay the reply until another client acts. */
   readonly blocking?: boolean;
+  /** Database: it only begins or ends a transaction, locks rows, or changes a setting. */
+  readonly transactional?: boolean;
   /** Database: the server's ID of the connection. */
   readonly backendId?: number | undefined;
   /** HTTP: what identifies a duplicate. Never stored. */

@@ -73,6 +73,11 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./context.ts')).registerContext,
   },
   {
+    name: 'test',
+    summary: 'find lock bugs in your own, unmodified program',
+    load: async () => (await import('./test/command.ts')).registerTest,
+  },
+  {
     name: 'run',
     summary: 'run chaos scenarios and judge whether locks and business kept their promises',
     load: async () => (await import('./run.ts')).registerRun,

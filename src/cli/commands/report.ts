@@ -24,6 +24,10 @@ export const registerReport: RegisterCommand = (program, io) => {
   command.action(async (run: string, options: ReportOptions) => {
     const { readRun } = await import('../../chaos/run-folder.ts');
     const { printRun } = await import('./run-output.ts');
-    await printRun(readRun(run, options.out), options.output, io);
+    const { printAppReport } = await import('./test/output.ts');
+    const found = readRun(run, options.out);
+    await ('folder' in found
+      ? printRun(found, options.output, io)
+      : printAppReport(found, options.output, io));
   });
 };

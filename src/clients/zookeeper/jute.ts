@@ -67,6 +67,12 @@ export class JuteReader {
     return value;
   }
 
+  bool(): boolean {
+    const value = this.#bytes.readUInt8(this.#at);
+    this.#at += 1;
+    return value !== 0;
+  }
+
   /** A length of -1, ZooKeeper's null, gives an empty value. */
   bytes(): Buffer {
     const length = Math.max(0, this.int());

@@ -1,0 +1,33 @@
+// Closes an unpaid order: returns its item to stock and mails the customer.
+// Bug: the status that was read under the lock may be stale by the time of the writes.
+import { createServer } from 'node:http';
+import { Redis } from 'ioredis';
+import pg from 'pg';
+import Redlock from 'redlock';
+
+const { REDIS_URL, DATABASE_URL, MAIL_URL, PORT } = process.env;
+const redlock = new Redlock([new Redis(REDIS_URL)]);
+const db = new pg.Pool({ connectionString: DATABASE_URL });
+
+async function closeOrder(id) {
+  const lock = await redlock.lock(`lock:order:${id}`, 3000);
+  try {
+    const { rows } = await db.query('SELECT status, sku FROM orders WHERE id = $1', [id]);
+    if (rows[0].status !== 'unpaid') return;
+    await db.query("UPDATE orders SET status = 'closed' WHERE id = $1", [id]);
+    await db.query('UPDATE stock SET available = available + 1 WHERE sku = $1', [rows[0].sku]);
+    await fetch(`${MAIL_URL}/send`, { method: 'POST', body: `Order ${id} was closed.` });
+  } finally {
+    await lock.unlock();
+  }
+}
+
+createServer(async (request, response) => {
+  try {
+    await closeOrder(Number(request.url.split('/')[2]));
+  } catch (error) {
+    console.error(error.message);
+    response.statusCode = 500;
+  }
+  response.end();
+}).listen(PORT, '127.0.0.1');

@@ -1,0 +1,126 @@
+/** Starts or connects to the lock service and the dependencies of an application. */
+import { lockChannel } from '../../domain/app-report.ts';
+import { InternalError } from '../../domain/errors.ts';
+import { parseTarget, type Target } from '../../domain/target.ts';
+import { installServers } from '../../lab/install/install.ts';
+import { parseLabSpec, parseLabSystem } from '../../lab/lab-spec.ts';
+import { startLab } from '../../lab/start-lab.ts';
+import type { Undoing } from '../undoing.ts';
+import type { AppFile } from './file/read.ts';
+import type { Dependency } from './file/schema.ts';
+import {
+  addressVariables,
+  environmentVariables,
+  expand,
+  type Variables,
+} from './file/templates.ts';
+import { httpServer, httpStub } from './http-service.ts';
+import type { LockService, Service, ServiceRegistry } from './services.ts';
+
+export interface EnvironmentRequest {
+  readonly file: AppFile;
+  readonly lockSystem: string;
+  /** Undefined: the lab starts the lock service. */
+  readonly target: Target | undefined;
+  readonly registry: ServiceRegistry;
+  readonly env: Variables;
+  readonly onProgress: (text: string) => void;
+}
+
+export interface AppEnvironment {
+  readonly lock: LockService;
+  /** The lock service belongs to the user, and other clients may be using it. */
+  readonly live: boolean;
+  /** By channel, including the lock service. */
+  readonly services: ReadonlyMap<string, Service>;
+  /** The services that this test started. They are erased before every trial. */
+  readonly temporary: readonly Service[];
+  /** Template values with direct addresses. */
+  readonly variables: Variables;
+}
+
+/** By default the lab grants at most 10 s, which would shorten the program's real lease. */
+const labOptions: Readonly<Record<string, readonly string[]>> = {
+  zookeeper: ['maxSessionTimeout=120000'],
+};
+
+export async function openEnvironment(
+  request: EnvironmentRequest,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<AppEnvironment> {
+  const { file, lockSystem, target, registry, env } = request;
+  const labUrls = await startLabs(request, undoing, signal);
+  const services = new Map<string, Service>();
+  const variables = { ...environmentVariables(env) };
+  const add = (name: string, service: Service): void => {
+    undoing.push(`connection to ${name}`, () => service.close());
+    services.set(name, service);
+    Object.assign(variables, addressVariables(name, service));
+  };
+  const lock = await registered(
+    registry.locks,
+    lockSystem,
+  )(target ?? parseTarget(labUrls.get(lockChannel) ?? ''));
+  add(lockChannel, lock);
+  for (const [name, dependency] of Object.entries(file.dependencies)) {
+    const url =
+      dependency.url === undefined ? labUrls.get(name) : expand(dependency.url, variables).trim();
+    add(name, await openDependency(dependency, url, registry));
+  }
+  const temporary = [...labUrls.keys()].flatMap((name) => services.get(name) ?? []);
+  return { lock, live: target !== undefined, services, temporary, variables };
+}
+
+/** The system of each lab server that the test needs, by channel. */
+export function labServers({
+  file,
+  lockSystem,
+  target,
+}: EnvironmentRequest): ReadonlyMap<string, string> {
+  const systems = new Map(target === undefined ? [[lockChannel, lockSystem]] : []);
+  for (const [name, { type, url }] of Object.entries(file.dependencies)) {
+    if (url === undefined && type !== 'http') systems.set(name, type);
+  }
+  return systems;
+}
+
+/** @returns the URL of each server, by channel */
+async function startLabs(
+  request: EnvironmentRequest,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  const { env, onProgress } = request;
+  const servers = labServers(request);
+  const systems = [...new Set(servers.values())].map(parseLabSystem);
+  await installServers(systems, { env, signal, platform: process.platform, report: onProgress });
+  if (systems.length > 0) onProgress(`starting ${systems.join(', ')}`);
+  const starts = [...servers].map(async ([name, system]) => {
+    const spec = parseLabSpec(system, undefined, labOptions[system] ?? []);
+    const lab = await startLab(spec, { env, signal });
+    undoing.push(`lab ${lab.id}`, () => lab.stop());
+    return [name, lab.target] as const;
+  });
+  // If one fails, the others must still be registered for cleanup.
+  await Promise.allSettled(starts);
+  return new Map(await Promise.all(starts));
+}
+
+async function openDependency(
+  { type, respond }: Dependency,
+  url: string | undefined,
+  registry: ServiceRegistry,
+): Promise<Service> {
+  if (url === undefined) {
+    const headers = { 'content-type': 'application/json', ...respond?.headers };
+    return httpStub({ status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' });
+  }
+  return type === 'http' ? httpServer(url) : registered(registry.dependencies, type)(url);
+}
+
+function registered<T>(systems: Readonly<Record<string, T>>, name: string): T {
+  const system = systems[name];
+  if (system === undefined) throw new InternalError(`"${name}" is not registered`, { code: 'bug' });
+  return system;
+}

@@ -1,0 +1,89 @@
+/** Explains each violated invariant: the interleaving, the usual fix, and how to repeat it. */
+import type { Finding, TrialEvent, TrialReport, Violation } from '../../domain/app-report.ts';
+import { violatedInvariants, violates } from './sweep.ts';
+
+const lockFixes: Readonly<Record<string, string>> = {
+  'no-foreign-release':
+    'Use a unique owner token, and compare it in the same atomic step that deletes or replaces the lock',
+  'no-foreign-renewal':
+    'Use a unique owner token, and compare it in the same atomic step that extends the lock',
+  'lock-expires': 'Set the expiry in the request that creates the lock',
+};
+const maxRequestsPerStep = 4;
+const maxRequestChars = 60;
+
+/** @param command the `fencepost test` command line, without `--only` */
+export function findingsOf(trials: readonly TrialReport[], command: string): readonly Finding[] {
+  return violatedInvariants(trials).flatMap((invariant) => {
+    const violating = trials.filter((one) => violates(one, invariant));
+    const trial = violating.find(({ expiry }) => expiry !== 'shortened') ?? violating[0];
+    const violation = trial?.violations.find((one) => one.invariant === invariant);
+    if (trial === undefined || violation === undefined) return [];
+    return {
+      ...violation,
+      trial: trial.id,
+      expiry: trial.expiry,
+      confirmed: trial.expiry !== 'shortened',
+      interleaving: interleaving(trial.events),
+      fix: `${fixFor(violation)} (docs/fixing-violations.md).`,
+      replay: `${command} --only ${trial.id}`,
+    };
+  });
+}
+
+function fixFor({ kind, invariant }: Violation): string {
+  if (kind === 'at-most-once')
+    return 'Send an idempotency key that is derived from the work, or claim the work with a conditional write first';
+  return (
+    lockFixes[invariant] ??
+    'Make the write conditional on a fencing token, or on the state that was read'
+  );
+}
+
+/** One sentence for each stretch in which a single instance acts. */
+function interleaving(events: readonly TrialEvent[]): readonly string[] {
+  const stretches: TrialEvent[][] = [];
+  const holders = new Set<string>();
+  for (const event of events) {
+    if (event.kind === 'acquire') holders.add(event.instance);
+    if (event.writes === false && !holders.has(event.instance)) continue;
+    const previous = stretches.at(-1)?.at(-1);
+    const continues =
+      previous?.instance === event.instance &&
+      previous.kind !== 'expire' &&
+      event.kind !== 'expire';
+    if (continues) stretches.at(-1)?.push(event);
+    else stretches.push([event]);
+  }
+  return stretches.map((stretch) => {
+    const requests = stretch.filter(({ kind }) => kind === 'request');
+    const writes =
+      requests.length > maxRequestsPerStep
+        ? requests.filter((one) => one.writes === true)
+        : requests;
+    const shown =
+      stretch.at(-1)?.kind === 'pause'
+        ? writes.slice(-maxRequestsPerStep)
+        : writes.slice(0, maxRequestsPerStep);
+    const phrases = stretch.flatMap((event) => {
+      if (event.kind !== 'request' || shown.includes(event)) return phrase(event);
+      return event.writes === true ? '…' : [];
+    });
+    return `${stretch[0]?.instance ?? ''} ${phrases.filter((text, index) => text !== phrases[index - 1]).join('; ')}.`;
+  });
+}
+
+function phrase({ kind, text, reply = 'not delivered' }: TrialEvent): string {
+  const short = text.length > maxRequestChars ? `${text.slice(0, maxRequestChars - 1)}…` : text;
+  const phrases: Record<TrialEvent['kind'], string> = {
+    request: `sent ${short}${reply === 'ok' ? '' : ` (${reply})`}`,
+    acquire: `acquired ${text}`,
+    release: 'released the lock',
+    pause: `was paused before ${text}`,
+    expire: `lost the lock: ${text === 'natural' ? 'its lease expired' : 'fencepost ended its lease early'}`,
+    hold: `was held before ${short}`,
+    blocked: `was blocked by ${text}`,
+    resume: 'resumed',
+  };
+  return phrases[kind];
+}

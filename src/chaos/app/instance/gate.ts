@@ -1,0 +1,155 @@
+/** Records the requests of one instance on all its proxies, and holds them when a trial requires it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { lockChannel, type InstanceName } from '../../../domain/app-report.ts';
+import type { CompleteRequest, RequestGate, WireReply, WireRequest } from '../../../proxy/wire.ts';
+import { Inconclusive } from '../inconclusive.ts';
+import type { LockTracker } from '../lock/tracker.ts';
+import { pointOf, Trace, type Exchange } from './trace.ts';
+
+export interface GateRules {
+  /** The ID of the pause point at which to hold a request. */
+  readonly holdAt?: string | undefined;
+  /** Called when that request arrives. If it is set, all later requests are held too. */
+  readonly onHold?: (() => void) | undefined;
+  /** Whether the request begins work beyond what a trial runs. It is never forwarded. */
+  readonly exceedsBound: (exchange: Exchange) => boolean;
+  /** Called at the first occurrence of each request under the lock. @returns a delay for it */
+  readonly onPoint?: (() => number) | undefined;
+  readonly onError: (error: unknown) => void;
+}
+
+/** Bounds the memory of a trace. */
+const maxRequests = 20_000;
+
+export class InstanceGate {
+  readonly trace = new Trace();
+  /** The request at the pause point, once it has arrived. */
+  held: Exchange | undefined;
+  /** A request exceeded the bound. */
+  parked = false;
+  readonly #name: InstanceName;
+  readonly #tracker: LockTracker;
+  readonly #rules: GateRules;
+  readonly #released = deferred<undefined>();
+  readonly #closed = deferred<undefined>();
+  #armed = true;
+  #open = true;
+
+  constructor(name: InstanceName, tracker: LockTracker, rules: GateRules) {
+    this.#name = name;
+    this.#tracker = tracker;
+    this.#rules = rules;
+  }
+
+  forChannel(channel: string): RequestGate {
+    return {
+      admit: (request) =>
+        request.effect === 'control' ? this.#admitControl() : this.#admit(channel, request),
+      undecodable: (reason) => {
+        const message = `cannot decode what ${this.#name} sends to "${channel}": ${reason}`;
+        this.#rules.onError(
+          new Inconclusive(
+            'undecodable-traffic',
+            message,
+            'Check the dependency type, and connect to the proxy without TLS.',
+          ),
+        );
+      },
+    };
+  }
+
+  /** Forwards the held requests, and holds no others. */
+  release(): void {
+    this.#armed = false;
+    if (this.held !== undefined) this.trace.resume(this.held);
+    this.#released.resolve(undefined);
+  }
+
+  /** Drops the held requests and all later ones. */
+  close(): void {
+    this.#open = false;
+    this.#released.resolve(undefined);
+    this.#closed.resolve(undefined);
+  }
+
+  get #frozen(): boolean {
+    return this.held !== undefined && this.#rules.onHold !== undefined;
+  }
+
+  async #admitControl(): Promise<CompleteRequest | undefined> {
+    if (this.#frozen) await this.#released.promise;
+    if (!this.#open) return undefined;
+    return (reply) => {
+      if (reply?.session !== undefined)
+        this.#tracker.sessions.push({ ...reply.session, owner: this.#name });
+      return Promise.resolve();
+    };
+  }
+
+  async #admit(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
+    if (this.trace.exchanges.length >= maxRequests) {
+      this.#rules.onError(
+        new Inconclusive(
+          'not-finished',
+          `${this.#name} sent more than ${maxRequests} requests`,
+          'Give the program less data in "setup".',
+        ),
+      );
+      return undefined;
+    }
+    const exchange = this.trace.add(
+      this.#name,
+      channel,
+      request,
+      this.#tracker.heldBy(this.#name).length > 0,
+    );
+    await this.#hold(exchange);
+    return this.#open ? this.#forward(exchange) : undefined;
+  }
+
+  async #hold(exchange: Exchange): Promise<void> {
+    const { holdAt, onHold, exceedsBound, onPoint } = this.#rules;
+    if (exceedsBound(exchange)) {
+      this.parked = true;
+      exchange.occurrence = 0;
+      return this.#closed.promise;
+    }
+    if (this.#armed && pointOf(exchange).id === holdAt) {
+      this.held = exchange;
+      onHold?.();
+    }
+    if (this.held === exchange || this.#frozen) await this.#released.promise;
+    if (exchange.occurrence === 1 && onPoint !== undefined) await sleep(onPoint());
+  }
+
+  async #forward(exchange: Exchange): Promise<CompleteRequest | undefined> {
+    const admitted = deferred<boolean>();
+    const replied = deferred<WireReply | undefined>();
+    const send = async (): Promise<void> => {
+      admitted.resolve(true);
+      exchange.sentMs = performance.now();
+      exchange.reply = await replied.promise;
+    };
+    this.trace.inFlight.add(exchange);
+    const finished = (
+      exchange.channel === lockChannel ? this.#tracker.observe(exchange, send) : send()
+    )
+      .catch(this.#rules.onError)
+      .finally(() => {
+        this.trace.complete(exchange);
+        admitted.resolve(false);
+      });
+    if (!(await admitted.promise)) return undefined;
+    return (reply) => {
+      replied.resolve(reply);
+      return finished;
+    };
+  }
+}
+
+/** `Promise.withResolvers`, which Node 20 lacks. */
+function deferred<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
+  let resolve: (value: T) => void = () => undefined;
+  const promise = new Promise<T>((settle) => (resolve = settle));
+  return { promise, resolve };
+}

@@ -1,0 +1,200 @@
+/** Runs an application test: prepare, find the pause points, run the trials, undo, and report. */
+import { amount } from '../../domain/amount.ts';
+import {
+  builtInInvariants,
+  pointText,
+  type AppProblem,
+  type AppReport,
+  type Finding,
+  type TrialReport,
+} from '../../domain/app-report.ts';
+import { exitCodes, PermissionError, TargetError } from '../../domain/errors.ts';
+import { signalTagged } from '../../processes/tagged-processes.ts';
+import { EarlyEnd } from '../early-end.ts';
+import { UndoJournal } from '../undo-journal.ts';
+import { Undoing } from '../undoing.ts';
+import { startWatchdog } from '../watchdog.ts';
+import { findBaseline, type Baseline } from './baseline.ts';
+import type { TestContext } from './context.ts';
+import { openEnvironment, type EnvironmentRequest } from './environment.ts';
+import { invariantName } from './file/schema.ts';
+import { findingsOf } from './findings.ts';
+import { Inconclusive } from './inconclusive.ts';
+import { createRedactor } from './redactor.ts';
+import { Sweep, type SweepOptions } from './sweep.ts';
+
+export interface TestRequest
+  extends EnvironmentRequest, SweepOptions, Pick<TestContext, 'runId' | 'folder' | 'signal'> {
+  /** Find the pause points and run no trial. */
+  readonly listOnly: boolean;
+  readonly deadlineMs: number | undefined;
+  /** The command line that repeats this test. */
+  readonly command: string;
+  readonly tool: string;
+}
+
+/** How far the test got. */
+interface TestState {
+  readonly startedAt: Date;
+  readonly problems: AppProblem[];
+  baseline?: Baseline;
+  sweep?: Sweep;
+}
+
+/** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
+export async function runAppTest(request: TestRequest): Promise<AppReport> {
+  const state: TestState = { startedAt: new Date(), problems: [] };
+  const journal = await UndoJournal.open(request.env, request.runId, request.folder);
+  const watchdog = startWatchdog(journal.file, { password: undefined, resourceUrl: undefined });
+  const end = new EarlyEnd(request.signal, request.deadlineMs);
+  const undoing = new Undoing(journal);
+  let undoFailures: readonly string[];
+  try {
+    const environment = await openEnvironment(request, undoing, end.signal);
+    const tag = `${request.runId}/`;
+    undoing.announce('processes of the program', { type: 'kill-tagged', tag }, () => {
+      signalTagged(tag, 'SIGKILL');
+      return Promise.resolve();
+    });
+    const context = {
+      ...request,
+      environment,
+      journal,
+      signal: end.signal,
+      redact: createRedactor(request.file, environment.variables),
+    };
+    state.baseline = await findBaseline(context);
+    if (!request.listOnly) {
+      state.sweep = new Sweep(context, state.baseline, request);
+      await state.sweep.run();
+    }
+  } catch (error) {
+    state.problems.push(problemOf(error, end, state));
+  } finally {
+    end.close();
+    undoFailures = await undoing.run();
+    if (journal.close()) watchdog.stop();
+  }
+  state.problems.push(
+    ...undoFailures.map((failure): AppProblem => ({
+      code: 'not-finished',
+      message: `cleanup failed: ${failure}`,
+      hint: 'Run: fencepost heal',
+    })),
+  );
+  const report = reportOf(request, state);
+  return undoFailures.length > 0 ? { ...report, exitCode: exitCodes.undo } : report;
+}
+
+/** Rethrows an error that is not a result of the test. */
+function problemOf(error: unknown, { told }: EarlyEnd, { baseline }: TestState): AppProblem {
+  if (told !== undefined) return { code: 'not-finished', message: told.problem };
+  if (error instanceof Inconclusive) return error.problem;
+  if (
+    baseline !== undefined &&
+    (error instanceof TargetError || error instanceof PermissionError)
+  ) {
+    return { code: 'service-failed', message: error.message, hint: error.hint };
+  }
+  throw error;
+}
+
+function reportOf(request: TestRequest, state: TestState): AppReport {
+  const { file, runId, tool } = request;
+  const { startedAt, baseline, sweep } = state;
+  const { trials, confirmations, notCovered } = sweep ?? {
+    trials: [],
+    confirmations: [],
+    notCovered: [],
+  };
+  const findings = findingsOf([...trials, ...confirmations], request.command);
+  const problems = problemsOf(state, findings);
+  const outcome = outcomeOf(request, findings, problems);
+  return {
+    schemaVersion: 1,
+    kind: 'application',
+    runId,
+    tool,
+    name: file.name,
+    startedAt: startedAt.toISOString(),
+    tookMs: Date.now() - startedAt.getTime(),
+    outcome,
+    exitCode: { ...exitCodes, passed: exitCodes.ok, listed: exitCodes.ok }[outcome],
+    lock: {
+      system: request.lockSystem,
+      names: baseline?.lockNames ?? [],
+      leaseMs: baseline?.profile.leaseMs,
+    },
+    invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
+    points: baseline?.points ?? [],
+    background: [...(baseline?.background.values() ?? [])],
+    findings,
+    problems,
+    notCovered: [...(baseline?.notCovered ?? []), ...untested(trials), ...notCovered],
+    trials,
+    confirmations,
+  };
+}
+
+function outcomeOf(
+  { signal, listOnly }: TestRequest,
+  findings: readonly Finding[],
+  problems: readonly AppProblem[],
+): AppReport['outcome'] {
+  if (signal.aborted) return 'interrupted';
+  if (findings.some(({ confirmed }) => confirmed)) return 'violated';
+  if (problems.length > 0) return 'inconclusive';
+  return listOnly ? 'listed' : 'passed';
+}
+
+function problemsOf(
+  { problems: earlier, baseline, sweep }: TestState,
+  findings: readonly Finding[],
+): readonly AppProblem[] {
+  const trials = sweep?.trials ?? [];
+  const unconfirmed = findings
+    .filter(({ confirmed }) => !confirmed)
+    .map(({ invariant }): AppProblem => ({
+      code: 'shortened-lease-only',
+      message: `${invariant} was violated only with a shortened lease`,
+      hint: 'The program may check its own deadline. Run the test with --natural-expiry.',
+    }));
+  const problems = [
+    ...earlier,
+    baseline?.problem,
+    ...trials.map(({ problem }) => problem),
+    ...unconfirmed,
+  ].filter((problem) => problem !== undefined);
+  const tested = trials.some(({ outcome }) => outcome === 'passed' || outcome === 'violated');
+  if (sweep !== undefined && problems.length === 0 && !tested) return [nothingTested(trials)];
+  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}
+
+function nothingTested(trials: readonly TrialReport[]): AppProblem {
+  const [first] = trials;
+  if (first === undefined)
+    return { code: 'no-work', message: 'the program sent no request while it held the lock' };
+  if (!trials.some(({ takeover }) => takeover))
+    return {
+      code: 'no-takeover',
+      message: `no takeover happened in any trial: ${first.note ?? ''}`,
+    };
+  return {
+    code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
+    message: `no trial tested its point: ${first.note ?? ''}`,
+  };
+}
+
+function untested(trials: readonly TrialReport[]): readonly string[] {
+  const pairs = trials.filter(({ pair, note }) => pair !== undefined && note !== undefined);
+  return [
+    ...trials.flatMap(({ point, pair, note }) =>
+      pair === undefined && note !== undefined
+        ? `${point.channel} ${pointText(point)}: ${note}.`
+        : [],
+    ),
+    ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(
+      (note) => `${amount(pairs.filter((one) => one.note === note).length, 'pair')}: ${note}.`,
+    ),
+  ];
+}

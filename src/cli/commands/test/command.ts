@@ -1,0 +1,73 @@
+/** `fencepost test`: options and wiring. */
+import { InvalidArgumentError, Option } from 'commander';
+import { choiceListValue, countValue, durationValue, wordsValue } from '../../option-values.ts';
+import { addOutputOption, runFormats } from '../../output.ts';
+import { addTargetOptions } from '../../target-options.ts';
+import type { RegisterCommand } from '../command.ts';
+import { defaultAppFile, type InitOptions, type TestOptions } from './options.ts';
+
+const details = `
+Examples:
+  fencepost test init -- python3 close_orders.py
+  fencepost test --lab
+  fencepost test orders.yaml --lab --junit locks.xml --deadline 10m
+  fencepost test --context staging --allow-writes db
+
+For each request that the program sends while it holds its lock, instance A is
+paused before the request, its lease ends, instance B takes over, and A resumes.
+Exit codes: 0 passed, 1 violated, 2 bad input, 3 inconclusive.`;
+
+const initDetails = `
+Examples:
+  fencepost test init -- python3 close_orders.py
+  fencepost test init --file orders.yaml -- node server.js`;
+
+function trialValue(text: string): string {
+  const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?`;
+  if (new RegExp(`^pause:${point}(?:\\+${point})?$`).test(text)) return text;
+  throw new InvalidArgumentError(
+    'write a trial ID from a report or from --list, such as pause:db:3fa2c1',
+  );
+}
+
+export const registerTest: RegisterCommand = (program, io, setExit) => {
+  const command = program
+    .command('test')
+    .summary('find lock bugs in your own, unmodified program')
+    .description('Pause your program while it holds its lock, and check your invariants.')
+    .argument('[file]', 'application file', defaultAppFile)
+    .option('--lab', 'start a temporary lock service')
+    .option('--list', 'run the program without faults and list its pause points')
+    .addOption(
+      new Option('--only <trial>', 'run one trial').argParser(trialValue).conflicts('list'),
+    )
+    .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
+    .option('--allow-writes <name>', 'allow writes to a dependency that has a url', wordsValue)
+    .option('--fault <list>', 'faults to inject (default: pause)', choiceListValue(['pause']))
+    .option('--max-points <n>', 'maximum number of pause points', countValue, 40)
+    .option('--max-pairs <n>', 'maximum number of pairs of points', countValue, 100)
+    .option('--fail-fast', 'stop at the first confirmed violation')
+    .option('--deadline <duration>', 'stop and clean up after this time', durationValue)
+    .option('--dry-run', 'validate the file and print the plan without starting anything')
+    .option('--out <folder>', 'folder for results', 'fencepost-runs')
+    .option('--junit <file>', 'also write JUnit XML to this file')
+    .option('--summary <file>', 'also write Markdown to this file');
+  addTargetOptions(addOutputOption(command, runFormats))
+    .addHelpText('after', details)
+    .action(async (file: string, options: TestOptions) => {
+      const { runTest } = await import('./run.ts');
+      setExit(await runTest(file, options, io));
+    });
+  command
+    .command('init')
+    .summary('write a starter application file')
+    .description('Write a commented application file for a command.')
+    .argument('<command...>', 'the program and its arguments, after --')
+    .option('--file <file>', 'file to write', defaultAppFile)
+    .option('--force', 'overwrite an existing file')
+    .addHelpText('after', initDetails)
+    .action(async (words: readonly string[], options: InitOptions) => {
+      const { writeStarterFile } = await import('./init.ts');
+      await writeStarterFile(words, options, io);
+    });
+};

@@ -1,0 +1,112 @@
+/** Decides which servers a test may use, before anything is started. */
+import type { AppFile } from '../../../chaos/app/file/read.ts';
+import { environmentVariables, expand, variablesIn } from '../../../chaos/app/file/templates.ts';
+import { UsageError } from '../../../domain/errors.ts';
+import { displayTarget, parseTarget, type Target } from '../../../domain/target.ts';
+import { rulingContext, urlsOfEnvironment, type ChosenTarget } from '../../chosen-targets.ts';
+import type { Io } from '../../io.ts';
+import { namedTarget } from '../../target-options.ts';
+import type { TestOptions } from './options.ts';
+
+export interface ChosenLockService {
+  readonly lockSystem: string;
+  readonly target: Target | undefined;
+}
+
+function usage(code: string, message: string, hint: string): UsageError {
+  return new UsageError(message, { code, hint, definite: true });
+}
+
+/** @throws {UsageError} */
+export async function chooseLockService(
+  { lock: { system } }: AppFile,
+  supported: readonly string[],
+  options: TestOptions,
+  io: Io,
+): Promise<ChosenLockService> {
+  const named = options.target !== undefined || options.context !== undefined;
+  const choices = `Use one of: ${supported.join(', ')}.`;
+  if (options.lab === true) {
+    if (named)
+      throw usage(
+        'which-target',
+        '--lab cannot be used with --target or --context',
+        'Remove one of them.',
+      );
+    if (system === undefined)
+      throw usage('no-target', '--lab requires lock.system in the application file', choices);
+    return { lockSystem: system, target: undefined };
+  }
+  if (!named && urlsOfEnvironment(io) === undefined) {
+    throw usage(
+      'no-target',
+      'no lock service was given',
+      'Add --lab for a temporary one, or --target URL for your own.',
+    );
+  }
+  const chosen = await namedTarget(options, io);
+  await refuseProduction(chosen, options, io);
+  const { kind } = chosen.target;
+  if (!supported.includes(kind))
+    throw usage('which-target', `application tests do not support ${kind}`, choices);
+  if (system !== undefined && system !== kind) {
+    throw usage(
+      'which-target',
+      `lock.system is ${system}, but the target is ${kind}`,
+      'Use a matching target, or --lab.',
+    );
+  }
+  return { lockSystem: kind, target: chosen.target };
+}
+
+async function refuseProduction(chosen: ChosenTarget, options: TestOptions, io: Io): Promise<void> {
+  for (const context of [
+    chosen.context,
+    await rulingContext({ ...chosen, context: undefined }, options, io),
+  ]) {
+    if (context?.production !== true) continue;
+    throw usage(
+      'chaos-not-allowed',
+      `context "${context.name}" (${displayTarget(chosen.target)}) is production`,
+      'A test can corrupt data. Use --lab or a staging server.',
+    );
+  }
+}
+
+/** @throws {UsageError} a dependency is the user's own server, and writes to it are not allowed */
+export async function requireWriteConsent(
+  { dependencies }: AppFile,
+  options: TestOptions,
+  io: Io,
+): Promise<void> {
+  const { allowWrites = [] } = options;
+  const names = Object.keys(dependencies);
+  const unknown = allowWrites.find((name) => !names.includes(name));
+  if (unknown !== undefined) {
+    throw usage(
+      'unknown-dependency',
+      `--allow-writes: there is no dependency "${unknown}"`,
+      `The file declares: ${names.join(', ') || 'none'}.`,
+    );
+  }
+  const missing = names.filter(
+    (name) => dependencies[name]?.url !== undefined && !allowWrites.includes(name),
+  );
+  if (missing.length > 0 && options.dryRun !== true) {
+    throw usage(
+      'writes-not-allowed',
+      `the test would write to your own server: ${missing.join(', ')}`,
+      `If it holds only test data, add --allow-writes ${missing.join(',')}. To use a temporary server, remove "url".`,
+    );
+  }
+  for (const { type, url } of Object.values(dependencies)) {
+    if (
+      type !== 'redis' ||
+      url === undefined ||
+      variablesIn(url).some((name) => name.startsWith('lock.'))
+    )
+      continue;
+    const target = parseTarget(expand(url, environmentVariables(io.env)).trim());
+    await refuseProduction({ target, context: undefined }, options, io);
+  }
+}

@@ -1,0 +1,24 @@
+/** The options of `test`, as commander gives them. */
+import type { TargetOptions } from '../../target-options.ts';
+import type { RunOptions } from '../run-options.ts';
+
+export const defaultAppFile = 'fencepost.app.yaml';
+
+export interface TestOptions
+  extends
+    TargetOptions,
+    Pick<
+      RunOptions,
+      'lab' | 'list' | 'out' | 'junit' | 'summary' | 'failFast' | 'deadline' | 'dryRun' | 'output'
+    > {
+  readonly only?: string;
+  readonly naturalExpiry?: true;
+  readonly allowWrites?: readonly string[];
+  readonly maxPoints: number;
+  readonly maxPairs: number;
+}
+
+export interface InitOptions {
+  readonly file: string;
+  readonly force?: true;
+}

@@ -1,0 +1,45 @@
+/** Prints and stores an application report. `test` and `report` print the same bytes. */
+import { join } from 'node:path';
+import { sealAppReport } from '../../../chaos/app/stored-report.ts';
+import type { AppReport } from '../../../domain/app-report.ts';
+import { renderAppHtml } from '../../../reports/app/html.ts';
+import { renderAppJunit } from '../../../reports/app/junit.ts';
+import { renderAppMarkdown } from '../../../reports/app/markdown.ts';
+import { renderAppTerminal } from '../../../reports/app/terminal.ts';
+import { toJsonText } from '../../../reports/json.ts';
+import type { Io } from '../../io.ts';
+import { paintFor, type RunFormat } from '../../output.ts';
+import { writeReportFile } from '../run-places.ts';
+import type { TestOptions } from './options.ts';
+
+const renderers = {
+  json: (report: AppReport): string => `${toJsonText(sealAppReport(report))}\n`,
+  junit: renderAppJunit,
+  md: renderAppMarkdown,
+  html: renderAppHtml,
+};
+
+export async function printAppReport(report: AppReport, format: RunFormat, io: Io): Promise<void> {
+  const forTerminal = format === 'table' || format === 'text';
+  await io.out(
+    forTerminal
+      ? renderAppTerminal(report, await paintFor(io), io.columns)
+      : renderers[format](report),
+  );
+}
+
+/** @returns what could not be written */
+export function writeAppReports(
+  report: AppReport,
+  folder: string,
+  { junit, summary }: TestOptions,
+): readonly string[] {
+  const files = [
+    [join(folder, 'run.json'), renderers.json],
+    [join(folder, 'report.html'), renderers.html],
+    [join(folder, 'junit.xml'), renderers.junit],
+    [junit, renderers.junit],
+    [summary, renderers.md],
+  ] as const;
+  return files.flatMap(([file, render]) => writeReportFile(file, () => render(report)));
+}

@@ -1,0 +1,119 @@
+/** The work of `test`: read the file, check consent, run, and write the reports. */
+import { labServers, type EnvironmentRequest } from '../../../chaos/app/environment.ts';
+import { readAppFile } from '../../../chaos/app/file/read.ts';
+import { invariantName } from '../../../chaos/app/file/schema.ts';
+import { runAppTest } from '../../../chaos/app/runner.ts';
+import { requireCleanJournals } from '../../../chaos/heal.ts';
+import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/run-folder.ts';
+import { builtInInvariants } from '../../../domain/app-report.ts';
+import type { ExitCode } from '../../../domain/errors.ts';
+import { displayTarget } from '../../../domain/target.ts';
+import { printable, shellQuote } from '../../../reports/escape.ts';
+import { schemaVersion, toJsonText } from '../../../reports/json.ts';
+import { fitCells } from '../../../reports/width.ts';
+import { appServices } from '../../../systems/registry.ts';
+import type { Io } from '../../io.ts';
+import { progressOn } from '../../output.ts';
+import { targetFlag } from '../../target-options.ts';
+import { version } from '../../version.ts';
+import { exitOf, requirePlaces, tellFiles } from '../run-places.ts';
+import { chooseLockService, requireWriteConsent } from './consent.ts';
+import { defaultAppFile, type TestOptions } from './options.ts';
+import { printAppReport, writeAppReports } from './output.ts';
+
+export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
+  const lockSystems = Object.keys(appServices.locks);
+  const file = readAppFile(path, { env: io.env, lockSystems });
+  requirePlaces(options);
+  const lockService = await chooseLockService(file, lockSystems, options, io);
+  await requireWriteConsent(file, options, io);
+  const progress = progressOn(io);
+  const onProgress = (text: string): void => {
+    if (io.errIsTerminal) progress.show(printable(text));
+    else io.err(`fencepost: ${fitCells(printable(text), 160)}\n`);
+  };
+  const request = { ...lockService, file, registry: appServices, env: io.env, onProgress };
+  const plan = planOf(request, options);
+  const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;
+  if (options.dryRun === true) {
+    const sections = Object.entries(plan).map(
+      ([title, lines]) => `${title}:\n  ${lines.join('\n  ')}\n`,
+    );
+    await io.out(
+      options.output === 'json'
+        ? planJson
+        : `${file.name}: the file is valid\n${sections.join('')}`,
+    );
+    return 0;
+  }
+  await requireCleanJournals(io.env);
+  const runId = newRunId(new Date());
+  const folder = makeRunFolder(options.out, runId);
+  writeRunFile(folder, 'plan.json', planJson);
+  const letExit = io.holdExit();
+  try {
+    const report = await runAppTest({
+      ...request,
+      runId,
+      folder,
+      signal: io.signal,
+      tool: version(),
+      command: replayCommand(path, options),
+      listOnly: options.list === true,
+      only: options.only,
+      naturalExpiry: options.naturalExpiry === true,
+      failFast: options.failFast === true,
+      maxPoints: options.maxPoints,
+      maxPairs: options.maxPairs,
+      deadlineMs: options.deadline,
+    });
+    progress.clear();
+    const unwritten = writeAppReports(report, folder, options);
+    await printAppReport(report, options.output, io);
+    tellFiles(folder, unwritten, io);
+    return exitOf(report, unwritten);
+  } finally {
+    progress.clear();
+    letExit();
+  }
+}
+
+/** Commands and URLs are omitted, because they may contain credentials. */
+function planOf(
+  request: EnvironmentRequest,
+  { maxPoints, maxPairs, naturalExpiry }: TestOptions,
+): Readonly<Record<string, readonly string[]>> {
+  const { file, target } = request;
+  const temporary = labServers(request);
+  const others = Object.entries(file.dependencies).filter(([name]) => !temporary.has(name));
+  return {
+    servers: [
+      ...(target === undefined ? [] : [`lock: ${displayTarget(target)}`]),
+      ...[...temporary].map(([name, system]) => `${name}: temporary ${system} server`),
+      ...others.map(([name, { type, url }]) =>
+        url === undefined
+          ? `${name}: HTTP stub`
+          : `${name}: your ${type} server (requires --allow-writes ${name})`,
+      ),
+    ],
+    invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
+    steps: [
+      `Run the ${file.app.mode} without faults to find its pause points.`,
+      `Test up to ${maxPoints} points and ${maxPairs} pairs, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
+    ],
+    cleanup: [
+      'Kill the instances, end their leases, and remove the temporary servers.',
+      'Data on your own servers is not restored.',
+    ],
+  };
+}
+
+function replayCommand(path: string, options: TestOptions): string {
+  return [
+    'fencepost test',
+    ...(path === defaultAppFile ? [] : [shellQuote(path)]),
+    ...(options.lab === true ? ['--lab'] : targetFlag(options)),
+    ...(options.allowWrites === undefined ? [] : ['--allow-writes', options.allowWrites.join(',')]),
+    ...(options.naturalExpiry === true ? ['--natural-expiry'] : []),
+  ].join(' ');
+}

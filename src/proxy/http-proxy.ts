@@ -1,0 +1,118 @@
+/** An HTTP/1.1 proxy that passes each request through a gate, to a server or to a stub. */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import * as http from 'node:http';
+import * as https from 'node:https';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import type { ConnectionOptions } from 'node:tls';
+import { systemCode } from '../domain/errors.ts';
+import { endToEnd } from './headers.ts';
+import { listenOnLoopback, type Listener } from './listen.ts';
+import { maskName } from './mask.ts';
+import type { CompleteRequest, RequestGate, WireReply, WireRequest } from './wire.ts';
+
+export interface StubResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+export interface HttpProxyOptions {
+  readonly upstream: URL | StubResponse;
+  readonly tls?: ConnectionOptions | undefined;
+  readonly gate: RequestGate;
+  /** For an API that is carried over HTTP. By default, the method and path describe a request. */
+  readonly describe?: (path: string, body: Buffer) => WireRequest;
+}
+
+export async function startHttpProxy(options: HttpProxyOptions): Promise<Listener> {
+  const aborts = new Set<AbortController>();
+  // A paused client can be silent for a whole lease.
+  const timeouts = { requestTimeout: 0, headersTimeout: 0, keepAliveTimeout: 0 };
+  const server = http.createServer(timeouts, (request, response) => {
+    const abort = new AbortController();
+    aborts.add(abort);
+    void relay({ request, response, signal: abort.signal }, options)
+      .catch(() => response.destroy())
+      .finally(() => aborts.delete(abort));
+  });
+  server.on('clientError', (error, socket) => {
+    if (/^HPE_(?:INVALID_METHOD|PAUSED_H2)/.test(systemCode(error, ''))) {
+      options.gate.undecodable('it is not plain HTTP/1.1');
+    }
+    socket.destroy();
+  });
+  const listener = await listenOnLoopback(server);
+  return {
+    endpoint: listener.endpoint,
+    close() {
+      for (const abort of aborts) abort.abort();
+      return listener.close();
+    },
+  };
+}
+
+interface Call {
+  readonly request: http.IncomingMessage;
+  readonly response: http.ServerResponse;
+  readonly signal: AbortSignal;
+}
+
+async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
+  const { request, response } = call;
+  const { upstream, gate, describe, tls } = options;
+  const body = await buffer(request);
+  const complete = await gate.admit(describe?.(request.url ?? '/', body) ?? decode(request, body));
+  if (complete === undefined) response.destroy();
+  else if (upstream instanceof URL) await forward(call, body, { upstream, tls }, complete);
+  else {
+    await complete(replyOf(upstream.status));
+    response.statusCode = upstream.status;
+    for (const [name, value] of Object.entries(upstream.headers)) response.setHeader(name, value);
+    response.end(upstream.body);
+  }
+}
+
+async function forward(
+  { request, response, signal }: Call,
+  body: Buffer,
+  { upstream, tls }: { readonly upstream: URL; readonly tls: ConnectionOptions | undefined },
+  complete: CompleteRequest,
+): Promise<void> {
+  const length = body.length > 0 ? { 'content-length': body.length } : {};
+  let reply: http.IncomingMessage | undefined;
+  try {
+    const outgoing = (upstream.protocol === 'https:' ? https : http).request(upstream.origin, {
+      ...tls,
+      method: request.method,
+      path: request.url,
+      headers: { ...endToEnd(request.headers), ...length },
+      agent: false,
+      signal,
+    });
+    outgoing.on('error', () => response.destroy());
+    [reply] = (await once(outgoing.end(body), 'response')) as [http.IncomingMessage];
+  } finally {
+    await complete(reply?.statusCode === undefined ? undefined : replyOf(reply.statusCode));
+  }
+  response.writeHead(reply.statusCode ?? 502, endToEnd(reply.headers));
+  await pipeline(reply, response);
+}
+
+function decode(request: http.IncomingMessage, body: Buffer): WireRequest {
+  const { method = 'GET', url = '/', headers } = request;
+  const path = url.replace(/^\w+:\/\/[^/]*|\?.*/g, '');
+  const digest = createHash('sha256').update(`${method} ${url}\n`).update(body).digest('hex');
+  return {
+    text: `${method} ${maskName(path)}`,
+    effect: ['GET', 'HEAD', 'OPTIONS'].includes(method) ? 'read' : 'write',
+    http: { method, path, digest, headers },
+  };
+}
+
+/** A server error does not show that the request had no effect. */
+function replyOf(status: number): WireReply {
+  const rejected = status >= 400 && status < 500;
+  return { text: `status ${status}`, status: rejected ? 'rejected' : 'accepted' };
+}

@@ -1,0 +1,99 @@
+/** Draws the timeline of a trial: a lane for each instance and for each service. */
+import { lockChannel, type TrialEvent, type TrialReport } from '../../domain/app-report.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import type {
+  PictureBand,
+  PictureBar,
+  PictureLane,
+  PictureLink,
+  PictureMark,
+  RunPicture,
+} from '../../domain/run-picture.ts';
+
+/** Requests are milliseconds apart and a lease lasts seconds, so events are evenly spaced. */
+export function trialPicture({ events }: TrialReport): RunPicture {
+  const channels = [...new Set(events.flatMap(({ channel }) => channel ?? []))];
+  const lanes: PictureLane[] = [
+    { kind: 'worker', title: 'A' },
+    { kind: 'worker', title: 'B' },
+    ...channels.map((title): PictureLane => ({
+      kind: title === lockChannel ? 'service' : 'resource',
+      title,
+    })),
+  ];
+  const bars: PictureBar[] = [];
+  const bands: PictureBand[] = [];
+  const links: PictureLink[] = [];
+  const marks: PictureMark[] = [];
+  for (const [index, event] of events.entries()) {
+    const { kind, instance, text, channel = '' } = event;
+    const lane = instance === 'A' ? 0 : 1;
+    const at = { lane, atMs: index + 1 };
+    if (kind === 'acquire') {
+      bars.push({
+        ...span(events, event, ['release', 'expire']),
+        lane,
+        kind: 'held',
+        grant: bars.length,
+        text,
+      });
+    } else if (kind === 'pause' || kind === 'hold') {
+      const until = span(events, event, ['resume']);
+      bands.push({
+        ...until,
+        lane,
+        text: `${kind === 'pause' ? 'paused' : 'held'} for ${until.about}`,
+      });
+    } else if (kind === 'request') {
+      const mark = requestMark(event);
+      const to = { ...at, lane: 2 + channels.indexOf(channel) };
+      links.push({ from: at, to, tone: mark.tone });
+      marks.push({ ...to, ...mark });
+    } else if (kind === 'expire')
+      marks.push({ ...at, tone: 'gone', text: 'lease ended', about: text });
+    else if (kind === 'blocked')
+      marks.push({ ...at, tone: 'unknown', text: 'blocked', about: text });
+  }
+  return {
+    ordinal: true,
+    durationMs: events.length + 2,
+    lanes,
+    bands,
+    bars,
+    links,
+    marks,
+    arrows: [],
+    leftOut: [],
+  };
+}
+
+function requestMark({
+  instance,
+  text,
+  reply,
+  rejected,
+}: TrialEvent): Pick<PictureMark, 'tone' | 'text' | 'about'> {
+  const answered = rejected === true ? 'refused' : 'ok';
+  return {
+    tone: reply === undefined ? 'unknown' : answered,
+    text: `${instance}: ${text.split(' ', 2).join(' ').slice(0, 18)}`,
+    about: `${text} (${reply ?? 'not delivered'})`,
+  };
+}
+
+/** From `start` to the same instance's next event of one of these kinds. */
+function span(
+  events: readonly TrialEvent[],
+  start: TrialEvent,
+  ends: readonly TrialEvent['kind'][],
+): Pick<PictureBar, 'fromMs' | 'toMs' | 'about'> {
+  const from = events.indexOf(start);
+  const end = events
+    .slice(from)
+    .find(({ instance, kind }) => instance === start.instance && ends.includes(kind));
+  return {
+    fromMs: from + 1,
+    toMs: (end === undefined ? events.length : events.indexOf(end)) + 1,
+    about: end === undefined ? 'the rest of the trial' : formatDuration(end.atMs - start.atMs),
+  };
+}

@@ -1,0 +1,74 @@
+/** An application report for a terminal. */
+import type { AppReport, Finding } from '../../domain/app-report.ts';
+import { printable } from '../escape.ts';
+import type { Paint } from '../paint.ts';
+import { displayWidth, fitCells, hang, padCells } from '../width.ts';
+import {
+  coverageLines,
+  expiryNote,
+  headline,
+  pointRows,
+  problemText,
+  rowLines,
+  summary,
+  tones,
+  violationTitle,
+} from './text.ts';
+
+/** The width of the table when the output is not a terminal. */
+const defaultColumns = 110;
+const minRequestCells = 36;
+
+export function renderAppTerminal(
+  report: AppReport,
+  paint: Paint,
+  columns: number | undefined,
+): string {
+  const wrap = (line: string, indent = 2): string =>
+    hang(printable(line), indent, columns).join('\n');
+  const findingLines = (finding: Finding, at: number): readonly string[] => [
+    paint[finding.confirmed ? 'bad' : 'warn'](wrap(violationTitle(finding))),
+    ...rowLines(finding).map((row) => wrap(`    ${row}`, 6)),
+    ...(report.findings[at - 1]?.trial === finding.trial
+      ? ['  Same interleaving as above.']
+      : finding.interleaving.map((step, index) => wrap(`  ${index + 1}. ${step}`, 5))),
+    expiryNote(finding),
+    wrap(`Fix: ${finding.fix}`),
+    `Replay: ${printable(finding.replay)}`,
+  ];
+  const coverage = coverageLines(report).map((line) => wrap(`  - ${line}`, 4));
+  const blocks = [
+    [paint.heading(wrap(headline(report)))],
+    pointTable(report, paint, columns ?? defaultColumns),
+    ...report.findings.map(findingLines),
+    report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
+    coverage.length === 0 ? [] : ['Not covered:', ...coverage],
+    [paint[tones[report.outcome]](wrap(summary(report)))],
+  ];
+  return `${blocks
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')}\n`;
+}
+
+function pointTable(report: AppReport, paint: Paint, columns: number): readonly string[] {
+  const rows = pointRows(report);
+  if (rows.length === 0) return [];
+  const widest = (field: 'channel' | 'request' | 'result'): number =>
+    Math.max(...rows.map((row) => displayWidth(row[field])));
+  const channelCells = widest('channel') + 2;
+  const cells = Math.max(
+    minRequestCells,
+    Math.min(channelCells + widest('request'), columns - widest('result') - 4),
+  );
+  const left = (text: string): string => `  ${padCells(fitCells(printable(text), cells), cells)}  `;
+  return [
+    paint.faint(left('A paused before') + (report.outcome === 'listed' ? 'trial' : 'result')),
+    ...rows.flatMap(({ channel, request, result, tone }) =>
+      hang(result, 2, Math.max(20, columns - cells - 4)).map(
+        (line, index) =>
+          left(index === 0 ? padCells(channel, channelCells) + request : '') + paint[tone](line),
+      ),
+    ),
+  ];
+}

@@ -1,0 +1,122 @@
+/** The wording that all formats of an application report share. */
+import { amount } from '../../domain/amount.ts';
+import {
+  pointText,
+  trialId,
+  type AppProblem,
+  type AppReport,
+  type Finding,
+  type TrialReport,
+  type Violation,
+} from '../../domain/app-report.ts';
+import { formatDuration } from '../../domain/duration.ts';
+
+export type Tone = 'good' | 'warn' | 'bad' | 'faint';
+
+export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'], Tone>> = {
+  passed: 'good',
+  violated: 'bad',
+  inconclusive: 'warn',
+  interrupted: 'warn',
+  listed: 'faint',
+  'not-reached': 'faint',
+  'not-delivered': 'faint',
+};
+
+export function headline({ name, lock, points }: AppReport): string {
+  if (lock.names.length === 0) return `${name}: the baseline did not complete`;
+  const lease = lock.leaseMs === undefined ? 'no expiry' : `${formatDuration(lock.leaseMs)} lease`;
+  return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease}), ${amount(points.length, 'pause point')}`;
+}
+
+export function summary({ outcome, findings, trials, tookMs }: AppReport): string {
+  if (outcome === 'listed') return 'No trial was run. To run one, pass its ID to --only.';
+  const violated = findings.filter(({ confirmed }) => confirmed).map(({ invariant }) => invariant);
+  const tested = trials.filter(
+    (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
+  );
+  const pairs = tested.filter(({ pair }) => pair !== undefined).length;
+  const expiries = new Set(trials.map(({ expiry }) => expiry));
+  return [
+    `${outcome.toUpperCase()} ${violated.join(', ')}`.trim(),
+    `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
+    ...(expiries.has('shortened') ? ['shortened leases'] : []),
+    ...(expiries.has('natural') ? ['natural expiry'] : []),
+    formatDuration(tookMs),
+  ].join(' · ');
+}
+
+export interface PointRow {
+  readonly channel: string;
+  readonly request: string;
+  readonly result: string;
+  readonly tone: Tone;
+}
+
+/** One row per pause point, with the worst result of its trials. */
+export function pointRows(report: AppReport): readonly PointRow[] {
+  return report.points.map((point) => {
+    const row = { channel: point.channel, request: pointText(point) };
+    if (report.outcome === 'listed') return { ...row, result: trialId(point), tone: 'faint' };
+    return {
+      ...row,
+      ...resultOf(
+        report.trials.filter((trial) => trial.point.id === point.id),
+        report,
+      ),
+    };
+  });
+}
+
+export function resultOf(
+  trials: readonly TrialReport[],
+  { findings }: AppReport,
+): Pick<PointRow, 'result' | 'tone'> {
+  const names = [
+    ...new Set(trials.flatMap(({ violations }) => violations.map(({ invariant }) => invariant))),
+  ];
+  if (names.length > 0) {
+    return findings.some(({ invariant, confirmed }) => confirmed && names.includes(invariant))
+      ? { result: `VIOLATED ${names.join(', ')}`, tone: 'bad' }
+      : { result: `unconfirmed ${names.join(', ')}`, tone: 'warn' };
+  }
+  const trial = trials.find(({ outcome }) => outcome === 'inconclusive') ?? trials[0];
+  if (trial === undefined) return { result: 'not run', tone: 'faint' };
+  return {
+    result: `${trial.outcome.replace('-', ' ')}${trial.blocked === undefined ? '' : ' (B blocked)'}`,
+    tone: tones[trial.outcome],
+  };
+}
+
+export function trialTitle({ point, pair }: TrialReport): string {
+  const held = pair === undefined ? '' : `, B held before ${pair.channel} ${pointText(pair)}`;
+  return `A paused before ${point.channel} ${pointText(point)}${held}`;
+}
+
+export function violationTitle({ invariant, detail }: Violation): string {
+  return `${invariant}: ${detail}`;
+}
+
+export function rowLines({ rows = [] }: Violation): readonly string[] {
+  return rows.map((row) =>
+    Object.entries(row)
+      .map(([column, value]) => `${column}=${value ?? 'NULL'}`)
+      .join(' '),
+  );
+}
+
+export function expiryNote({ expiry }: Finding): string {
+  return {
+    natural: 'Confirmed with natural expiry.',
+    shortened: 'Seen only with a shortened lease, so it is inconclusive.',
+    none: 'No lease was ended.',
+  }[expiry];
+}
+
+export function problemText({ code, message, hint = '' }: AppProblem): string {
+  return `Inconclusive (${code}): ${message}. ${hint}`.trim();
+}
+
+export function coverageLines({ notCovered, background }: AppReport): readonly string[] {
+  return [...notCovered, ...background.map((request) => `${request} is background traffic.`)];
+}

@@ -1,0 +1,152 @@
+/** Decodes a client's RESP2 or RESP3 connection. A record is `DATABASE:KEY`. */
+import { createHash } from 'node:crypto';
+import { exists, getKeyIndexes, hasFlag } from '@ioredis/commands';
+import { respFraming } from '../../chaos/framing.ts';
+import { bytesToText } from '../../domain/text.ts';
+import { maskName } from '../../proxy/mask.ts';
+import type {
+  ClientFrame,
+  ServerFrame,
+  WireCodec,
+  WireReply,
+  WireRequest,
+} from '../../proxy/wire.ts';
+
+const controlCommands =
+  /^(?:auth|hello|client|select|ping|quit|reset|script|command|multi|discard|unwatch)$/;
+const subscription = /^[ps]?(?:un)?subscribe$/;
+const pushMessage = /^\*\d\r\n\$\d+\r\n[ps]?(?:message|(?:un)?subscribe)\r\n/;
+const scriptCall = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
+const tlsHandshake = 0x16;
+/** Keys and arguments beyond this number are not examined. */
+const maxArguments = 64;
+/** Longer owner tokens are compared by this prefix. */
+export const maxTokenBytes = 512;
+
+export class RedisCodec implements WireCodec {
+  readonly serial = true;
+  readonly #requests = respFraming.splitter();
+  readonly #replies = respFraming.splitter();
+  readonly #pending: WireRequest[] = [];
+  #database = 0;
+  #started = false;
+  #subscribed = false;
+  /** The commands since MULTI. */
+  #queued: WireRequest[] | undefined;
+
+  fromClient(chunk: Buffer): readonly ClientFrame[] {
+    if (!this.#started && chunk[0] === tlsHandshake) throw new Error('it uses TLS');
+    this.#started = true;
+    return this.#requests.push(chunk).map((bytes) => {
+      const [name, ...args] = argumentsOf(bytes);
+      const command = name?.toString('latin1').toLowerCase();
+      if (command === undefined) return { bytes };
+      if (subscription.test(command)) {
+        this.#subscribed = true;
+        return { bytes };
+      }
+      const request = this.#decode(command, args);
+      this.#pending.push(request);
+      return { bytes, request };
+    });
+  }
+
+  fromServer(chunk: Buffer): readonly ServerFrame[] {
+    return this.#replies.push(chunk).map((bytes) => {
+      const head = bytes.toString('latin1', 0, 40);
+      const pushed = head.startsWith('>') || (this.#subscribed && pushMessage.test(head));
+      const request = pushed ? undefined : this.#pending.shift();
+      return { bytes, completed: request === undefined ? [] : [[request, replyOf(head, request)]] };
+    });
+  }
+
+  #decode(command: string, args: readonly Buffer[]): WireRequest {
+    if (command === 'select') this.#database = Number(args[0]?.toString()) || 0;
+    const queued = this.#queued;
+    if (command === 'multi') this.#queued = [];
+    if (['exec', 'discard', 'reset'].includes(command)) this.#queued = undefined;
+    if (controlCommands.test(command)) return { text: command.toUpperCase(), effect: 'control' };
+    const request = decodeCommand(command, args, this.#database);
+    if (queued === undefined) return request;
+    if (command === 'exec') return transaction(queued);
+    queued.push(request);
+    return { text: 'queued command', effect: 'control' };
+  }
+}
+
+function transaction(commands: readonly WireRequest[]): WireRequest {
+  return {
+    text: `EXEC (${[...new Set(commands.map(({ text }) => text))].join(', ')})`,
+    effect: commands.some(({ effect }) => effect === 'write') ? 'write' : 'read',
+    records: commands.flatMap(({ records }) => records ?? []).slice(0, maxArguments),
+    tokens: commands.flatMap(({ tokens }) => tokens ?? []),
+  };
+}
+
+function decodeCommand(command: string, args: readonly Buffer[], database: number): WireRequest {
+  const known = exists(command);
+  const words = args
+    .slice(0, maxArguments)
+    .map((arg) => bytesToText(arg.subarray(0, maxTokenBytes)));
+  const indexes = known ? getKeyIndexes(command, words) : [0];
+  const keys = indexes.flatMap((index) => words[index] ?? []);
+  const isScript = scriptCall.test(command);
+  const tokens = words.filter((_, index) => !indexes.includes(index) && !(isScript && index < 2));
+  // A script that declares no keys receives them as arguments.
+  const named = isScript && keys.length === 0 ? tokens : keys;
+  return {
+    text: [labelOf(command, args), ...new Set(keys.map(maskName))].join(' '),
+    effect: known && isRead(command) ? 'read' : 'write',
+    records: named.map((key) => `${database}:${key}`),
+    tokens,
+    unconditional:
+      /^(?:m?set|p?setex)$/.test(command) && !tokens.some((word) => /^nx$/i.test(word)),
+    blocking: /^wait/.test(command) || (known && hasFlag(command, 'blocking')),
+  };
+}
+
+function isRead(command: string): boolean {
+  return hasFlag(command, 'readonly') || /^(?:info|time|echo|role|watch|pubsub)$/.test(command);
+}
+
+/** EVAL and EVALSHA of one script get the same label. */
+function labelOf(command: string, [first = Buffer.alloc(0)]: readonly Buffer[]): string {
+  if (command.startsWith('fcall')) return `FCALL ${bytesToText(first)}`;
+  if (!scriptCall.test(command)) return bytesToText(Buffer.from(command.toUpperCase(), 'latin1'));
+  const sha = command.startsWith('evalsha')
+    ? bytesToText(first).toLowerCase()
+    : createHash('sha1').update(first).digest('hex');
+  return `EVAL ${sha.slice(0, 8)}`;
+}
+
+function argumentsOf(frame: Buffer): readonly Buffer[] {
+  if (frame.toString('latin1', 0, 1) !== '*') {
+    const inline = frame.toString('latin1').match(/\S+/g) ?? [];
+    return inline.map((word) => Buffer.from(word, 'latin1'));
+  }
+  const args: Buffer[] = [];
+  for (let at = frame.indexOf('\n') + 1; at < frame.length;) {
+    const start = frame.indexOf('\n', at) + 1;
+    const length = Number(frame.toString('latin1', at + 1, start));
+    if (start === 0 || !(length >= 0)) throw new Error('it is not a Redis command');
+    args.push(frame.subarray(start, start + length));
+    at = start + length + 2;
+  }
+  return args;
+}
+
+function replyOf(head: string, { text }: WireRequest): WireReply {
+  const [, error] = /^-([A-Z]*)/.exec(head) ?? [];
+  if (error !== undefined) {
+    return { text: `error ${error}`, status: error === 'NOSCRIPT' ? 'resend' : 'rejected' };
+  }
+  if (/^(?:[$*]-1|_)/.test(head)) {
+    return { text: 'nil', status: /^(?:SET|EXEC) /.test(text) ? 'rejected' : 'accepted' };
+  }
+  const [, flag] = /^:([01])\r/.exec(head) ?? [];
+  const rejected = flag === '0' && /^(?:[HM]?SETNX|DEL|P?EXPIRE) /.test(text);
+  return {
+    text: flag === undefined ? 'ok' : `returned ${flag}`,
+    status: rejected ? 'rejected' : 'accepted',
+  };
+}

@@ -1,0 +1,60 @@
+/** Turns an SQL statement into a name without values, and classifies it. */
+import { stringToText } from '../../domain/text.ts';
+
+/** Each pattern also matches an unterminated token, so a truncated literal is still removed. */
+const tokens = new RegExp(
+  [
+    String.raw`(?<comment>--[^\n]*|/\*.*?(?:\*/|$))`,
+    String.raw`\bE'(?:\\.?|''|[^'\\])*(?:'|$)`,
+    String.raw`(?:'[^']*(?:'|$))+`,
+    String.raw`\$(?<tag>(?:[a-z_]\w*)?)\$.*?(?:\$\k<tag>\$|$)`,
+    String.raw`\b(?:true|false)\b`,
+    String.raw`(?<name>"[^"]*"|[a-z_][\w$]*)`,
+    String.raw`\$?\d[\w.]*`,
+  ].join('|'),
+  'gis',
+);
+
+/** Longer statements are named by their beginning, and count as writes. */
+const maxChars = 20_000;
+
+/** `UPDATE t SET n = 5 WHERE id IN ($1, $2)` becomes `UPDATE t SET n = ? WHERE id IN (?)`. */
+export function normalizeStatement(sql: string): string {
+  const text = sql
+    .slice(0, maxChars)
+    .replace(tokens, (_token, comment?: string, _tag?: string, name?: string) => {
+      if (comment !== undefined) return ' ';
+      return name?.replace(/(?=[a-f-]*\d)[\da-f-]{8,}|\d{4,}/gi, '*') ?? '?';
+    })
+    .replace(/\s+/g, ' ')
+    .replace(/\b(SAVEPOINT|DEALLOCATE) [^ ;]+/gi, '$1 ?')
+    .replace(/([=(,] ?)-\?/g, '$1?')
+    .replace(/\?(?: ?, ?\?)+/g, '?')
+    .replace(/\(\?\)(?: ?, ?\(\?\))+/g, '(?)')
+    .replace(/^ |[ ;]+$/g, '');
+  return stringToText(sql.length > maxChars ? `${text}; …` : text);
+}
+
+/** Keywords and built-in functions that precede a parenthesis and change nothing. */
+const harmlessCall =
+  /^(?:select|from|join|where|and|or|not|in|on|as|any|all|exists|over|using|cast|count|sum|min|max|avg|coalesce|now|version|pg_sleep|clock_timestamp)$/i;
+
+/** Whether a normalized statement certainly changes nothing. An unknown function may write. */
+export function isReadOnly(statement: string): boolean {
+  if (!/^(?:select|show|values|table|with)\b/i.test(statement)) return false;
+  if (/;|\b(?:insert|update|delete|merge|into|share)\b/i.test(statement)) return false;
+  return [...statement.matchAll(/([\w"]+) ?\(/g)].every(([, name = '']) => harmlessCall.test(name));
+}
+
+/** Whether a normalized statement affects at most its transaction, locks or session. */
+export function isTransactional(statement: string): boolean {
+  const control =
+    /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate|lock)\b/i;
+  return statement
+    .split(/; ?/)
+    .every(
+      (one) =>
+        control.test(one) ||
+        isReadOnly(one.replace(/ for (?:no key |key )?(?:update|share)\b/gi, '')),
+    );
+}

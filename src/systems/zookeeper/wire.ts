@@ -1,0 +1,136 @@
+/**
+ * Decodes a ZooKeeper client's connection. A record is the path of a node, or the path of a queue's
+ * parent with a trailing slash. Paths include the client's chroot.
+ * @see apache/zookeeper zookeeper-jute/src/main/resources/zookeeper.jute
+ */
+import { JuteFrames, JuteReader } from '../../clients/zookeeper/jute.ts';
+import { stringToText } from '../../domain/text.ts';
+import { maskName } from '../../proxy/mask.ts';
+import type {
+  ClientFrame,
+  ServerFrame,
+  WireCodec,
+  WireReply,
+  WireRequest,
+} from '../../proxy/wire.ts';
+
+/** Operations whose first field is a path, by opcode. */
+const pathOperations: Readonly<Record<number, string>> = {
+  1: 'create',
+  2: 'delete',
+  3: 'exists',
+  4: 'getData',
+  5: 'setData',
+  6: 'getACL',
+  7: 'setACL',
+  8: 'getChildren',
+  9: 'sync',
+  12: 'getChildren',
+  13: 'check',
+  15: 'create',
+  19: 'create',
+  21: 'create',
+};
+const opcodes = { multi: 14, createWithTtl: 21, closeSession: -11 } as const;
+const sequentialModes = [2, 3, 6];
+const errorNames = new Map([
+  [-101, 'NONODE'],
+  [-103, 'BADVERSION'],
+  [-110, 'NODEEXISTS'],
+  [-111, 'NOTEMPTY'],
+  [-112, 'SESSIONEXPIRED'],
+]);
+
+export const sequenceSuffix = /\d{10}$/;
+
+export class ZooKeeperCodec implements WireCodec {
+  readonly serial = true;
+  readonly #requests = new JuteFrames();
+  readonly #replies = new JuteFrames();
+  readonly #pending: WireRequest[] = [];
+  #connect: WireRequest | undefined;
+
+  fromClient(chunk: Buffer): readonly ClientFrame[] {
+    return this.#requests.push(chunk).map((bytes) => {
+      const request: WireRequest =
+        this.#connect === undefined
+          ? { text: 'connect', effect: 'control' }
+          : decodeRequest(new JuteReader(bytes));
+      this.#connect ??= request;
+      this.#pending.push(request);
+      return { bytes, request };
+    });
+  }
+
+  /** Requests are forwarded one at a time, so every frame but a watch event answers the oldest. */
+  fromServer(chunk: Buffer): readonly ServerFrame[] {
+    return this.#replies.push(chunk).map((bytes) => {
+      const reader = new JuteReader(bytes);
+      const isWatchEvent = reader.int() === -1;
+      const request = isWatchEvent ? undefined : this.#pending.shift();
+      if (request === undefined) return { bytes, completed: [] };
+      const reply = request === this.#connect ? connectReply(reader) : decodeReply(reader, request);
+      return { bytes, completed: [[request, reply]] };
+    });
+  }
+}
+
+function decodeRequest(reader: JuteReader): WireRequest {
+  reader.int(); // xid
+  const opcode = reader.int();
+  if (opcode === opcodes.closeSession) return { text: 'closeSession', effect: 'write' };
+  if (opcode !== opcodes.multi) return decodeOperation(opcode, reader);
+  const operations: WireRequest[] = [];
+  for (let type = reader.int(); !reader.bool(); type = reader.int()) {
+    reader.int(); // error code
+    operations.push(decodeOperation(type, reader));
+  }
+  return {
+    text: `multi (${operations.map(({ text }) => text).join(', ')})`,
+    effect: 'write',
+    records: operations.flatMap(({ records }) => records ?? []),
+  };
+}
+
+function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
+  const name = pathOperations[opcode];
+  if (name === undefined) return { text: `opcode ${opcode}`, effect: 'control' };
+  const path = reader.string();
+  const inQueue = name === 'create' ? isSequential(opcode, reader) : sequenceSuffix.test(path);
+  if (name === 'setData') reader.bytes();
+  if (['setData', 'delete', 'check'].includes(name)) reader.int(); // version
+  const record = inQueue ? path.replace(/[^/]*$/, '') : path;
+  return {
+    text: `${name} ${maskName(stringToText(record))}${inQueue ? '*' : ''}`,
+    effect: /^(?:create|delete|set)/.test(name) ? 'write' : 'read',
+    records: [record],
+  };
+}
+
+/** Reads the rest of a create request. */
+function isSequential(opcode: number, reader: JuteReader): boolean {
+  reader.bytes(); // data
+  for (let acls = reader.int(); acls > 0; acls -= 1) {
+    reader.int();
+    reader.bytes();
+    reader.bytes();
+  }
+  const mode = reader.int();
+  if (opcode === opcodes.createWithTtl) reader.long();
+  return sequentialModes.includes(mode);
+}
+
+function connectReply(reader: JuteReader): WireReply {
+  const timeoutMs = reader.int();
+  if (timeoutMs <= 0) return { text: 'session expired', status: 'rejected' };
+  const id = BigInt.asUintN(64, reader.long());
+  return { text: 'ok', status: 'accepted', session: { id, timeoutMs, password: reader.bytes() } };
+}
+
+function decodeReply(reader: JuteReader, { text, records = [] }: WireRequest): WireReply {
+  reader.long(); // zxid
+  const error = reader.int();
+  if (error !== 0) return { text: `error ${errorNames.get(error) ?? error}`, status: 'rejected' };
+  const aborted = text.startsWith('multi') && records.length > 0 && reader.int() === -1;
+  return aborted ? { text: 'aborted', status: 'rejected' } : { text: 'ok', status: 'accepted' };
+}
