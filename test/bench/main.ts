@@ -4,6 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { appSweep } from './app-sweep.ts';
 import type { Bench, BenchOptions, Row, Sizes } from './bench.ts';
 import { checkHistories } from './check-histories.ts';
 import { etcdListing } from './etcd-listing.ts';
@@ -20,6 +21,7 @@ const benches: readonly Bench[] = [
   zooKeeperListing,
   checkHistories,
   proxies,
+  appSweep,
 ];
 
 const full: Sizes = {

@@ -1,0 +1,35 @@
+/** A whole `fencepost test` of a correct job, beside the length of its lease. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { compare, type Bench } from './bench.ts';
+import { fencepost, measure } from './child.ts';
+
+const file = fileURLToPath(new URL('../../../test/fixtures/apps/ledger.yaml', import.meta.url));
+/** As in that file. */
+const leaseMs = 30_000;
+
+export const appSweep: Bench = {
+  name: 'app-sweep',
+  about: 'test --lab of a correct five-point job, beside its lease of 30 s',
+  async run(options) {
+    const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-'));
+    try {
+      return await compare(
+        'app-sweep',
+        { name: 'one lease', measure: () => Promise.resolve({ ms: leaseMs }) },
+        [
+          {
+            name: 'test --lab',
+            goal: { ratio: 1, peakMib: 250 },
+            measure: () => measure(fencepost(['test', file, '--lab', '--out', out])),
+          },
+        ],
+        options,
+      );
+    } finally {
+      rmSync(out, { recursive: true, force: true });
+    }
+  },
+};

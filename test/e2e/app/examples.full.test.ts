@@ -1,0 +1,17 @@
+/** Shortened sweeps. The soak tests run the whole of each, ten times. */
+import { describe, expect, it } from 'vitest';
+import { example, exampleViolations, expectExit } from './harness.ts';
+
+describe.each(Object.entries(exampleViolations))('%s', (name, invariants) => {
+  it('fails, and its fixed version passes', async () => {
+    const faulty = await expectExit(
+      1,
+      example(`${name}/faulty`),
+      '--fail-fast',
+      '--max-pairs',
+      '4',
+    );
+    expect(faulty.findings.map(({ invariant }) => invariant)).toEqual(invariants);
+    await expectExit(0, example(`${name}/fixed`), '--max-pairs', '1');
+  });
+});

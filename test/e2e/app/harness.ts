@@ -1,0 +1,106 @@
+/** Writes application files for the programs in test/fixtures/apps, and tests them. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, onTestFinished } from 'vitest';
+import { stringify } from 'yaml';
+import type { AppReport } from '../../../src/domain/app-report.ts';
+import { startFencepost } from '../../helpers/fencepost.ts';
+
+export const fixture = (name: string) =>
+  fileURLToPath(new URL(`../../fixtures/apps/${name}`, import.meta.url));
+export const example = (name: string) =>
+  fileURLToPath(new URL(`../../../scenarios/apps/${name}.yaml`, import.meta.url));
+
+export function scratchFolder() {
+  const folder = mkdtempSync(join(tmpdir(), 'fencepost-app-'));
+  onTestFinished(() => {
+    rmSync(folder, { recursive: true, force: true });
+  });
+  return folder;
+}
+
+/** An application file for mailer.js. @param variants its arguments, separated by spaces */
+export function mailer(
+  variants: string,
+  { app = {}, env = {}, ...rest }: Record<string, object> = {},
+) {
+  return {
+    version: 1,
+    name: 'mailer',
+    app: {
+      command: [process.execPath, fixture('mailer.js'), ...variants.split(' ')],
+      env: {
+        LOCK_URL: '${lock.url}',
+        LOCK_HOSTS: '${lock.hosts}',
+        MAIL_URL: '${mail.url}',
+        PORT: '${port}',
+        ...env,
+      },
+      ...app,
+    },
+    lock: { system: 'redis' },
+    dependencies: { mail: { type: 'http' } },
+    invariants: [
+      {
+        'at-most-once': {
+          name: 'one-mail',
+          on: 'mail',
+          request: 'POST /send',
+          idempotencyHeader: 'Idempotency-Key',
+        },
+      },
+    ],
+    ...rest,
+  };
+}
+
+/** @param spec the content of an application file, or its path */
+export function startTest(spec: object | string, ...args: string[]) {
+  const folder = scratchFolder();
+  const file = typeof spec === 'string' ? spec : join(folder, 'app.yaml');
+  if (typeof spec !== 'string') writeFileSync(file, stringify(spec));
+  const out = join(folder, 'runs');
+  const lab = args.includes('--target') || args.includes('--context') ? [] : ['--lab'];
+  const env = { XDG_STATE_HOME: join(folder, 'state') };
+  return { out, ...startFencepost(['test', file, '--out', out, ...lab, ...args], env) };
+}
+
+/** Runs a test, requires this exit code, and returns the stored report. */
+export async function expectExit(exitCode: number, spec: object | string, ...args: string[]) {
+  const { out, ended } = startTest(spec, ...args);
+  const { code, stdout, stderr } = await ended;
+  expect(code, stdout + stderr).toBe(exitCode);
+  const report = JSON.parse(readFileSync(join(out, 'latest/run.json'), 'utf8')) as AppReport;
+  return {
+    ...report,
+    out,
+    stdout,
+    stderr,
+    codes: [...new Set(report.problems.map((one) => one.code))],
+  };
+}
+
+/** The ID of the trial that pauses A before the request that begins with `text`. */
+export function trialBefore({ points }: AppReport, text: string) {
+  return `pause:${points.find(({ request }) => request.startsWith(text))?.id ?? 'none'}`;
+}
+
+export function allSavedText(out: string) {
+  const paths = readdirSync(out, { recursive: true, encoding: 'utf8' }).map((name) =>
+    join(out, name),
+  );
+  return paths
+    .filter((path) => statSync(path).isFile())
+    .map((path) => readFileSync(path, 'utf8'))
+    .join('\n');
+}
+
+/** The invariants that the faulty version of each example violates. */
+export const exampleViolations = {
+  'order-service': ['stock-released-once', 'one-mail'],
+  'interest-job': ['balance-matches-ledger'],
+  'refund-job': ['paid-once'],
+  'invoice-worker': ['unique-numbers'],
+};

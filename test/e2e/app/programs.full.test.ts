@@ -1,0 +1,174 @@
+import { createServer } from 'node:http';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { expectExit, mailer, trialBefore } from './harness.ts';
+
+describe('lock bugs', () => {
+  it.each([
+    ['late-ttl', 'lock-expires'],
+    ['blind-renewal', 'no-foreign-renewal'],
+    ['constant-token', 'no-foreign-release'],
+    ['getset blind-release', 'no-foreign-release'],
+    ['flag no-key timestamp', 'one-mail'],
+  ])('%s violates %s', async (variants, invariant) => {
+    const report = await expectExit(1, mailer(variants), '--fail-fast');
+    expect(report.findings).toMatchObject([{ invariant, confirmed: true }]);
+  });
+
+  it('is inconclusive if a local deadline check fails only with a shortened lease', async () => {
+    const spec = mailer('flag no-key deadline', { env: { LEASE_MS: 4000 } });
+    const trial = trialBefore(await expectExit(0, spec, '--list'), 'GET template');
+    const report = await expectExit(3, spec, '--only', trial);
+    expect(report.codes).toEqual(['shortened-lease-only']);
+    expect(report.confirmations).toMatchObject([{ outcome: 'passed', expiry: 'natural' }]);
+  });
+});
+
+describe('pause points', () => {
+  it('drops timed reads, keeps timed writes, and lets a renewed lease expire', async () => {
+    const listed = await expectExit(0, mailer('timers'), '--list');
+    expect(listed.background).toEqual(['lock GET feature:flags']);
+    expect(listed.points.map(({ request }) => request)).toContain('SET heartbeat');
+    const report = await expectExit(
+      0,
+      mailer('timers'),
+      '--natural-expiry',
+      '--only',
+      trialBefore(listed, 'POST'),
+    );
+    expect(report.trials).toMatchObject([{ expiry: 'natural', takeover: true }]);
+  });
+
+  it('reaches concurrent requests in any order, and bounds loops and pairs', async () => {
+    const report = await expectExit(
+      0,
+      mailer('concurrent batch', { env: { LEASE_MS: 60_000 } }),
+      '--max-pairs',
+      '2',
+    );
+    expect(
+      report.points
+        .filter(({ request }) => request === 'SET item:*')
+        .map(({ occurrence }) => occurrence),
+    ).toEqual([1, 2, 50]);
+    expect(report.trials.map(({ outcome }) => outcome)).toEqual(Array(7 + 2).fill('passed'));
+    expect(report.notCovered).toEqual([
+      expect.stringContaining('50'),
+      expect.stringContaining('47 of 49'),
+    ]);
+  });
+
+  it.each([{}, { name: '*:42*' }])(
+    'takes no counter or cache entry for the lock, with %o',
+    async (lock) => {
+      const report = await expectExit(
+        0,
+        mailer('counter cache', { lock: { system: 'redis', ...lock } }),
+        '--list',
+      );
+      expect(report.lock.names).toEqual(['busy:42']);
+    },
+  );
+
+  it('reports the trials in which B finds the work done as not reached', async () => {
+    const report = await expectExit(0, mailer('flag check-first'), '--max-pairs', '1');
+    const [release, send] = [trialBefore(report, 'EVAL'), trialBefore(report, 'POST')];
+    expect(report.trials.find(({ id }) => id === release)).toMatchObject({
+      outcome: 'not-reached',
+      takeover: false,
+    });
+    const pair = await expectExit(
+      3,
+      mailer('flag'),
+      '--only',
+      `${release}+${send.replace('pause:', '')}`,
+    );
+    expect(pair.trials).toMatchObject([{ outcome: 'not-reached', takeover: true }]);
+  });
+});
+
+describe('services', () => {
+  const url = 'http://127.0.0.1:${port}/';
+  const kinds = {
+    serve: { mode: 'service', ready: { http: url }, trigger: { http: url, method: 'POST' } },
+    loop: { mode: 'service' },
+  };
+
+  it.each(Object.entries(kinds))(
+    'tells a faulty service from a correct one: %s',
+    async (variant, app) => {
+      await expectExit(0, mailer(variant, { app }), '--max-pairs', '2');
+      await expectExit(1, mailer(`${variant} flag no-key`, { app }), '--fail-fast');
+    },
+  );
+
+  it('bounds a service that never releases its lock', async () => {
+    const spec = mailer('leader', {
+      app: { mode: 'service', timeout: '5s' },
+      env: { LEASE_MS: 60_000 },
+    });
+    const report = await expectExit(0, spec, '--max-pairs', '1');
+    expect(report.points.map(({ occurrence }) => occurrence)).toEqual([1, 2]);
+  });
+
+  it('shows the error of an instance whose port is taken', async () => {
+    const taken = await listenOnLoopback(createServer());
+    onTestFinished(() => taken.close());
+    const report = await expectExit(
+      3,
+      mailer('serve', { app: kinds.serve, env: { PORT: taken.endpoint.port } }),
+    );
+    expect(report.codes).toEqual(['program-crashed']);
+    expect(report.stdout).toContain('EADDRINUSE');
+  });
+});
+
+describe('invariants', () => {
+  it('uses a real HTTP server for requests, setup and the check', async () => {
+    let mails = 0;
+    const server = await listenOnLoopback(
+      createServer(({ url = '' }, response) => {
+        if (url === '/api/reset') mails = 0;
+        if (url.startsWith('/api/send')) mails += 1;
+        response.writeHead(url === '/api/check' && mails !== 1 ? 500 : 200).end();
+      }),
+    );
+    onTestFinished(() => server.close());
+    const spec = mailer('flag', {
+      dependencies: { mail: { type: 'http', url: `http://127.0.0.1:${server.endpoint.port}/api` } },
+      setup: [
+        {
+          command: [
+            process.execPath,
+            '-e',
+            'http.get(process.env.MAIL_URL + "/reset", (reply) => reply.resume())',
+          ],
+        },
+      ],
+      invariants: [{ http: { name: 'one-mail', url: '${mail.url}/check' } }],
+    });
+    const report = await expectExit(1, spec, '--allow-writes', 'mail', '--fail-fast');
+    expect(report.findings).toMatchObject([{ kind: 'http', trial: trialBefore(report, 'POST') }]);
+  });
+
+  it.each([
+    ['setup-failed', '', { setup: [{ command: 'exit 4' }] }],
+    ['program-crashed', '', { app: { command: ['no-such-program'] } }],
+    ['baseline-violation', 'timestamp', {}],
+    ['baseline-violation', '', { invariants: [{ command: { name: 'check', run: ['false'] } }] }],
+    [
+      'invariant-unchecked',
+      '',
+      { invariants: [{ command: { name: 'check', run: ['no-such-program'] } }] },
+    ],
+    ['invariant-unchecked', 'concurrent no-mail', {}],
+    [
+      'no-work',
+      'no-mail',
+      { dependencies: {}, invariants: [{ command: { name: 'check', run: ['true'] } }] },
+    ],
+    ['undecodable-traffic', '', { env: { LOCK_URL: '${mail.url}' } }],
+  ])('reports %s for "%s" with %j', async (code, variants, changes) => {
+    expect((await expectExit(3, mailer(variants, changes))).codes).toEqual([code]);
+  });
+});

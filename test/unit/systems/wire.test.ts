@@ -1,0 +1,110 @@
+import fc from 'fast-check';
+import { serialize } from 'pg-protocol';
+import { describe, expect, it } from 'vitest';
+import { maskName } from '../../../src/proxy/mask.ts';
+import { RedisCodec } from '../../../src/systems/redis/wire.ts';
+import { PostgresCodec } from '../../../src/systems/sql/postgres-wire.ts';
+import { isReadOnly, normalizeStatement } from '../../../src/systems/sql/statement.ts';
+
+describe('PostgreSQL', () => {
+  it('declines TLS without forwarding the request', () => {
+    expect(new PostgresCodec().fromClient(serialize.requestSsl())).toMatchObject([
+      { localReply: Buffer.from('N') },
+    ]);
+  });
+
+  it('frames up to Sync or Flush and remembers statements, however the bytes are split', () => {
+    const execute = [
+      serialize.bind({ statement: 'credit', values: ['secret'] }),
+      serialize.execute(),
+    ];
+    const bytes = Buffer.concat([
+      serialize.parse({ name: 'credit', text: 'UPDATE t SET n = $1' }),
+      serialize.flush(),
+      ...execute,
+      serialize.sync(),
+      ...execute,
+      serialize.flush(),
+      serialize.query('COMMIT'),
+    ]);
+    for (let at = 0; at < bytes.length; at += 1) {
+      const codec = new PostgresCodec();
+      const frames = [bytes.subarray(0, at), bytes.subarray(at)].flatMap((chunk) =>
+        codec.fromClient(chunk),
+      );
+      expect(Buffer.concat(frames.map((frame) => frame.bytes))).toEqual(bytes);
+      expect(frames.map(({ request }) => request?.text)).toEqual([
+        undefined,
+        'UPDATE t SET n = ?',
+        'UPDATE t SET n = ?',
+        'COMMIT',
+      ]);
+    }
+  });
+
+  it('removes every kind of literal', () => {
+    fc.assert(
+      fc.property(fc.string(), (value) => {
+        const literals = [
+          `'${value.replaceAll("'", "''")}'`,
+          `E'${value.replace(/['\\]/g, '\\$&')}'`,
+          `$body$${value}$body$`,
+          '-1.5',
+        ];
+        expect(normalizeStatement(`INSERT INTO t2 /* id */ VALUES (${literals.join(', ')});`)).toBe(
+          'INSERT INTO t2 VALUES (?)',
+        );
+      }),
+    );
+  });
+
+  it.each([
+    ['SELECT count(*) FROM t WHERE id IN (?)', true],
+    ['SELECT close_order(?)', false],
+    ['SELECT * FROM t FOR UPDATE', false],
+    ['WITH gone AS (DELETE FROM t) SELECT ?', false],
+    ['SELECT ?; COMMIT', false],
+    ['COMMIT', false],
+  ])('%s is read-only: %s', (statement, expected) => {
+    expect(isReadOnly(statement)).toBe(expected);
+  });
+});
+
+describe('Redis', () => {
+  const decode = (codec: RedisCodec, ...lines: string[]) =>
+    codec
+      .fromClient(Buffer.from(lines.map((line) => `${line}\r\n`).join('')))
+      .map(({ request }) => request);
+
+  it('makes a transaction one request, in the selected database', () => {
+    const requests = decode(
+      new RedisCodec(),
+      'AUTH secret',
+      'SELECT 3',
+      'MULTI',
+      'SET order:7 secret',
+      'EXEC',
+    );
+    expect(requests.filter((request) => request?.effect !== 'control')).toMatchObject([
+      { text: 'EXEC (SET order:*)', effect: 'write', records: ['3:order:7'] },
+    ]);
+  });
+
+  it('does not take a pushed message for a reply', () => {
+    const codec = new RedisCodec();
+    decode(codec, 'SUBSCRIBE c', 'PING');
+    const frames = codec.fromServer(
+      Buffer.from('*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n>1\r\n+x\r\n+PONG\r\n'),
+    );
+    expect(frames.map(({ completed }) => completed.length)).toEqual([0, 0, 1]);
+  });
+});
+
+it.each([
+  ['lock:order:42', 'lock:order:*'],
+  ['/v1/jobs/7ad81cb1-94c7-4371-9fe1-05849cad3f8e/done', '/v1/jobs/*/done'],
+  ['/hooks/Xk_aQzLpWvBnMdTgRsUa', '/hooks/*'],
+  ['orderProcessingLock:shard12', 'orderProcessingLock:shard*'],
+])('masks %s', (name, masked) => {
+  expect(maskName(name)).toBe(masked);
+});
