@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
 import { allChecks } from '../../src/audit/registry.ts';
+import { appShape } from '../../src/chaos/app/file/schema.ts';
 import { parseScenario } from '../../src/chaos/scenario-schema.ts';
 import { invariantLevels } from '../../src/checks/registry.ts';
 import { parseContexts } from '../../src/config/contexts-schema.ts';
@@ -42,6 +43,7 @@ describe('the file', () => {
   const base = z.record(z.string(), z.unknown()).parse(parse(read('scenarios/request-lost.yaml')));
   /** A file of each kind has a key that no other has; a part of a scenario has none of them. */
   const readers: Readonly<Record<string, (text: string) => unknown>> = {
+    app: (text) => appShape.parse(parse(text)),
     contexts: (text) => parseContexts(text, 'page'),
     conventions: (text) => parseConventions(text, 'page', () => []),
     waivers: (text) => parseWaivers(text, 'page', allChecks, Date.parse('2026-12-01')),
