@@ -2,12 +2,9 @@
  * Bundles the TypeScript sources into dist/. Node spends most of a short command resolving and
  * loading modules, so fewer files make every command and worker start faster.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { dirname, relative } from 'node:path';
 import { build } from 'rolldown';
-
-/** Pure JavaScript dependencies that most commands load. The others stay in node_modules. */
-const inlinedPackages = ['chalk', 'cli-table3', 'commander', 'ioredis', 'p-limit', 'yaml', 'zod'];
 
 /** A file with such a name is started as a process or thread, and keeps its path in dist/. */
 const programName = /(?:\bmain|\/reaper)\.ts$/;
@@ -41,30 +38,18 @@ const preserveModuleUrls = {
     code.replaceAll('__DIST__', relative(dirname(fileName), '.') || '.'),
 };
 
+/** Dependencies stay in node_modules, where users can audit, override and update them. */
 function externalPackages() {
   const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
   return Object.keys(dependencies)
-    .filter((name) => !inlinedPackages.includes(name))
-    .map((name) => new RegExp(`^${name}(?:/|$)`));
-}
 
-/** The name, version and license of every package that has code in the chunks. */
-function licenseNotices(chunks) {
-  const folders = chunks
-    .flatMap(({ moduleIds = [] }) => moduleIds)
-    .flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? []);
-  return [...new Set(folders)].sort().map((folder) => {
-    const read = (file) => readFileSync(join(folder, file), 'utf8');
-    const { name, version, license } = JSON.parse(read('package.json'));
-    const texts = readdirSync(folder).filter((file) => /^(?:licen[cs]e|notice)/i.test(file));
-    return [`${name} ${version} (${license})`, ...texts.map(read)].join('\n\n');
-  });
+    .map((name) => new RegExp(`^${name}(?:/|$)`));
 }
 
 /** @param {string[]} sourceFiles every file in src/, relative to the working directory */
 export async function bundle(sourceFiles) {
   const entries = [...sourceFiles.filter((file) => programName.test(file)), ...importableModules];
-  const { output } = await build({
+  await build({
     input: Object.fromEntries(entries.map((file) => [moduleName(file), file])),
     platform: 'node',
     external: externalPackages(),
@@ -74,5 +59,4 @@ export async function bundle(sourceFiles) {
     checks: { pluginTimings: false },
     output: { dir: 'dist', chunkFileNames: 'chunks/[name]-[hash].js', keepNames: true },
   });
-  writeFileSync('dist/THIRD-PARTY-LICENSES.txt', licenseNotices(output).join('\n\n'));
 }
