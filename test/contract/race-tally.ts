@@ -11,7 +11,7 @@ export interface Tally {
   gone: number;
   /** The next owner's record was there when the release acted. */
   changedHands: number;
-  /** Gone or changed between the release's own last look and its write: the server said no. */
+  /** Changed after the release's check: the write failed or, on ZooKeeper, a later read saw it. */
   refusedByServer: number;
   /** Of these, the ones in which the next owner's record was there: nothing else saved it. */
   savedByServer: number;
@@ -71,7 +71,7 @@ export function tellRace(name: string, tally: Tally, seed: string): void {
     tally;
   print(
     `${name}: ${rounds} rounds, ${released} released, ${gone} gone, ${changedHands} taken over; ` +
-      `${refusedByServer} refused by the server's own comparison, ${savedByServer} of them taken over; ` +
+      `${refusedByServer} stopped after the initial check, ${savedByServer} of them taken over; ` +
       `${foreign} foreign deletions, ${altered} altered (seed ${seed})`,
   );
 }

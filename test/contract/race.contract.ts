@@ -83,6 +83,7 @@ export function describeReleaseRace(
       tellRace(name, tally, seed);
       expect(tally.other.slice(0, 3)).toEqual([]);
       expect(tally.foreign).toBe(0);
+      expect(tally.altered).toBe(0);
       expect(tally.rounds).toBe(stretches * rounds);
       for (const { what, of, least } of quotas(tally, rounds)) {
         expect(of, what).toBeGreaterThanOrEqual(least);

@@ -27,7 +27,7 @@ export const noEndSession = {
   remedy: 'leave --end-session out; stop the owner’s process to end its session',
 } as const satisfies Ability;
 
-/** Two nodes cannot be written in one step without a transaction, and the client's cannot be trusted. */
+/** The delete is a single request, so no other node can be written in the same step. */
 export const noFloor = {
   can: false,
   reason: 'ZooKeeper writes no fence floor: it could not be raised in the step that deletes',
@@ -89,10 +89,13 @@ export function previewRelease(
 const uniqueStep =
   'the delete compares the data version in its own step, and a name with a GUID is never created again';
 const bumpedStep =
-  'conditional writes raise the data version by 16 and answer with the czxid, then the delete compares the raised version: a node that took its place stays';
+  'conditional writes raise the data version by 16 and confirm the czxid; the delete then requires the raised version';
+const freeingStep = 'the write compares the data version and confirms the czxid';
 
-const freeingStep =
-  'the write compares the data version in its own step and answers with the czxid: a node that took its place gets its own data back';
+const reusableNameWarnings: readonly string[] = [
+  'this node name can be reused, so the release writes the node and requires WRITE on it; a transaction cancels the write if the node was replaced, and uses up to 9 of the parent’s sequence numbers',
+  'that protection is lost without READ and CREATE on the parent, if siblings are created continuously, if the data exceeds 16 KiB, or if the parent is re-created with the same counter: a new owner that takes the name at that moment keeps its node, but its version is raised and its data may be overwritten; the result reports this',
+];
 
 function atomicity(grant: NodeIdentity | undefined, freedBy: Text | undefined): string {
   if (freedBy !== undefined) return freeingStep;
@@ -148,11 +151,7 @@ function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly
   if (others.length > 0) {
     found.push(`${others.length} other holders stay: ${others.slice(0, 3).join(', ')}`);
   }
-  if (!grant.uniqueName) {
-    found.push(
-      'it needs the right to WRITE the node besides DELETE on its parent: the same name can be created again, and only a write tells which node it is',
-    );
-  }
+  if (!grant.uniqueName) found.push(...reusableNameWarnings);
   return [...found, ...strandedWarnings(seen)];
 }
 

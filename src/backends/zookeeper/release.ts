@@ -2,8 +2,8 @@
  * Carries a release out: looks again, then deletes exactly the node that was seen, or nothing. A
  * name with a GUID needs one conditional delete. Any other name can be created again at the same
  * data version, so its version is raised first by conditional writes whose answers tell which node
- * it was. Where the data say who may run, the data are written instead. Nothing is ever sent twice,
- * and never in a transaction: the client's drop version 0.
+ * it was. Where the data say who may run, the data are written instead. The writes are guarded
+ * against re-creation where possible (guarded-write.ts). An unanswered request is never resent.
  */
 import type { ReleaseOptions, ReleaseResult } from '../../domain/release.ts';
 import type { LockSnapshot } from '../../domain/lock.ts';
@@ -12,6 +12,7 @@ import { unknown } from '../../domain/known.ts';
 import { textToBytes, type Text } from '../../domain/text.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../../clients/zookeeper/errors.ts';
 import type { NodeStat, Session } from '../../clients/zookeeper/session.ts';
+import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import { look, namesBefore, type Look } from './look.ts';
 import { changed, gone, lost, nothingSent, refusal, type Refusal } from './outcomes.ts';
@@ -87,14 +88,11 @@ async function remove(act: Act, version: number, before: string): Promise<Releas
 /**
  * A node that takes the name right after the writes has to be written just as often by its owner,
  * before the delete arrives, to have the version that is deleted. Once or twice is what owners do.
- * The first write goes alone: only when it met the right node do the others follow.
  */
 const raises = 16;
 
 async function bumpAndRemove(act: Act, data: Buffer, version: number): Promise<ReleaseResult> {
-  const first = await write(act, data, version, 1);
-  if ('outcome' in first) return first;
-  const written = await write(act, data, first.version, raises - 1);
+  const written = await write(act, data, version, raises);
   if ('outcome' in written) return written;
   const { grant } = act;
   const raised = grant.version === undefined ? grant : { ...grant, version: written.version };
@@ -114,13 +112,38 @@ async function free(act: Act, data: Text, version: number): Promise<ReleaseResul
   };
 }
 
+/** @returns the node's stat if only the grant's own node was written */
+async function write(
+  act: Act,
+  data: Buffer,
+  version: number,
+  times: number,
+): Promise<NodeStat | ReleaseResult> {
+  const { session, grant, timeoutMs } = act;
+  let stat: NodeStat | undefined;
+  try {
+    stat = await guardedWrite(session, grant, { data, version, times, timeoutMs });
+  } catch (error) {
+    return afterWrite(act, error);
+  }
+  if (stat !== undefined)
+    return stat.czxid === grant.czxid ? stat : wroteOtherNode(act, stat, data, undefined);
+  const now = await look(act, grant, act.seen);
+  if (now.kind !== 'same') return fromLook(now, 'the node was not written');
+  // The first write goes alone: the others follow only if it reached the right node.
+  const first = await writeUnguarded(act, data, version, 1);
+  return 'outcome' in first || times === 1
+    ? first
+    : writeUnguarded(act, data, first.version, times - 1);
+}
+
 /**
  * Writes `times` in one go, each time on condition of the version before. Reads once more right
  * before, on the same connection: should another node have taken the name in between, its own data
  * are known and can be written back.
  * @returns the node's stat when it was always the node of the grant that was written
  */
-async function write(
+async function writeUnguarded(
   act: Act,
   data: Buffer,
   version: number,
@@ -143,6 +166,15 @@ async function write(
     reading.status === 'fulfilled' && reading.value.stat.czxid === stat.czxid
       ? reading.value.data
       : undefined;
+  return wroteOtherNode(act, stat, data, theirs);
+}
+
+async function wroteOtherNode(
+  act: Act,
+  stat: NodeStat,
+  data: Buffer,
+  theirs: Buffer | undefined,
+): Promise<ReleaseResult> {
   const restored = await restore(act, stat, data, theirs);
   return changed(
     `${namesBefore(act)} → another node, czxid ${stat.czxid}: version raised to ${stat.version}; ${restored}`,
@@ -158,7 +190,7 @@ async function restore(
   theirs: Buffer | undefined,
 ): Promise<string> {
   if (theirs === undefined) {
-    return 'it came into being during the write: if its data were other than the old node’s, they are the old node’s now';
+    return 'the new node’s data was overwritten and could not be restored; check its owner';
   }
   if (theirs.equals(written)) return 'its data are as they were';
   try {

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import { PermissionError, TargetError } from '../../domain/errors.ts';
 import { displayTarget, type Endpoint, type Target } from '../../domain/target.ts';
 import { toFencepostError } from './errors.ts';
+import { addOperation, type Operation, type RawTransaction } from './transaction.ts';
 import { reachableEndpoints } from './reachable.ts';
 
 /** Node metadata, 64-bit fields as bigint. */
@@ -44,7 +45,7 @@ export interface AclEntry {
 
 type Callback<A extends unknown[]> = (error: unknown, ...values: A) => void;
 
-/** The part of node-zookeeper-client that is used. Its transactions never are: they drop version 0. */
+/** The part of node-zookeeper-client that is used. */
 interface RawClient {
   on(event: string, listener: () => void): unknown;
   connect(): void;
@@ -58,6 +59,7 @@ interface RawClient {
   exists(path: string, callback: Callback<[RawStat | null]>): void;
   setData(path: string, data: Buffer, version: number, callback: Callback<[RawStat]>): void;
   remove(path: string, version: number, callback: Callback<[]>): void;
+  transaction(): RawTransaction<RawStat>;
   readonly connectionManager: {
     readonly socket?: Socket;
     /** In the order in which they are tried; the one in use stands before `nextServerIndex`. */
@@ -240,6 +242,30 @@ export class Session {
       (full, done) => {
         this.#raw.remove(full, version, (error) => {
           done(error, () => undefined);
+        });
+      },
+      timeoutMs,
+    );
+  }
+
+  /** Applies all operations or none. Errors name `path`. Returns the last operation's stat, if any. */
+  multi(
+    path: string,
+    operations: readonly Operation[],
+    timeoutMs: number,
+  ): Promise<NodeStat | undefined> {
+    return this.#call(
+      path,
+      'write',
+      (_, done) => {
+        const transaction = this.#raw.transaction();
+        for (const one of operations)
+          addOperation(transaction, { ...one, path: this.#full(one.path) });
+        transaction.commit((error, results) => {
+          done(error, () => {
+            const stat = results.at(-1)?.stat;
+            return stat && toStat(stat);
+          });
         });
       },
       timeoutMs,

@@ -10,9 +10,8 @@ import type { LockDetail } from '../../../src/domain/lock.ts';
 import type { ReleaseResult } from '../../../src/domain/release.ts';
 import { parseText } from '../../../src/domain/text.ts';
 import { useLab } from '../../helpers/servers.ts';
-import { until } from '../../helpers/until.ts';
 import { forever } from '../backend/subject.ts';
-import { zooKeeperRelay, type ZooKeeperRelay } from './zookeeper-relay.ts';
+import { zooKeeperRelay, type Fate, type ZooKeeperRelay } from './zookeeper-relay.ts';
 import { aclOf, openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
 
 const lab = useLab({ system: 'zookeeper' });
@@ -22,8 +21,8 @@ let relay: ZooKeeperRelay;
 let backend: Backend;
 
 beforeAll(async () => {
-  owner = await RawZooKeeper.open(lab.target);
-  other = await RawZooKeeper.open(lab.target);
+  owner = await RawZooKeeper.open(lab.target, { auth: 'owner:pw' });
+  other = await RawZooKeeper.open(lab.target, { auth: 'owner:pw' });
 });
 beforeEach(async () => {
   await owner.removeAll();
@@ -94,8 +93,18 @@ describe('a name with a GUID', () => {
   });
 });
 
-describe('a name that can come again', () => {
-  const solo = '/solo-lock';
+describe('a reusable name, without CREATE on the parent', () => {
+  const solo = '/closed/solo-lock';
+
+  beforeEach(async () => {
+    const { ACL, Id, Permission } = zookeeper;
+    const world = new ACL(Permission.READ | Permission.DELETE, new Id('world', 'anyone'));
+    const admin = await RawZooKeeper.open(lab.target, {
+      acl: [...aclOf('owner:pw', 'nobody'), world],
+    });
+    await admin.create('/closed', '');
+    await admin.close();
+  });
 
   test('is written sixteen times and then deleted, each under the version before', async () => {
     await take(solo);
@@ -123,15 +132,17 @@ describe('a name that can come again', () => {
   test('replaced right before the write keeps its node, and gets its own data back', async () => {
     await take(solo);
     const seen = await look(solo);
-    // The first read is the look, the second one travels with the write.
-    relay.next('getData', solo, () => {
-      relay.next('getData', solo, async () => {
-        await owner.remove(solo);
-        await take(solo, 'w2', other);
-        return 'passes';
-      });
+    // After the refused transaction, one read checks the node and the next travels with the write.
+    const thenOnRead = (act: () => Promise<Fate>) => (): Promise<Fate> => {
+      relay.next('getData', solo, act);
       return Promise.resolve('passes');
-    });
+    };
+    const replace = async (): Promise<Fate> => {
+      await owner.remove(solo);
+      await take(solo, 'w2', other);
+      return 'passes';
+    };
+    relay.next('multi', '/closed', thenOnRead(thenOnRead(replace)));
     const result = await release(seen);
     expect(result).toMatchObject({ outcome: 'changed-hands' });
     expect(result.outcome === 'changed-hands' && result.now).toMatch(
@@ -153,7 +164,7 @@ describe('a name that can come again', () => {
       const result = await release(seen);
       expect(result).toMatchObject({ outcome: 'changed-hands' });
       expect(result.outcome === 'changed-hands' && result.now).toContain(
-        'came into being during the write',
+        'overwritten and could not be restored',
       );
       expect(await other.read(solo)).toMatchObject({ version: 1 });
       await other.remove(solo);
@@ -211,12 +222,12 @@ describe('what was lost on the way', () => {
   test('after a lost reply to the write no delete is sent', async () => {
     await take('/solo-lock');
     const seen = await look('/solo-lock');
-    relay.next('setData', '/solo-lock', () => Promise.resolve('reply-lost'));
+    relay.next('multi', '/solo-lock', () => Promise.resolve('reply-lost'));
     const result = await release(seen, 1_000);
     expect(result).toMatchObject({ outcome: 'refused' });
     expect(result.outcome === 'refused' && result.reason).toContain('no delete was sent');
-    expect(await owner.read('/solo-lock')).toMatchObject({ data: 'w1', version: 1 });
-    expect([relay.count('setData'), relay.count('delete')]).toEqual([1, 0]);
+    expect(await owner.read('/solo-lock')).toMatchObject({ data: 'w1', version: 16 });
+    expect([relay.count('setData'), relay.count('delete')]).toEqual([0, 0]);
   });
 });
 
@@ -372,7 +383,7 @@ describe('the client library’s transactions', () => {
 
     await take('/tx-lock');
     const seen = await look('/tx-lock');
-    relay.next('setData', '/tx-lock', async () => {
+    relay.next('multi', '/tx-lock', async () => {
       await owner.remove('/tx-lock');
       await at3('/tx-lock');
       return 'passes';
@@ -387,14 +398,5 @@ describe('the client library’s transactions', () => {
     await expect(owner.remove('/plain-lock', 0)).rejects.toMatchObject({
       code: zookeeper.Exception.BAD_VERSION,
     });
-  });
-
-  test('are never on the wire of a release', async () => {
-    await take(unique);
-    await take('/solo-lock');
-    await release(await look('/locks/a'));
-    await release(await look('/solo-lock'));
-    await until('both are gone', async () => (await owner.read('/solo-lock')) === undefined);
-    expect(relay.count('multi')).toBe(0);
   });
 });

@@ -44,7 +44,9 @@ export async function zooKeeperRelay(upstreamUrl: string): Promise<ZooKeeperRela
     const type = frame.length >= 12 ? frame.readInt32BE(8) : -1;
     counts.set(type, (counts.get(type) ?? 0) + 1);
     const at = waiting.findIndex(
-      (one) => opcodes[one.request] === type && pathOf(frame) === one.path,
+      (one) =>
+        opcodes[one.request] === type &&
+        (one.request === 'multi' ? frame.includes(one.path) : pathOf(frame) === one.path),
     );
     return at === -1 ? 'passes' : (waiting.splice(at, 1)[0]?.act() ?? 'passes');
   };

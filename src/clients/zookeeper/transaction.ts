@@ -1,0 +1,36 @@
+/** Builds transactions for node-zookeeper-client, whose own builder turns version 0 into "any". */
+
+export type Operation =
+  | { readonly kind: 'createSequential' | 'delete'; readonly path: string }
+  | {
+      readonly kind: 'setData';
+      readonly path: string;
+      readonly data: Buffer;
+      readonly version: number;
+    };
+
+export interface RawTransaction<Stat> {
+  readonly ops: object[];
+  create(path: string, mode: number): unknown;
+  remove(path: string): unknown;
+  commit(callback: (error: unknown, results: readonly { readonly stat?: Stat }[]) => void): void;
+}
+
+const persistentSequential = 2;
+const setDataOpcode = 5;
+
+export function addOperation(transaction: RawTransaction<unknown>, operation: Operation): void {
+  const { path } = operation;
+  if (operation.kind === 'setData') {
+    transaction.ops.push({
+      type: setDataOpcode,
+      path,
+      data: operation.data,
+      version: operation.version,
+    });
+  } else if (operation.kind === 'delete') {
+    transaction.remove(path);
+  } else {
+    transaction.create(path, persistentSequential);
+  }
+}
