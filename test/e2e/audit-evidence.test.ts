@@ -50,7 +50,7 @@ test('a profile cannot give a plain lock a fence, and a minor failure is not sho
     save('audit.json', stdout),
   );
   expect(points['fence-checked']?.state).toBe('failed');
-  expect(points['scope']?.sources[0]?.state).toBe('below-threshold');
+  expect(points.scope?.sources[0]?.state).toBe('below-threshold');
 });
 
 test('a fence counter with a TTL fails without a profile, even if CONFIG is denied', async () => {
@@ -61,4 +61,19 @@ test('a fence counter with a TTL fails without a profile, even if CONFIG is deni
   for (const target of [redis.target, redis.target.replace('://', '://managed:pw@')]) {
     expect((await fencepost(['audit', '--target', target, '--check', 'R18'])).code).toBe(1);
   }
+});
+
+test.each([
+  ['built-in', 'paused-holder-resumes', 'unanswered'],
+  ['custom', 'handover', 'answered'],
+])('after a saved run of %s workers (%s), atomic release is %s', async (_kind, scenario, state) => {
+  const sources = `{ scenarios: [${scenario}], maxAge: 36500d }`;
+  const points = await checklist(
+    `owner: ${sources}, fence-checked: ${sources}`,
+    '--runs',
+    'test/compat/fixtures/generated/runs',
+  );
+  expect(points.owner?.state).toBe(state);
+  // The custom worker has no fence.
+  expect(points['fence-checked']?.state).toBe('unanswered');
 });

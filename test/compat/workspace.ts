@@ -1,0 +1,90 @@
+/** Runs the CLI in a temporary copy of the fixtures, with its own configuration and state. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const fixtures = fileURLToPath(new URL('fixtures', import.meta.url));
+/** Path of a released `bin/fencepost.js`. If set, its output is recorded instead of compared. */
+export const recordFrom = process.env.COMPAT_RECORD;
+const program = recordFrom ?? fileURLToPath(new URL('../../bin/fencepost.js', import.meta.url));
+
+export interface Result {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export interface Lab {
+  readonly id: string;
+  readonly target: string;
+  readonly folder: string;
+  readonly servers: readonly [{ readonly pid: number; readonly port: number }];
+}
+
+export class Workspace {
+  readonly folder = mkdtempSync(join(tmpdir(), 'fencepost-compat-'));
+  readonly #labs: Lab[] = [];
+
+  constructor() {
+    for (const kind of ['authored', 'generated'])
+      cpSync(join(fixtures, kind), this.folder, { recursive: true });
+    const day = (ahead: number): string =>
+      new Date(Date.now() + ahead * 86_400_000).toISOString().slice(0, 10);
+    for (const file of ['waivers.yaml', 'checklist.yaml'])
+      this.fill(file, file, { today: day(0), expires: day(30) });
+  }
+
+  /** Copies a fixture, replacing each `{{name}}`. */
+  fill(from: string, to: string, values: Readonly<Record<string, string | number>>): void {
+    const text = readFileSync(join(this.folder, from), 'utf8');
+    mkdirSync(dirname(join(this.folder, to)), { recursive: true });
+    writeFileSync(
+      join(this.folder, to),
+      text.replace(/\{\{(\w+)\}\}/g, (_, name: string) => String(values[name])),
+    );
+  }
+
+  /** @param command arguments, separated by spaces */
+  start(command: string): { readonly child: ChildProcess; readonly ended: Promise<Result> } {
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !name.startsWith('FENCEPOST_'),
+    );
+    const env = {
+      ...Object.fromEntries(inherited),
+      XDG_STATE_HOME: join(this.folder, 'state'),
+      XDG_CONFIG_HOME: join(this.folder, 'config'),
+    };
+    const child = spawn(process.execPath, [program, ...command.split(' ')], {
+      cwd: this.folder,
+      env,
+    });
+    let [stdout, stderr] = ['', ''];
+    child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+    const ended = new Promise<Result>((resolve, reject) => {
+      child.once('error', reject).once('close', (code) => {
+        resolve({ code, stdout, stderr });
+      });
+    });
+    return { child, ended };
+  }
+
+  run(command: string): Promise<Result> {
+    return this.start(command).ended;
+  }
+
+  async labUp(system: string): Promise<Lab> {
+    const { code, stdout, stderr } = await this.run(`lab up ${system} -o json`);
+    if (code !== 0) throw new Error(stderr);
+    const lab = JSON.parse(stdout) as Lab;
+    this.#labs.push(lab);
+    return lab;
+  }
+
+  async close(): Promise<void> {
+    for (const { id } of this.#labs) await this.run(`lab down ${id}`);
+    rmSync(this.folder, { recursive: true });
+  }
+}
