@@ -16,6 +16,7 @@ import type { AuditFacts, Limits, LockSample } from './check.ts';
 import type { RegisteredCheck } from './registry.ts';
 import { waive } from './waive.ts';
 import { weigh } from './weigh.ts';
+import { serverMode } from '../domain/redis-facts.ts';
 
 /** Locks that are looked at, and how long keys are read to find them: an audit stays cheap. */
 const sampledLocks = 1000;
@@ -55,7 +56,7 @@ export async function auditTarget(
   const locks = await sampleLocks(backend, signal, progress);
   const found = await backend.auditFacts(valueOf(locks)?.locks ?? [], signal, plan.application);
   if (found.kind === 'redis') {
-    const mode = valueOf(found.info)?.get('redis_mode') ?? 'standalone';
+    const mode = serverMode(valueOf(found.info)) ?? 'standalone';
     if (mode !== 'standalone') throw partOfMore(backend.display, mode);
   }
   const judged = judgeAll({ server: found, locks }, plan);

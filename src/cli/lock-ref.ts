@@ -6,6 +6,7 @@ import { shellQuote } from '../reports/escape.ts';
 export interface LockRefOptions {
   readonly convention?: string;
   readonly holder?: string;
+  readonly pattern?: readonly string[];
 }
 
 export function lockRef(name: string, { convention, holder }: LockRefOptions): LockRef {
@@ -17,8 +18,12 @@ export function lockRef(name: string, { convention, holder }: LockRefOptions): L
 }
 
 /** The same options for a command to type next; with the holder that was found to be meant. */
-export function refFlags({ convention }: LockRefOptions, { holder }: LockRef): readonly string[] {
+export function refFlags(
+  { convention, pattern = [] }: LockRefOptions,
+  { holder }: LockRef,
+): readonly string[] {
   return [
+    ...pattern.flatMap((glob) => ['--pattern', shellQuote(glob)]),
     ...(convention === undefined ? [] : ['--convention', shellQuote(convention)]),
     ...(holder === undefined ? [] : ['--holder', shellQuote(holder)]),
   ];

@@ -26,6 +26,8 @@ export interface TargetOptions extends ChoiceOptions {
   readonly timeout: number;
   /** File of the team's own conventions. */
   readonly conventions?: string;
+  /** Names that make a plain record a lock. Overrides the patterns of the context. */
+  readonly pattern?: readonly string[];
 }
 
 /** Adds `--target` and its companions. A command that takes several targets reads them all. */
@@ -200,6 +202,7 @@ async function open(
 ): Promise<Backend> {
   const only = context?.conventions;
   if (only !== undefined) await checkPatterns(only, conventions);
+  const lockPatterns = options.pattern ?? context?.patterns;
   const { openBackend } = await import('../backends/registry.ts');
   return openBackend(target, {
     connectTimeoutMs: options.connectTimeout,
@@ -207,6 +210,6 @@ async function open(
     clientName: `fencepost-${process.pid}`,
     conventions,
     ...(only === undefined ? {} : { onlyConventions: only }),
-    ...(context?.patterns === undefined ? {} : { lockPatterns: context.patterns }),
+    ...(lockPatterns === undefined ? {} : { lockPatterns }),
   });
 }

@@ -16,6 +16,8 @@ export interface RedisRecord extends RedisSibling {
   readonly system: 'redis';
   /** Records named by `siblings()`, already read; absent keys are missing. */
   readonly siblings: ReadonlyMap<Text, RedisSibling>;
+  /** Keys of this lock that could not be read, each with the reason. They may exist. */
+  readonly unread?: ReadonlyMap<Text, string>;
   /** Server wall clock in epoch ms when read, for layouts that store absolute times. */
   readonly serverTimeMs: Known<number>;
 }
@@ -30,9 +32,9 @@ export interface RedisSibling {
   readonly ttlMs: number | undefined;
   /** `type` string only; undefined otherwise, and when it was too big to be fetched. */
   readonly value?: Text;
-  /** `type` hash only; undefined when there were too many to be fetched. */
+  /** `type` hash only. If `tooBig` is set, this is a sample of the fields, or undefined. */
   readonly fields?: ReadonlyMap<Text, Text>;
-  /** Bytes of the string, or fields of the hash, that was too big to be fetched: no lock record. */
+  /** Bytes of the string, or fields of the hash, if it was not read in full. */
   readonly tooBig?: number;
   /**
    * list: members in order (siblings only); zset: member and score, by score; set: in no order.
@@ -264,7 +266,7 @@ export interface RedisConvention extends ConventionBase<RedisRecord> {
    * A release compares exactly these.
    */
   readonly grantFields?: readonly Text[];
-  /** Keys (and channels) to read beside the record before `decode`; at most a hundred. */
+  /** Keys (and channels) to read beside the record before `decode`. */
   siblings(record: RedisSibling): readonly RedisSiblingRequest[];
   /** When `key` is a helper of another lock: that lock's key. Helpers are never listed. */
   helperOf(key: Text): Text | undefined;

@@ -22,7 +22,7 @@ export const redissonFasterMultiLock: RedisConvention = {
   wakes: 'PUBLISH redisson_lock__channel:{<name>} 0',
   system: 'redis',
   types: ['hash'],
-  matches: (record) => (valuesOf(record).length > 0 ? 'high' : undefined),
+  matches: (record) => (valuesOf(record).length > 0 || sampleMatches(record) ? 'high' : undefined),
   siblings: ({ key }) => [{ key: channelOf(key), what: 'channel' }],
   helperOf: () => undefined,
   decode,
@@ -36,6 +36,12 @@ export const redissonFasterMultiLock: RedisConvention = {
     hold: { as: 'nothing', reason: 'a group of values cannot be replaced in one step' },
   }),
 };
+
+/** A sample of a large hash rarely contains all three fields of one value. */
+function sampleMatches({ tooBig, fields }: RedisRecord): boolean {
+  if (tooBig === undefined || fields === undefined) return false;
+  return [...fields.keys()].some((name) => /:.+:(?:expire_time|lock_count)$/.test(name));
+}
 
 interface LockedValue {
   /** Redisson's hash of the value. */

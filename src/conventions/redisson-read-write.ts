@@ -24,8 +24,8 @@ import { redissonWatchdog } from './renewal.ts';
 const channelPrefix = 'redisson_rwlock';
 const modeField = stringToText('mode');
 const writeSuffix = ':write';
-/** Names of per-hold strings are asked for up to these bounds. */
-const most = { holders: 20, holds: 4 };
+/** Timeout keys that are read for one reader. */
+const maxHolds = 4;
 
 export const redissonReadWrite: RedisConvention = {
   id: 'redisson-read-write',
@@ -43,7 +43,6 @@ export const redissonReadWrite: RedisConvention = {
   },
   siblings: (record) => [
     ...holdersOf(record)
-      .filter((holder) => holder.timed)
       .flatMap((holder) => timeoutKeys(record.key, holder))
       .map((key) => ({ key, what: 'key' as const })),
     { key: channelOf(record.key), what: 'channel' },
@@ -76,8 +75,6 @@ interface Hold {
   readonly owner: Text;
   readonly holds: number;
   readonly mode: 'read' | 'write';
-  /** Its times were asked for. */
-  readonly timed: boolean;
 }
 
 function holdersOf(record: RedisSibling): Hold[] {
@@ -91,7 +88,6 @@ function holdersOf(record: RedisSibling): Hold[] {
       owner,
       holds,
       mode: writes ? 'write' : 'read',
-      timed: list.length < most.holders,
     });
   }
   return list;
@@ -99,7 +95,7 @@ function holdersOf(record: RedisSibling): Hold[] {
 
 function timeoutKeys(name: Text, holder: Hold): Text[] {
   if (holder.mode === 'write') return [];
-  return Array.from({ length: Math.min(holder.holds, most.holds) }, (_, index) =>
+  return Array.from({ length: Math.min(holder.holds, maxHolds) }, (_, index) =>
     suffixed(name, `${holder.owner}:rwlock_timeout:${index + 1}`),
   );
 }
@@ -160,8 +156,11 @@ function toHolder(record: RedisRecord, one: Hold): Holder {
 /** A reader's own lease: the longest of its holds. Undefined for a writer: the record's counts. */
 function leaseOf(record: RedisRecord, one: Hold): Lease | undefined {
   if (one.mode === 'write') return undefined;
-  if (!one.timed) return { kind: 'unknown', reason: 'its own time was not read: too many holders' };
-  const left = timeoutKeys(record.key, one).map((key) => record.siblings.get(key)?.ttlMs ?? 0);
+  const keys = timeoutKeys(record.key, one);
+  if (keys.some((key) => record.unread?.has(key) === true)) {
+    return { kind: 'unknown', reason: 'the timeout key of this reader could not be read' };
+  }
+  const left = keys.map((key) => record.siblings.get(key)?.ttlMs ?? 0);
   return { kind: 'ttl', ttlMs: Math.max(...left), grantedMs: unknown('not recorded') };
 }
 

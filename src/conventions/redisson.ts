@@ -266,7 +266,8 @@ function staleEntries(
   const heads = queue.slice(0, alive === -1 ? undefined : alive);
   // Of a longer queue than was read it is not known who is not in it.
   const whole = (line?.memberCount ?? queue.length) <= queue.length;
-  const lost = whole ? [...due.keys()].filter((member) => !queue.includes(member)) : [];
+  const queued = new Set(queue);
+  const lost = whole ? [...due.keys()].filter((member) => !queued.has(member)) : [];
   const entry =
     (place: 'head' | 'absent') =>
     (member: Text): RedisLeftover => ({

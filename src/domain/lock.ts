@@ -32,6 +32,8 @@ export interface LockRef {
   readonly convention?: ConventionId;
   /** Of several holders that share it, the one that is meant, as `Holder.owner` shows it. */
   readonly holder?: Text;
+  /** Read only this key, not the other keys that the name can refer to. */
+  readonly key?: Text;
 }
 
 export type LockState =
@@ -131,6 +133,8 @@ export interface ServerCopy {
 
 /** One lock in full: what `inspect` returns. */
 export interface LockDetail extends LockSnapshot {
+  /** The key that was read, on backends where one name can refer to several keys. */
+  readonly key?: Text;
   readonly evidence: readonly OwnerEvidence[];
   /** What `clean` would take away; undefined: nothing is left behind, or nothing can be here. */
   readonly leftovers?: Leftovers;

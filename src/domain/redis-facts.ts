@@ -93,3 +93,8 @@ export interface RedisFacts {
   readonly account: Known<Text>;
   readonly mayWrite: Known<boolean>;
 }
+
+/** `standalone`, `cluster` or `sentinel`, from the fields of INFO. Valkey 8 renamed the field. */
+export function serverMode(info: ReadonlyMap<string, string> | undefined): string | undefined {
+  return info?.get('server_mode') ?? info?.get('redis_mode');
+}

@@ -24,6 +24,7 @@ import { placeWord, type AuditLog } from './audit-log.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
 import { verifyRelease, type OnLook, type Verification } from './verify.ts';
+import { inspectAgain, isAbsent } from './presence.ts';
 
 export interface ExecuteOptions {
   readonly operator: Operator;
@@ -133,9 +134,13 @@ async function lookAgain(
 ): Promise<ReleaseResult | undefined> {
   const otherServer = await changedServer(backend, plan.probe, signal);
   if (otherServer !== undefined) return otherServer;
-  const now = await backend.inspect(plan.detail.ref, signal);
-  if (now?.identity === undefined) return { ...nothingSent, outcome: 'already-gone' };
-  if (now.identity.expect === plan.detail.identity?.expect) return undefined;
+  const now = await inspectAgain(backend, plan.detail, signal);
+  if (now === undefined || isAbsent(now, plan.detail.ref.holder))
+    return { ...nothingSent, outcome: 'already-gone' };
+  if (now.identity === undefined && now.holders.kind === 'partial') {
+    return refusal(`the grant cannot be compared: ${now.holders.reason}`, 'plan again');
+  }
+  if (now.identity?.expect === plan.detail.identity?.expect) return undefined;
   const what = changeWords(plan.detail, now);
   return { ...nothingSent, outcome: 'changed-hands', now: what };
 }
@@ -152,7 +157,7 @@ async function inWords(
 ): Promise<ReleaseResult> {
   if (result.outcome !== 'changed-hands') return result;
   try {
-    const now = await backend.inspect(plan.detail.ref, signal);
+    const now = await inspectAgain(backend, plan.detail, signal);
     const same = now?.identity?.expect === plan.detail.identity?.expect;
     if (now?.identity === undefined || same) return result;
     return { ...result, now: changeWords(plan.detail, now) };

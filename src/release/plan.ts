@@ -15,6 +15,7 @@ import { judgeGuards } from './guards/all.ts';
 import { quietMs } from './guards/operator.ts';
 import { watchingHelps } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
+import { inspectNamed, isAbsent } from './presence.ts';
 
 export interface PlanRequest extends ReleaseRequest {
   readonly ref: LockRef;
@@ -111,33 +112,21 @@ async function inspectGrant(
   server: ServerView,
   signal: AbortSignal,
 ): Promise<LockDetail> {
-  const detail = await backend.inspect(request.ref, signal);
-  if (detail === undefined || detail.state === 'free' || detail.state === 'orphan-waiters') {
+  const detail = await inspectNamed(backend, request.ref, signal);
+  if (detail === undefined || isAbsent(detail, request.ref.holder)) {
     throw gone(backend, request, detail, server);
   }
-  checkHolder(backend, request, detail);
+  requireExpected(request, detail);
+  return detail;
+}
+
+/** @throws {LockChanged} `changed-hands` if the lock has a grant other than the expected one */
+export function requireExpected(request: PlanRequest, detail: LockDetail): void {
   const seen = detail.identity?.expect;
   if (request.expect !== undefined && seen !== undefined && seen !== request.expect) {
     requireToken(request.expect, seen);
     throw changed(request, `the grant seen (${request.expect}) → ${grantWords(detail)}`);
   }
-  return detail;
-}
-
-/** The holder that was named must have it, and the target must be able to take it alone. */
-function checkHolder(backend: Backend, request: PlanRequest, detail: LockDetail): void {
-  const { holder } = request.ref;
-  if (holder === undefined) return;
-  if (detail.ref.holder !== holder) {
-    throw new UsageError(`${backend.display} tells holders by their own records, not by --holder`, {
-      code: 'holder-not-named',
-      hint: 'name the record of the holder instead, as `fencepost show` prints it',
-      definite: true,
-    });
-  }
-  const holders = valueOf(detail.holders) ?? [];
-  if (!holders.some(({ owner }) => owner === holder))
-    throw gone(backend, request, detail, detail.server);
 }
 
 /** A grant that ends while it is watched is another's matter from then on. */
@@ -186,8 +175,9 @@ function grantWords(lock: LockDetail): string {
     return holds > 1 ? `${name} (${holds} holds)` : name;
   });
   const fence = lock.fence.kind === 'token' ? ` fence ${lock.fence.token.toString()}` : '';
-  const who = owners.length === 0 ? 'unknown owner' : owners.join(', ');
-  return `${who}${fence} (${lock.identity?.expect ?? 'no grant'})`;
+  const who = owners.length === 0 ? 'unknown owner' : owners.slice(0, 5).join(', ');
+  const more = owners.length > 5 ? ` and ${owners.length - 5} more` : '';
+  return `${who}${more}${fence} (${lock.identity?.expect ?? 'no grant'})`;
 }
 
 function gone(
@@ -200,11 +190,15 @@ function gone(
   const what = never
     ? `no such lock on ${backend.display}`
     : `already gone: ${ref.holder ?? 'nobody'} ${ref.holder === undefined ? 'holds' : 'does not hold'} it`;
+  const next =
+    detail?.leftovers === undefined
+      ? '`fencepost ls` lists what is there'
+      : '`fencepost clean` removes expired entries and notifies waiters';
   return new LockChanged(`"${ref.name}": ${what}`, {
     code: 'already-gone',
     hint:
       replicaOf === undefined
-        ? 'nothing was deleted; `fencepost ls` lists what is there'
+        ? `nothing was deleted; ${next}`
         : `nothing was deleted; this is a replica, and its primary ${replicaOf.primary} may have it`,
     definite: true,
   });

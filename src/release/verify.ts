@@ -7,6 +7,7 @@ import { compareFences } from '../domain/fence.ts';
 import { valueOf } from '../domain/known.ts';
 import type { LockDetail } from '../domain/lock.ts';
 import type { Holder, OwnerToken } from '../domain/holder.ts';
+import { holds, inspectAgain, isAbsent } from './presence.ts';
 
 export type Verification = { readonly note: string } & (
   | { readonly outcome: 'free'; readonly forMs: number }
@@ -77,7 +78,8 @@ async function lookOnce(
   signal: AbortSignal,
 ): Promise<Verification | undefined> {
   try {
-    return judge(before, await backend.inspect(before.partOf ?? before.ref, signal), holdOwner);
+    const whole = { ...before, ref: before.partOf ?? before.ref };
+    return judge(before, await inspectAgain(backend, whole, signal), holdOwner);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     return { outcome: 'unknown', note: `could not look: ${error.message}` };
@@ -90,6 +92,27 @@ function judge(
   holdOwner: OwnerToken | undefined,
 ): Verification | undefined {
   if (now === undefined) return undefined;
+  return withoutMajority(before, now) ?? judgeHolders(before, now, holdOwner);
+}
+
+/** Copies on a minority of the servers or keys do not hold the lock. */
+function withoutMajority(before: LockDetail, now: LockDetail): Verification | undefined {
+  const released = before.ref.holder ?? valueOf(before.holders)?.[0]?.owner;
+  if (now.state === 'unknown' && now.copies !== undefined) {
+    return { outcome: 'unknown', note: 'too few servers could be read to determine the holder' };
+  }
+  if (released === undefined || (now.state !== 'partial' && now.state !== 'split'))
+    return undefined;
+  return holds(now, released)
+    ? { outcome: 'unknown', note: `no owner has a majority, but copies of ${released} remain` }
+    : { outcome: 'others-hold', note: 'no owner has a majority; copies of other owners remain' };
+}
+
+function judgeHolders(
+  before: LockDetail,
+  now: LockDetail,
+  holdOwner: OwnerToken | undefined,
+): Verification | undefined {
   const holder = valueOf(now.holders)?.[0];
   if (holder === undefined) return unnamed(now);
   if (holder.owner === holdOwner)
@@ -122,15 +145,17 @@ const fenceWords = {
 
 /** Nobody, or somebody whom the layout does not name. */
 function unnamed(now: LockDetail): Verification | undefined {
-  if (now.holders.kind !== 'unknown' || now.identity === undefined) return undefined;
-  return { outcome: 'unknown', note: 'held again; the record does not say by whom' };
+  if (isAbsent(now, undefined)) return undefined;
+  return { outcome: 'unknown', note: 'a record exists, and its holder is unknown' };
 }
 
 /** The same owner in the same record; of several holders, the one that was released. */
 function isBack(before: LockDetail, now: LockDetail, holder: Holder): boolean {
   const { holder: meant } = before.ref;
   if (meant !== undefined) {
-    return (valueOf(now.holders) ?? []).some((one) => one.owner === meant);
+    return (valueOf(now.holders) ?? []).some(
+      (one) => one.owner === meant && heldBefore(before, one),
+    );
   }
   if (before.partOf !== undefined) {
     return (valueOf(now.holders) ?? []).some((one) => isRecordOf(before, one));

@@ -4,6 +4,10 @@ import type { Backend } from '../backends/backend.ts';
 import { formatDuration } from '../domain/duration.ts';
 import { GuardRefused, LockChanged } from '../domain/errors.ts';
 import type { LockDetail, LockRef } from '../domain/lock.ts';
+import { valueOf } from '../domain/known.ts';
+import { watchedLease } from '../domain/lock-now.ts';
+import { requireExpected, type PlanRequest } from './plan.ts';
+import { inspectAgain, inspectNamed, isAbsent } from './presence.ts';
 
 const marginMs = 2_000;
 
@@ -20,28 +24,53 @@ export interface WaitedExpiry {
  */
 export async function waitForExpiry(
   backend: Backend,
-  ref: LockRef,
+  request: PlanRequest,
   signal: AbortSignal,
   onProgress: (leftMs: number) => void,
 ): Promise<WaitedExpiry> {
-  const first = await backend.inspect(ref, signal);
-  const grant = first?.identity?.expect;
-  if (first === undefined || grant === undefined) {
-    throw new LockChanged(`"${ref.name}": nobody holds it`, { code: 'lock-gone', definite: true });
+  const { ref } = request;
+  const first = await inspectNamed(backend, ref, signal);
+  if (first === undefined || isAbsent(first, ref.holder)) {
+    const what = ref.holder === undefined ? 'nobody holds it' : `${ref.holder} does not hold it`;
+    throw new LockChanged(`"${ref.name}": ${what}`, { code: 'lock-gone', definite: true });
   }
+  requireExpected(request, first);
   const startedAt = performance.now();
-  const { lease } = first;
+  const lease = watchedLease({ ...first, ref });
   if (lease.kind !== 'ttl') throw stillHeld(first, 'its lease does not end by itself');
   const deadlineAt = startedAt + lease.ttlMs + marginMs;
   while (performance.now() < deadlineAt) {
     onProgress(Math.max(0, startedAt + lease.ttlMs - performance.now()));
     await delay(Math.min(250, lease.ttlMs + 20), undefined, { signal });
-    const seen = (await backend.inspect(ref, signal))?.identity?.expect;
-    if (seen !== grant) {
-      return { waitedMs: performance.now() - startedAt, now: seen ?? 'free' };
+    const now = await inspectAgain(backend, { ...first, ref }, signal);
+    if (now === undefined || hasEnded(first, now, ref)) {
+      return {
+        waitedMs: performance.now() - startedAt,
+        now: now?.identity?.expect ?? now?.state ?? 'free',
+      };
     }
   }
   throw stillHeld(first, `it was renewed: still held after ${formatDuration(lease.ttlMs)}`);
+}
+
+/** A new hold count or an additional reader changes the record, but does not end the grant. */
+function hasEnded(first: LockDetail, now: LockDetail, { holder }: LockRef): boolean {
+  if (isAbsent(now, holder)) return true;
+  if (first.state === 'held' && holder === undefined && ['partial', 'split'].includes(now.state))
+    return true;
+  const owners =
+    holder === undefined ? valueOf(first.holders)?.map(({ owner }) => owner) : [holder];
+  if (owners?.every((owner) => isAbsent(now, owner)) === true) return true;
+  return isNewGrant(first, now);
+}
+
+/** Successive grants can have the same owner value, or none. */
+function isNewGrant(first: LockDetail, now: LockDetail): boolean {
+  if (now.identity === undefined || now.identity.expect === first.identity?.expect) return false;
+  if (first.fence.kind !== 'token' || now.fence.kind !== 'token')
+    return first.holders.kind === 'unknown';
+  const reentered = (valueOf(now.holders) ?? []).some(({ holds }) => holds > 1);
+  return first.fence.token !== now.fence.token && !reentered;
 }
 
 function stillHeld(lock: LockDetail, why: string): GuardRefused {

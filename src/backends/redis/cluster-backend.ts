@@ -28,7 +28,7 @@ import { redirection, tolerated } from './errors.ts';
 import { slotOf } from './hash-slot.ts';
 import { lockHistory } from './history.ts';
 import { readIdentity } from './identity.ts';
-import { inspectLock, type InspectWorld } from './inspect.ts';
+import { inspectLock, type InspectWorld, candidateKeys } from './inspect.ts';
 import { leftoversKey } from './leftovers.ts';
 import { listLocks, type ListWorld } from './list.ts';
 import { mergePages } from './merge-pages.ts';
@@ -172,11 +172,11 @@ class ClusterBackend implements Backend {
   }
 
   async inspect(ref: LockRef, signal: AbortSignal): ReturnType<Backend['inspect']> {
-    const world = await this.#world(ref.name, signal);
+    const { world, home } = await this.#reachableWorld(ref, signal);
     const seen = await inspectLock(world, ref);
     if (seen === undefined) return undefined;
-    const key = this.#keyOf(seen);
-    if (slotOf(key) === slotOf(ref.name)) return withMove(seen, world.sender.aheadAt(key));
+    const key = seen.key ?? home;
+    if (slotOf(key) === slotOf(home)) return withMove(seen, world.sender.aheadAt(key));
     // Found under a key of another slot than the name's: then another node answers for it.
     const there = await this.#world(key, signal);
     const again = await inspectLock(there, ref);
@@ -184,7 +184,7 @@ class ClusterBackend implements Backend {
   }
 
   history(ref: LockRef, signal: AbortSignal): ReturnType<Backend['history']> {
-    return lockHistory(() => this.#world(ref.name, signal), ref);
+    return lockHistory(async () => (await this.#reachableWorld(ref, signal)).world, ref);
   }
 
   async sample(...args: Parameters<Backend['sample']>): ReturnType<Backend['sample']> {
@@ -237,6 +237,22 @@ class ClusterBackend implements Backend {
   #site(connection: RedisConnection): Site {
     const sender = new ClusterSender(this.#cluster, connection);
     return { connection, sender, reader: new RecordReader(sender, slotOf) };
+  }
+
+  /** The node of the first key that the name can refer to and that is reachable. */
+  async #reachableWorld(
+    ref: LockRef,
+    signal: AbortSignal,
+  ): Promise<{ world: InspectWorld & Site; home: Text }> {
+    const map = await this.#cluster.map(signal);
+    const failures = new Map<string | undefined, Error>();
+    for (const home of candidateKeys(ref, this.#conventions)) {
+      const node = map.ownerOf(slotOf(home))?.id;
+      const world = failures.get(node) ?? (await this.#world(home, signal).catch(tolerated));
+      if (!(world instanceof Error)) return { world, home };
+      failures.set(node, world);
+    }
+    throw [...failures.values()][0] ?? new Interrupted();
   }
 
   async #world(name: Text, signal: AbortSignal): Promise<InspectWorld & Site> {

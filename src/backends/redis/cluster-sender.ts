@@ -6,8 +6,9 @@
 import { bytesToText, stringToText, type Text } from '../../domain/text.ts';
 import type { Cluster } from './cluster.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from './connection.ts';
-import { redirection } from './errors.ts';
+import { redirection, tolerated } from './errors.ts';
 import { asArray, asNumber } from './replies.ts';
+import type { FencepostError } from '../../domain/errors.ts';
 
 /** Redirections followed for one command: more of them would be two nodes pointing at each other. */
 const hops = 5;
@@ -26,6 +27,7 @@ export class ClusterSender implements Sender {
   readonly #cluster: Cluster;
   readonly #home: RedisConnection;
   readonly #ahead = new Map<Text, string>();
+  readonly #failed = new Map<RedisConnection, FencepostError>();
 
   constructor(cluster: Cluster, home: RedisConnection) {
     this.#cluster = cluster;
@@ -44,21 +46,25 @@ export class ClusterSender implements Sender {
   }
 
   async sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]> {
+    const answers: unknown[] = new Array<unknown>(commands.length);
     const groups = new Map<RedisConnection, number[]>();
     for (const [index, command] of commands.entries()) {
-      const node = await this.#nodeFor(command, how);
+      const node = await this.#nodeFor(command, how).catch(tolerated);
+      if (node instanceof Error) {
+        answers[index] = node;
+        continue;
+      }
       const group = groups.get(node);
       if (group === undefined) groups.set(node, [index]);
       else group.push(index);
     }
-    const answers: unknown[] = new Array<unknown>(commands.length);
     await Promise.all(
       [...groups].map(async ([node, indexes]) => {
         const group = indexes.flatMap((index) => {
           const command = commands[index];
           return command === undefined ? [] : [command];
         });
-        const replies = await node.sendAll(group, how);
+        const replies = await this.#sendTo(node, group, how);
         await Promise.all(
           indexes.map(async (index, at) => {
             const command = group[at];
@@ -69,6 +75,19 @@ export class ClusterSender implements Sender {
       }),
     );
     return answers;
+  }
+
+  /** If a node other than the home node fails, only its commands fail, and it is not tried again. */
+  async #sendTo(
+    node: RedisConnection,
+    commands: readonly Command[],
+    how: RequestOptions,
+  ): Promise<unknown[]> {
+    if (node === this.#home) return node.sendAll(commands, how);
+    const replies = this.#failed.get(node) ?? (await node.sendAll(commands, how).catch(tolerated));
+    if (Array.isArray(replies)) return replies;
+    this.#failed.set(node, replies);
+    return commands.map(() => replies);
   }
 
   async #nodeFor(command: Command, how: RequestOptions): Promise<RedisConnection> {
@@ -96,7 +115,7 @@ export class ClusterSender implements Sender {
     commands: readonly Command[],
     how: RequestOptions,
   ): Promise<unknown> {
-    return (await node.sendAll(commands, how)).at(-1);
+    return (await this.#sendTo(node, commands, how)).at(-1);
   }
 
   /** A node knows only the subscribers that are connected to it: all of them are asked. */
@@ -104,9 +123,7 @@ export class ClusterSender implements Sender {
     const { nodes } = await this.#cluster.map(how.signal);
     const others = nodes.map(({ endpoint }) => this.#cluster.at(endpoint));
     const replies = await Promise.all(
-      others
-        .filter((node) => node !== this.#home)
-        .map((node) => this.#one(node, [command], how).catch((error: unknown) => error)),
+      others.filter((node) => node !== this.#home).map((node) => this.#one(node, [command], how)),
     );
     const all = [own, ...replies];
     const failed = all.find((one) => one instanceof Error);

@@ -38,7 +38,7 @@ function toIdleTime(answer: unknown): IdleTime {
   if (answer instanceof Error && answer.message.includes('LFU')) {
     return unknown('the server keeps no idle times under an LFU maxmemory-policy');
   }
-  if (answer instanceof Error && !isUnknownCommand(answer)) throw answer;
+  if (answer instanceof Error && !isUnknownCommand(answer)) return unknown(answer.message);
   return unknown('the server does not tell idle times');
 }
 

@@ -4,14 +4,15 @@ import type { LockDetail, LockNote, LockRef } from '../../domain/lock.ts';
 import { parseText, type Text } from '../../domain/text.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/convention.ts';
 import type { Sender } from './connection.ts';
-import { unreadable } from './errors.ts';
+import { isRefusal } from './errors.ts';
 import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
-import { absentRecord, type Page } from './page.ts';
 import { leftoversIn } from './leftovers.ts';
-import type { RecordReader } from './reader.ts';
+import type { RecordReader, PartialPage } from './reader.ts';
 import { ownerOfHelper, recognise, type Recognised, type RedisConventions } from './recognise.ts';
-import { withSiblings } from './siblings.ts';
+import { withSiblings, type Incomplete } from './siblings.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
+import { isPartial } from './large-records.ts';
+import { requireGrantRead } from './unread.ts';
 
 export interface InspectWorld {
   readonly sender: Sender;
@@ -19,6 +20,8 @@ export interface InspectWorld {
   readonly context: SnapshotContext;
   readonly conventions: RedisConventions;
   readonly signal: AbortSignal;
+  /** Set for one row of a listing: uses its lock name patterns, and skips expensive requests. */
+  readonly listing?: { readonly isLockName: (name: Text) => boolean };
 }
 
 /** A record and the layout it is read in; `recognised` undefined: nobody's lock. */
@@ -35,7 +38,15 @@ export async function inspectLock(
   ref: LockRef,
 ): Promise<LockDetail | undefined> {
   const found = await findLock(world, ref);
-  if (found === undefined) return undefined;
+  return found && toDetail(world, found, ref);
+}
+
+/** Adds the evidence about the owner and the leftovers to a record that was found. */
+export async function toDetail(
+  world: InspectWorld,
+  found: Found,
+  ref: LockRef,
+): Promise<LockDetail> {
   const { record, recognised, idle, notes } = found;
   const snapshot = toSnapshot(world.context, record, recognised, {
     notes,
@@ -43,6 +54,7 @@ export async function inspectLock(
   });
   return {
     ...snapshot,
+    key: record.key,
     evidence: await gatherEvidence(world, snapshot, idle),
     ...leftoversIn(world.context, record, recognised?.convention),
     facts: factsOf(found, world.context),
@@ -52,36 +64,50 @@ export async function inspectLock(
 /** The record behind a name, completed by its siblings. Idle times are read before anything else. */
 export async function findLock(world: InspectWorld, ref: LockRef): Promise<Found | undefined> {
   const { conventions } = world;
-  const helper = ref.convention === undefined ? ownerOfHelper(ref.name, conventions) : undefined;
+  const helper =
+    (ref.convention ?? ref.key) === undefined ? ownerOfHelper(ref.name, conventions) : undefined;
   if (helper !== undefined) {
     const lock = await findLock(world, { name: helper.lock, convention: helper.convention.id });
     return lock && { ...lock, notes: [...lock.notes, helperNote(ref.name)] };
   }
   const forced = ref.convention === undefined ? undefined : conventions.byId(ref.convention);
-  const keys = candidateKeys(ref.name, forced === undefined ? conventions.all : [forced], forced);
-  const idle = await idleTime(world, keys);
-  const page = await world.reader.keys(keys, { signal: world.signal });
+  return findRecord(world, ref, forced);
+}
+
+async function findRecord(
+  world: InspectWorld,
+  ref: LockRef,
+  forced: RedisConvention | undefined,
+): Promise<Found | undefined> {
+  const keys = candidateKeys(ref, world.conventions);
+  const idle = await idleTime(world, world.listing === undefined ? keys : []);
+  const page = await world.reader.available(keys, { signal: world.signal });
   const present = keys.flatMap(
     (key) => page.records.find((one) => one.key === key && one.type !== 'none') ?? [],
   );
   const [record] = surestFirst(world, ref.name, present, forced);
-  if (
-    record === undefined &&
-    page.hidden > 0 &&
-    !page.records.some((one) => one.key === ref.name)
-  ) {
-    throw unreadable(ref.name);
-  }
-  if (record === undefined) return findAbsent(world, keys, page, forced);
-  const recognised = recognisedAs(world, record, forced);
-  const complete =
-    recognised === undefined ? record : await complement(world, record, recognised.convention);
+  // Another key must not stand in for the one that the name refers to first.
+  const first = page.unread.get(keys[0] ?? ref.name);
+  if (first !== undefined && (record === undefined || forced !== undefined)) throw first;
+  if (record === undefined) return findAbsent(world, page, forced);
   return {
-    record: complete,
-    recognised,
+    ...(await readRecognised(world, record, forced)),
     idle: idle.get(record.key) ?? { kind: 'unknown', reason: 'not asked' },
     notes: [],
   };
+}
+
+async function readRecognised(
+  world: InspectWorld,
+  first: RedisRecord,
+  forced: RedisConvention | undefined,
+): Promise<Pick<Found, 'record' | 'recognised'>> {
+  const recognised = recognisedAs(world, first, forced);
+  if (recognised === undefined) return { record: first, recognised };
+  const record = await complement(world, first, recognised.convention);
+  const refuted =
+    forced === undefined && isPartial(first) && recognised.convention.matches(record) === undefined;
+  return { record, recognised: refuted ? undefined : recognised };
 }
 
 /** The record of the typed name, unless that is nobody's lock and a layout keeps one for the name. */
@@ -100,45 +126,57 @@ function surestFirst(
 }
 
 function recognisedAs(
-  { conventions }: InspectWorld,
+  { conventions, listing }: InspectWorld,
   record: RedisRecord,
   forced: RedisConvention | undefined,
 ): Recognised | undefined {
   return forced === undefined
-    ? recognise(record, conventions.isLockName, conventions)
+    ? recognise(record, (listing ?? conventions).isLockName, conventions)
     : force(record, forced);
 }
 
 /** The typed name itself, then the keys that layouts derive from it. */
-function candidateKeys(
-  name: Text,
-  conventions: readonly RedisConvention[],
-  forced: RedisConvention | undefined,
+export function candidateKeys(
+  { name, key, convention: id }: LockRef,
+  conventions: RedisConventions,
 ): Text[] {
+  if (key !== undefined) return [key];
   const derived = (convention: RedisConvention): Text[] =>
     convention.keyOf === undefined || convention.nameOf?.(name) !== undefined
       ? []
       : [convention.keyOf(name)];
-  const keys = conventions.flatMap(derived);
-  return [...new Set(forced === undefined ? [name, ...keys] : [...keys, name])];
+  if (id === undefined) return [...new Set([name, ...conventions.all.flatMap(derived)])];
+  const forced = conventions.byId(id);
+  const keys = derived(forced);
+  // The name itself can be an auxiliary key, such as the counter of a semaphore.
+  const siblings = keys.flatMap((one) =>
+    forced.siblings({ key: one, type: 'none', ttlMs: undefined }),
+  );
+  return siblings.some((one) => one.key === name) ? keys : [...new Set([...keys, name])];
 }
 
 /** No record, but a counter or a queue may be left of it: then the lock is free, not unknown. */
 async function findAbsent(
   world: InspectWorld,
-  keys: readonly Text[],
-  page: Page,
+  page: PartialPage,
   forced: RedisConvention | undefined,
 ): Promise<Found | undefined> {
-  const conventions = (forced === undefined ? world.conventions.all : [forced]).filter((one) =>
-    one.types.includes('none'),
+  const conventions = (forced === undefined ? world.conventions.all : [forced]).filter(
+    (one) =>
+      one.types.includes('none') && (world.listing === undefined || one.nameOf !== undefined),
   );
+  const unmatched: Incomplete[] = [];
   for (const convention of conventions) {
-    for (const key of keys) {
-      const absent = absentRecord(key, page.serverTimeMs);
+    const candidates = page.records.filter(
+      ({ key }) => convention.nameOf === undefined || convention.nameOf(key) !== undefined,
+    );
+    for (const absent of candidates) {
       const record = await complement(world, absent, convention);
       const confidence = convention.matches(record);
-      if (confidence === undefined) continue;
+      if (confidence === undefined) {
+        unmatched.push({ record, convention });
+        continue;
+      }
       return {
         record,
         recognised: { convention, confidence, candidates: [], forced: forced !== undefined },
@@ -147,6 +185,9 @@ async function findAbsent(
       };
     }
   }
+  // The keys of other conventions are often outside an account's ACL. A node that is down is different.
+  for (const error of page.unread.values()) if (!isRefusal(error)) throw error;
+  for (const { record, convention } of unmatched) requireGrantRead(record, convention);
   return undefined;
 }
 
@@ -157,7 +198,7 @@ async function complement(
 ): Promise<RedisRecord> {
   const [complete] = await withSiblings(world.sender, world.reader, [{ record, convention }], {
     signal: world.signal,
-    inFull: true,
+    inFull: world.listing === undefined,
   });
   return complete ?? record;
 }

@@ -15,16 +15,10 @@ import type { Sender } from './connection.ts';
 import { tolerated } from './errors.ts';
 import { absentRecord, type Page } from './page.ts';
 import { pause } from './pause.ts';
-import {
-  isLock,
-  ownerOfHelper,
-  recognise,
-  type Recognised,
-  type RedisConventions,
-} from './recognise.ts';
+import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recognise.ts';
 import type { RecordReader } from './reader.ts';
-import { withSiblings, type Incomplete } from './siblings.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
+import { completed, type Candidate } from './complete-candidates.ts';
 
 export interface ListWorld {
   readonly sender: Sender;
@@ -53,6 +47,7 @@ export async function* listLocks(
     walks: walksFor(query, world.conventions),
     pace,
     signal,
+    all: query.all,
   });
   for await (const { locks } of ahead(chosen)) {
     const complete = await locks;
@@ -104,7 +99,11 @@ export async function rereadLocks(
     ];
   });
   const chosen = [...chooser.choose(page, { done: () => false }), ...left];
-  return describe(context, await completed(world, chosen, { signal }), new Recent<string>());
+  return describe(
+    context,
+    await completed(world, chosen, { signal, all: query.all }),
+    new Recent<string>(),
+  );
 }
 
 interface ChosenPage {
@@ -116,11 +115,16 @@ interface ChosenPage {
 async function* chosenPages(
   world: ListWorld,
   chooser: Chooser,
-  { walks, pace, signal }: { walks: readonly Walk[]; pace: Pace; signal: AbortSignal },
+  {
+    walks,
+    pace,
+    signal,
+    all,
+  }: { all: boolean; walks: readonly Walk[]; pace: Pace; signal: AbortSignal },
 ): AsyncGenerator<ChosenPage> {
   for (const walk of walks) {
     for await (const page of pagesOf(world, walk, pace, signal)) {
-      const locks = completed(world, chooser.choose(page, walk), { signal });
+      const locks = completed(world, chooser.choose(page, walk), { signal, all });
       // Awaited a little later: a failure must not count as unhandled until then.
       locks.catch(() => undefined);
       yield { locks };
@@ -178,11 +182,6 @@ async function* pagesOf(
     // The caller stopped early, or failed: the answer still on its way is not needed.
     next?.catch(() => undefined);
   }
-}
-
-interface Candidate {
-  readonly record: RedisRecord;
-  readonly recognised: Recognised | undefined;
 }
 
 /** Decides which records of a page are listed, and counts the others. */
@@ -256,59 +255,6 @@ class Chooser {
 function lockKey({ record, recognised }: Candidate): Text {
   const name = recognised?.convention.nameOf?.(record.key);
   return name === undefined ? record.key : (recognised?.convention.keyOf?.(name) ?? record.key);
-}
-
-/**
- * Reads the siblings of those that have some, and all members where a page gave only the first. A
- * queue whose lock exists is left to that lock.
- */
-async function completed(
-  world: ListWorld,
-  chosen: readonly Candidate[],
-  how: { readonly signal: AbortSignal },
-): Promise<readonly Candidate[]> {
-  const rest = await readAgain(world, chosen, how);
-  const wanted: Incomplete[] = [];
-  for (const { record, recognised } of rest) {
-    if (recognised !== undefined && recognised.convention.siblings(record).length > 0) {
-      wanted.push({ record, convention: recognised.convention });
-    }
-  }
-  if (wanted.length === 0) return rest;
-  const full = await withSiblings(world.sender, world.reader, wanted, how);
-  const byKey = new Map(full.map((record) => [record.key, record]));
-  return rest
-    .map(({ record, recognised }) => ({ record: byKey.get(record.key) ?? record, recognised }))
-    .filter(
-      ({ record, recognised }) =>
-        record.type !== 'none' || recognised?.convention.matches(record) !== undefined,
-    );
-}
-
-/** Looks once more at records that were not read whole, and at locks of which only a helper was seen. */
-async function readAgain(
-  world: ListWorld,
-  chosen: readonly Candidate[],
-  how: { readonly signal: AbortSignal },
-): Promise<readonly Candidate[]> {
-  const again = chosen.filter(({ record }) => record.type === 'none' || isPartial(record));
-  if (again.length === 0) return chosen;
-  const page = await world.reader.keys(
-    again.map(({ record }) => record.key),
-    how,
-  );
-  const found = new Map(page.records.map((record) => [record.key, record]));
-  return chosen.flatMap((candidate) => {
-    const { record, recognised } = candidate;
-    const now = found.get(record.key);
-    if (record.type === 'none') return now === undefined || now.type === 'none' ? [candidate] : [];
-    if (!isPartial(record)) return [candidate];
-    return now?.type === record.type ? [{ record: now, recognised }] : [];
-  });
-}
-
-function isPartial({ members, memberCount = 0 }: RedisRecord): boolean {
-  return members !== undefined && members.length < memberCount;
 }
 
 function describe(

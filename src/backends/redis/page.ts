@@ -144,8 +144,7 @@ export function toRecord(
   if (type === 'string') return stringRecord(key, pttl, asText(content, 'GETRANGE'), serverTimeMs);
   const list = asArray(content, type);
   if (type === 'hash') {
-    const fields = parseFields(list);
-    return { system: 'redis', key, type, ttlMs, siblings, serverTimeMs, fields };
+    return { system: 'redis', key, type, ttlMs, siblings, serverTimeMs, ...hashContent(list) };
   }
   const [total, ...rest] = list;
   const memberCount = asNumber(total, type);
@@ -153,6 +152,13 @@ export function toRecord(
   // A set has no order: so that two looks at one set give the same.
   if (type === 'set') members.sort((a, b) => (a.member < b.member ? -1 : 1));
   return { system: 'redis', key, type, ttlMs, siblings, serverTimeMs, memberCount, members };
+}
+
+function hashContent(list: readonly unknown[]): Pick<RedisSibling, 'fields' | 'tooBig'> {
+  const [count] = list;
+  return typeof count === 'number'
+    ? { fields: parseFields(list.slice(1)), tooBig: count }
+    : { fields: parseFields(list) };
 }
 
 function parseFields(flat: readonly unknown[]): ReadonlyMap<Text, Text> {

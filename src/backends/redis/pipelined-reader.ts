@@ -1,15 +1,15 @@
 /**
  * The same pages by plain pipelined commands, for accounts that may run no script. Each key is read
- * in rounds, so it may change between them: one that does is left out, as if it had gone.
+ * in rounds, so it may change between them: a key whose type changes is left out of the page.
  */
 import { unknown, type Known } from '../../domain/known.ts';
 import { bytesToText } from '../../domain/text.ts';
 import type { RedisRecord, RedisType } from '../../conventions/convention.ts';
 import type { Command, RequestOptions, Sender } from './connection.ts';
-import { isRefusal } from './errors.ts';
+import { isRefusal, isUnknownCommand } from './errors.ts';
 import { parseTime, toRecord, typeNamed, type Page } from './page.ts';
 import { asArray, asBuffer, asNumber } from './replies.ts';
-import { contentLimits } from './scripts/read.ts';
+import { contentLimits, hashSample } from './scripts/read.ts';
 
 /** One SCAN and everything about its keys. */
 export async function pipelinedPage(
@@ -60,13 +60,8 @@ export async function pipelinedKeys(
     time instanceof Error
       ? unknown('the server’s clock was refused', 'needs +time')
       : parseTime(time);
-  return {
-    cursor: '0',
-    scanned: 0,
-    hidden,
-    serverTimeMs,
-    records: await readContents(sender, { seen, members, serverTimeMs }, how),
-  };
+  const { records, denied } = await readContents(sender, { seen, members, serverTimeMs }, how);
+  return { cursor: '0', scanned: 0, hidden: hidden + denied, serverTimeMs, records };
 }
 
 interface Seen {
@@ -84,7 +79,7 @@ async function readContents(
     readonly serverTimeMs: Known<number>;
   },
   how: RequestOptions,
-): Promise<RedisRecord[]> {
+): Promise<{ readonly records: RedisRecord[]; readonly denied: number }> {
   const { seen, members, serverTimeMs } = wanted;
   const first = await sendGrouped(
     sender,
@@ -96,20 +91,32 @@ async function readContents(
     seen.map((one, index) => secondCommands(one, first[index] ?? [])),
     how,
   );
-  return seen.flatMap(({ key, type, pttl }, index) => {
+  let denied = 0;
+  const records = seen.flatMap(({ key, type, pttl }, index) => {
     const content = contentOf(type, first[index] ?? [], second[index] ?? []);
-    // Gone or another type by now: as if it had not been seen.
-    if (content instanceof Error) return [];
-    return [toRecord(bytesToText(key), type, pttl, content, serverTimeMs)];
+    if (!(content instanceof Error))
+      return [toRecord(bytesToText(key), type, pttl, content, serverTimeMs)];
+    if (isRefusal(content) || isUnknownCommand(content)) denied += 1;
+    else if (!content.message.includes('WRONGTYPE')) throw content;
+    return [];
   });
+  return { records, denied };
+}
+
+function sampleOf(count: unknown, scan: unknown, marker: unknown): unknown {
+  if (scan instanceof Error) return scan;
+  if (marker instanceof Error) return marker;
+  const fields = asArray(asArray(scan, 'HSCAN')[1], 'HSCAN').slice(0, hashSample.fields * 2);
+  return [count, ...fields, ...(marker === null ? [] : [Buffer.from(hashSample.marker), marker])];
 }
 
 /** The content as the scripts give it, or why it could not be had. */
 function contentOf(
   type: RedisType,
   [answer = 0, more]: readonly unknown[],
-  [last]: readonly unknown[],
+  [last, marker]: readonly unknown[],
 ): unknown {
+  if (marker !== undefined) return sampleOf(answer, last, marker);
   if (last !== undefined) return last;
   const hasMembers = type === 'list' || type === 'zset' || type === 'set';
   if (!hasMembers || typeof answer !== 'number' || more === undefined) return answer;
@@ -164,10 +171,14 @@ function secondCommands({ key, type }: Seen, [answer, bytes]: readonly unknown[]
     return answer.length > contentLimits.stringBytes ? [['STRLEN', key]] : [];
   }
   if (type !== 'hash' || typeof answer !== 'number') return [];
-  const tooBig =
-    answer > contentLimits.hashFields ||
-    (typeof bytes === 'number' && bytes > contentLimits.hashBytes);
-  return tooBig ? [] : [['HGETALL', key]];
+  const sizeBytes = typeof bytes === 'number' ? bytes : 0;
+  if (answer <= contentLimits.hashFields && sizeBytes <= contentLimits.hashBytes)
+    return [['HGETALL', key]];
+  if (sizeBytes > answer * contentLimits.stringBytes) return [];
+  return [
+    ['HSCAN', key, 0, 'COUNT', hashSample.fields],
+    ['HGET', key, hashSample.marker],
+  ];
 }
 
 function isHiddenKey(answer: unknown): boolean {

@@ -92,11 +92,16 @@ function nothingToRelease(seen: LockSnapshot): Refusal {
   if (seen.state === 'free' || seen.state === 'orphan-waiters') {
     return { reason: 'nobody holds it: there is no record to release' };
   }
-  const holders = valueOf(seen.holders) ?? [];
-  if (holders.length > 1) {
+  if (seen.holders.kind !== 'known' && seen.recognition.convention !== 'none') {
+    return { reason: `the grant cannot be compared: ${seen.holders.reason}` };
+  }
+  const owners = [...new Set((valueOf(seen.holders) ?? []).map(({ owner }) => owner))];
+  if (owners.length > 1) {
+    const more = owners.length > 10 ? ' (`fencepost show` lists all holders)' : '';
+    const problem = seen.state === 'split' ? 'owners have copies of it' : 'holders share it';
     return {
-      reason: `${holders.length} holders share it, and a release takes one of them`,
-      remedy: `name it: --holder ${holders.map(({ owner }) => owner).join(' or ')}`,
+      reason: `${owners.length} ${problem}, and a release takes one of them`,
+      remedy: `name it: --holder ${owners.slice(0, 10).join(' or ')}${more}`,
     };
   }
   return seen.recognition.convention === 'none'
@@ -104,7 +109,7 @@ function nothingToRelease(seen: LockSnapshot): Refusal {
         reason: 'no lock layout recognised',
         remedy: 'name its layout with --convention if it is a lock',
       }
-    : { reason: 'the record is too big to be compared: it is no owner token' };
+    : { reason: `the record contains no grant of the convention ${seen.recognition.convention}` };
 }
 
 export function previewRelease(

@@ -1,9 +1,9 @@
 /** What this server is and what this account may do on it, found out by asking harmlessly. */
-import { known, unknown, type Known } from '../../domain/known.ts';
+import { known, unknown, type Known, valueOf } from '../../domain/known.ts';
 import type { Ability, Capabilities, Probe } from '../../domain/probe.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { Command, RedisConnection, RequestOptions } from './connection.ts';
-import { isRefusal } from './errors.ts';
+import { isRefusal, isUnknownCommand } from './errors.ts';
 import { parseTime } from './page.ts';
 import { readServerFacts, toServerView, type ServerFacts } from './server-view.ts';
 
@@ -33,10 +33,9 @@ function productOf({ version, info }: ServerFacts): Known<string> {
   return known(`${info.has('valkey_version') ? 'Valkey' : 'Redis'} ${stringToText(version.value)}`);
 }
 
-function topologyOf({ info, role }: ServerFacts): Known<string> {
+function topologyOf({ info, role, mode = 'standalone' }: ServerFacts): Known<string> {
   if (info.size === 0) return unknown('INFO was refused', 'needs +info');
-  const mode = info.get('redis_mode') ?? 'standalone';
-  if (role.kind === 'known' && role.value === 'replica') {
+  if (mode !== 'sentinel' && valueOf(role) === 'replica') {
     const primary = `${info.get('master_host') ?? '?'}:${info.get('master_port') ?? '?'}`;
     return known(stringToText(`replica of ${primary}`));
   }
@@ -108,8 +107,16 @@ async function capabilities(
   };
 }
 
-/** Only a refusal is a no; any other complaint is about our harmless arguments. */
+/** The command must exist and be permitted. Any other error is about the probe's arguments. */
 function allowed(answer: unknown, reason: string, permission: string): Ability {
+  if (isUnknownCommand(answer)) {
+    const command = permission.slice(1).replace('|', ' ').toUpperCase();
+    return {
+      can: false,
+      reason: `the server has no ${command} command`,
+      remedy: `enable ${command} on the server`,
+    };
+  }
   return isRefusal(answer) ? { can: false, reason, remedy: `needs ${permission}` } : { can: true };
 }
 

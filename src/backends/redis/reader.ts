@@ -5,10 +5,12 @@
  */
 import { textToBytes, type Text } from '../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from './connection.ts';
-import { isRefusal, isTornApart, isUnknownCommand } from './errors.ts';
+import { isRefusal, isTornApart, isUnknownCommand, tolerated, unreadable } from './errors.ts';
 import { joined, parsePage, type Page } from './page.ts';
 import { pipelinedKeys, pipelinedPage } from './pipelined-reader.ts';
 import { keysScript, pageScript, pageSize } from './scripts/read.ts';
+import { slotOf } from './hash-slot.ts';
+import type { FencepostError } from '../../domain/errors.ts';
 
 export interface PageRequest {
   readonly cursor: string;
@@ -16,6 +18,11 @@ export interface PageRequest {
   readonly match: Buffer | undefined;
   /** Fewer slots per page than usual, for a slow walk. */
   readonly count: number | undefined;
+}
+
+export interface PartialPage extends Page {
+  /** Requested keys that could not be read. They may exist. */
+  readonly unread: ReadonlyMap<Text, FencepostError>;
 }
 
 type Way = 'EVAL_RO' | 'EVAL' | 'pipeline';
@@ -28,11 +35,11 @@ const nextWay: Readonly<Record<Way, Way | undefined>> = {
 /** Remembers which way of reading this account may use. */
 export class RecordReader {
   readonly #sender: Sender;
-  readonly #together: (key: Text) => number;
+  #together: ((key: Text) => number) | undefined;
   #way: Way = 'EVAL_RO';
 
   /** @param together keys of the same number may be read by one script (Redis Cluster: the slot) */
-  constructor(sender: Sender, together: (key: Text) => number = () => 0) {
+  constructor(sender: Sender, together?: (key: Text) => number) {
     this.#sender = sender;
     this.#together = together;
   }
@@ -55,6 +62,39 @@ export class RecordReader {
 
   /** Named keys, each with the members of its list or sorted set. Absent keys come as type `none`. */
   async keys(keys: readonly Text[], how: RequestOptions): Promise<Page> {
+    return joined(
+      await Promise.all(this.#groups(keys).map((group) => this.#keysTogether(group, how))),
+    );
+  }
+
+  /** Like `keys`, but a Cluster node that fails affects only its own keys. */
+  async available(keys: readonly Text[], how: RequestOptions): Promise<PartialPage> {
+    const failures = new Map<Text, FencepostError>();
+    const clustered = this.#together !== undefined;
+    const read = (group: readonly Text[]): Promise<Page | []> =>
+      this.#keysTogether(group, how).catch((error: unknown): [] => {
+        if (!clustered) throw error;
+        for (const key of group) failures.set(key, tolerated(error));
+        return [];
+      });
+    try {
+      const page = joined((await Promise.all(this.#groups(keys).map(read))).flat());
+      const found = new Set(page.records.map(({ key }) => key));
+      const missing = keys.filter((key) => !found.has(key));
+      return {
+        ...page,
+        unread: new Map(missing.map((key) => [key, failures.get(key) ?? unreadable(key)])),
+      };
+    } catch (error) {
+      if (clustered || tolerated(error).code !== 'cluster-node') throw error;
+      // The target is a single node of a Cluster.
+      this.#together = slotOf;
+      return this.available(keys, how);
+    }
+  }
+
+  #groups(keys: readonly Text[]): readonly (readonly Text[])[] {
+    if (this.#together === undefined || keys.length === 0) return [keys];
     const groups = new Map<number, Text[]>();
     for (const key of keys) {
       const number = this.#together(key);
@@ -62,10 +102,7 @@ export class RecordReader {
       if (group === undefined) groups.set(number, [key]);
       else group.push(key);
     }
-    if (groups.size <= 1) return this.#keysTogether(keys, how);
-    return joined(
-      await Promise.all([...groups.values()].map((group) => this.#keysTogether(group, how))),
-    );
+    return [...groups.values()];
   }
 
   /** A script wants all its keys on one node; while a slot moves they may be on two. */

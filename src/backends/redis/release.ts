@@ -21,6 +21,7 @@ import { asArray, asBuffer, asNumber } from './replies.ts';
 import { keyBytes, releaseCommand } from './release-command.ts';
 import { readServerFacts } from './server-view.ts';
 import { withSiblings } from './siblings.ts';
+import { requireGrantRead } from './unread.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
@@ -166,7 +167,7 @@ async function look(
   const [record] = page.records;
   if (record === undefined) throw unreadable(key);
   const [complete] = await withSiblings(sender, reader, [{ record, convention }], { signal });
-  return complete ?? record;
+  return requireGrantRead(complete ?? record, convention);
 }
 
 /** Undefined: still the same grant. */
@@ -175,7 +176,8 @@ function compare(stored: StoredRecord, now: RedisRecord): ReleaseResult | undefi
   const { convention, holder } = stored;
   const grant = grantBytes(now, convention, holder);
   // Without a part of its own, a record that is no grant any more is another's.
-  if (grant === undefined && (now.type === 'none' || convention.grantOf !== undefined)) {
+  const partRemoved = convention.grantOf !== undefined && convention.types.includes(now.type);
+  if (grant === undefined && (now.type === 'none' || partRemoved)) {
     return { ...base, outcome: 'already-gone' };
   }
   if (grant === grantBytes(stored.record, convention, holder)) return undefined;
@@ -190,6 +192,7 @@ function describe(stored: StoredRecord, now: RedisRecord): string {
 function content(record: RedisRecord): string {
   if (record.value !== undefined) return record.value;
   if (record.fields === undefined) return `a ${record.type}`;
+  if (record.fields.size > 10) return `a hash of ${record.tooBig ?? record.fields.size} fields`;
   return [...record.fields].map(([name, value]) => `${name}=${value}`).join(' ');
 }
 
@@ -201,12 +204,7 @@ async function interpret(
   const words = answer.map((one) => String(one));
   const [outcome, second = '', third = '', fourth = ''] = words;
   const reply = stringToText(words.join(' '));
-  if (outcome === 'gone') return { outcome: 'already-gone', reply, fenceRaisedTo: undefined };
-  if (outcome === 'changed') {
-    const now = await look(readingOf(world), stored, unabortable());
-    const what = describe(stored, now);
-    return { outcome: 'changed-hands', now: what, reply, fenceRaisedTo: undefined };
-  }
+  if (outcome === 'gone' || outcome === 'changed') return notDeleted(world, stored, outcome, reply);
   if (outcome === 'refused') {
     return { ...refused(stringToText(second)), reply, fenceRaisedTo: parseFence(third) };
   }
@@ -218,6 +216,20 @@ async function interpret(
     reply,
     fenceRaisedTo: parseFence(second),
   };
+}
+
+async function notDeleted(
+  world: ReleaseWorld,
+  stored: StoredRecord,
+  outcome: 'gone' | 'changed',
+  reply: string,
+): Promise<ReleaseResult> {
+  const gone = { outcome: 'already-gone', reply, fenceRaisedTo: undefined } as const;
+  if (outcome === 'gone' && stored.convention.grantOf === undefined) return gone;
+  // The script stops at the first missing entry. The holder may have others.
+  const now = await look(readingOf(world), stored, unabortable());
+  if (outcome === 'gone' && compare(stored, now)?.outcome === 'already-gone') return gone;
+  return { ...gone, outcome: 'changed-hands', now: describe(stored, now) };
 }
 
 function parseFence(text: string): bigint | undefined {

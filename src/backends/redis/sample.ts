@@ -22,6 +22,8 @@ import type { RecordReader } from './reader.ts';
 import type { RedisConventions } from './recognise.ts';
 import { readServerFacts } from './server-view.ts';
 import { withSiblings } from './siblings.ts';
+import { isPartial } from './large-records.ts';
+import { requireGrantRead } from './unread.ts';
 
 interface World {
   readonly connection: RedisConnection;
@@ -115,9 +117,9 @@ async function withParts(
   { convention }: StoredRecord,
   record: RedisRecord,
 ): Promise<RedisRecord> {
-  if (convention.grantOf === undefined) return record;
+  if (convention.grantOf === undefined && !isPartial(record)) return record;
   const [complete] = await withSiblings(sender, reader, [{ record, convention }], { signal });
-  return complete ?? record;
+  return requireGrantRead(complete ?? record, convention);
 }
 
 /** Time left of the holder that is watched; undefined: it has no end. */

@@ -8,6 +8,7 @@ import { stringToText } from '../../domain/text.ts';
 import type { RedisConnection, RequestOptions, Sender } from './connection.ts';
 import { isRefusal, isUnknownCommand } from './errors.ts';
 import { asBuffer, parsePairs } from './replies.ts';
+import { serverMode } from '../../domain/redis-facts.ts';
 
 export interface ServerFacts {
   readonly role: Known<'primary' | 'replica'>;
@@ -41,12 +42,12 @@ export async function readServerFacts(sender: Sender, how: RequestOptions): Prom
         : known(roleWord === 'master' ? 'primary' : 'replica'),
     runId: runId === undefined ? unknown('INFO was refused', 'needs +info') : known(runId),
     version: version === undefined ? unknown('INFO was refused', 'needs +info') : known(version),
-    mode: told('redis_mode', 'mode'),
+    mode: serverMode(info) ?? hello?.get('mode'),
     info,
   };
 }
 
-function oneNode(endpoint: string): string {
+export function oneNode(endpoint: string): string {
   return `this is one node of a cluster, without the locks of the others: use redis+cluster://${endpoint}`;
 }
 

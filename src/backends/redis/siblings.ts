@@ -8,9 +8,10 @@ import type {
   RedisSiblingRequest,
 } from '../../conventions/convention.ts';
 import type { Command, RequestOptions, Sender } from './connection.ts';
-import { isRefusal, isUnknownCommand } from './errors.ts';
+import { isRefusal, isUnknownCommand, tolerated } from './errors.ts';
 import type { RecordReader } from './reader.ts';
 import { asArray, asBuffer, asNumber } from './replies.ts';
+import { isPartial, readInFull } from './large-records.ts';
 
 /** Keys or channels asked for at once. */
 const batch = 200;
@@ -26,21 +27,22 @@ export interface Incomplete {
   readonly convention: RedisConvention;
 }
 
-/** The same records, in order, each with its siblings; absent keys are missing from the map. */
+/** The same records, in order, read in full and with their siblings; absent keys are missing from the map. */
 export async function withSiblings(
   sender: Sender,
   reader: RecordReader,
   wanted: readonly Incomplete[],
   how: SiblingOptions,
 ): Promise<RedisRecord[]> {
-  const requests = wanted.map(({ record, convention }) => convention.siblings(record));
-  const keys = namesOf(requests, 'key');
-  const channels = namesOf(requests, 'channel');
-  const found = new Map<Text, RedisSibling>();
-  for (let at = 0; at < keys.length; at += batch) {
-    const page = await reader.keys(keys.slice(at, at + batch), how);
-    for (const one of page.records) if (one.type !== 'none') found.set(one.key, one);
+  const records: RedisRecord[] = [];
+  const requests: (readonly RedisSiblingRequest[])[] = [];
+  for (const { record, convention } of wanted) {
+    const full = await readInFull(sender, record, how);
+    records.push(full);
+    requests.push(convention.siblings(full));
   }
+  const channels = namesOf(requests, 'channel');
+  const { found, unread } = await readKeys(sender, reader, namesOf(requests, 'key'), how);
   for (const [key, subscribers] of await countSubscribers(sender, channels, how)) {
     found.set(key, { key, type: 'none', ttlMs: undefined, subscribers });
   }
@@ -51,15 +53,45 @@ export async function withSiblings(
       found.set(key, { ...(found.get(key) ?? { key, type: 'none', ttlMs: undefined }), blocked });
     }
   }
-  return wanted.map(({ record }, index) => ({
-    ...record,
-    siblings: new Map(
-      (requests[index] ?? []).flatMap(({ key }) => {
-        const one = found.get(key);
-        return one === undefined ? [] : [[key, one] as const];
-      }),
-    ),
-  }));
+  return records.map((record, index) => {
+    const own = requests[index] ?? [];
+    const siblings = new Map(entriesFor(own, found));
+    const missing = [...(record.unread ?? []), ...entriesFor(own, unread)];
+    return missing.length === 0
+      ? { ...record, siblings }
+      : { ...record, siblings, unread: new Map(missing) };
+  });
+}
+
+function entriesFor<T>(
+  requests: readonly RedisSiblingRequest[],
+  all: ReadonlyMap<Text, T>,
+): (readonly [Text, T])[] {
+  return requests.flatMap(({ key }) => {
+    const one = all.get(key);
+    return one === undefined ? [] : [[key, one] as const];
+  });
+}
+
+async function readKeys(
+  sender: Sender,
+  reader: RecordReader,
+  keys: readonly Text[],
+  how: RequestOptions,
+): Promise<{ found: Map<Text, RedisSibling>; unread: Map<Text, string> }> {
+  const found = new Map<Text, RedisSibling>();
+  const unread = new Map<Text, string>();
+  for (let at = 0; at < keys.length; at += batch) {
+    const page = await reader.available(keys.slice(at, at + batch), how);
+    for (const [key, error] of page.unread) unread.set(key, error.message);
+    for (const one of page.records) {
+      if (one.type === 'none') continue;
+      const full = await readInFull(sender, one, how);
+      if (full.type !== 'none') found.set(one.key, full);
+      if (isPartial(full)) unread.set(one.key, 'only some of its entries were read');
+    }
+  }
+  return { found, unread };
 }
 
 function namesOf(
@@ -71,9 +103,9 @@ function namesOf(
 
 /**
  * Subscribers of each channel. The sharded kind counts too (7.0 and later): Redisson uses it where
- * it can. A refusal leaves all of them unknown.
+ * it can. A failure leaves all of them unknown.
  */
-async function countSubscribers(
+export async function countSubscribers(
   sender: Sender,
   channels: readonly Text[],
   how: RequestOptions,
@@ -84,17 +116,22 @@ async function countSubscribers(
     const names = part.map((channel) => Buffer.from(textToBytes(channel)));
     const ask = (subcommand: string): Command => ['PUBSUB', subcommand, ...names];
     const [plain, sharded] = await sender.sendAll([ask('NUMSUB'), ask('SHARDNUMSUB')], how);
-    if (plain instanceof Error && !isRefusal(plain)) throw plain;
     for (const [index, channel] of part.entries()) {
       counts.set(
         channel,
         plain instanceof Error
-          ? unknown('this account may not count subscribers', 'needs +pubsub|numsub')
+          ? notCounted(plain)
           : known(countAt(plain, index) + (sharded instanceof Error ? 0 : countAt(sharded, index))),
       );
     }
   }
   return counts;
+}
+
+function notCounted(error: Error): Known<number> {
+  return isRefusal(error)
+    ? unknown('this account may not count subscribers', 'needs +pubsub|numsub')
+    : unknown(`subscribers could not be counted: ${tolerated(error).message}`);
 }
 
 /** NUMSUB answers {channel, count, channel, count, …} in the order asked. */

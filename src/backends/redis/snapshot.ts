@@ -12,6 +12,7 @@ import type { Text } from '../../domain/text.ts';
 import type { Decoded, RedisConvention, RedisRecord } from '../../conventions/convention.ts';
 import { toIdentity, type GrantSource } from './identity.ts';
 import { toRecognition, type Recognised } from './recognise.ts';
+import { decodeRead, unreadHolders } from './unread.ts';
 
 export interface SnapshotContext extends GrantSource {
   readonly server: ServerView;
@@ -26,7 +27,8 @@ export function toSnapshot(
   recognised: Recognised | undefined,
   { notes = [], holder: named }: { notes?: readonly LockNote[]; holder?: Text | undefined } = {},
 ): LockSnapshot {
-  const decoded = recognised?.convention.decode(record) ?? undecoded(record);
+  const decoded =
+    recognised === undefined ? undecoded(record) : decodeRead(record, recognised.convention);
   const holder = named ?? onlyExpired(decoded);
   return {
     ref: refOf(record, recognised, holder),
@@ -42,7 +44,7 @@ export function toSnapshot(
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
     // What lingers of a hold that is over is no grant.
     identity:
-      recognised === undefined || decoded.state === 'free'
+      recognised === undefined || !hasGrant(decoded, named)
         ? undefined
         : identityOf(context, record, recognised.convention, holder ?? onlyHolder(decoded)),
     server:
@@ -50,6 +52,11 @@ export function toSnapshot(
         ? context.server
         : { ...context.server, slot: context.slotOf(record.key) },
   };
+}
+
+function hasGrant({ state, holders }: Decoded, named: Text | undefined): boolean {
+  if (state === 'free') return false;
+  return named === undefined || (valueOf(holders) ?? []).some(({ owner }) => owner === named);
 }
 
 /** Keys in several slots cannot change in one step: neither can the lock with its fence or queue. */
@@ -78,9 +85,9 @@ function refOf(
 ): LockRef {
   const name = recognised?.convention.nameOf?.(key);
   return {
-    ...(recognised === undefined || name === undefined
+    ...(recognised === undefined || (name === undefined && !recognised.forced)
       ? { name: key }
-      : { name, convention: recognised.convention.id }),
+      : { name: name ?? key, convention: recognised.convention.id }),
     ...(holder === undefined ? {} : { holder }),
   };
 }
@@ -105,6 +112,7 @@ function identityOf(
   convention: RedisConvention,
   holder: Text | undefined,
 ): LockIdentity | undefined {
+  if (unreadHolders(record, convention) !== undefined) return undefined;
   if (convention.grantOf === undefined) {
     const whole = record.value !== undefined || record.fields !== undefined;
     return whole ? toIdentity(context, convention, record) : undefined;

@@ -31,6 +31,7 @@ export const registerClean: RegisterCommand = (program, io, setExit) => {
     .option('--confirm <name>', "the lock's name again, where there is no terminal to type it")
     .option('--override <guard=reason>', 'overrule a soft guard; recorded', listValue)
     .option('--reason <text>', 'why, or the ticket; recorded')
+    .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)
     .option('--convention <id>', 'read the record in this layout, whatever it looks like')
     .option('--audit-log <file>', 'where it is recorded')
     .option(

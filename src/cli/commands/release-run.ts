@@ -199,7 +199,7 @@ async function wait(
   io: Io,
 ): Promise<ExitCode> {
   const waited = await telling('reading the lock', io, (say) =>
-    waitForExpiry(backend, request.ref, io.signal, (leftMs) => {
+    waitForExpiry(backend, request, io.signal, (leftMs) => {
       say(`waiting for the end of its lease: ${formatDuration(leftMs)} left…`);
     }),
   );

@@ -37,6 +37,7 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
     .option('--confirm <name>', "the lock's name again, where there is no terminal to type it")
     .option('--override <guard=reason>', 'overrule a soft guard; recorded', listValue)
     .option('--reason <text>', 'why, or the ticket; recorded')
+    .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)
     .option('--convention <id>', 'read the record in this layout, whatever it looks like')
     .option('--holder <owner>', 'of several holders the one to release, as `show` prints it')
     .option(

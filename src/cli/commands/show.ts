@@ -1,6 +1,6 @@
 /** `fencepost show`: options and wiring. */
 import type { RegisterCommand } from './command.ts';
-import { observeValue } from '../option-values.ts';
+import { observeValue, listValue } from '../option-values.ts';
 import { addOutputOption } from '../output.ts';
 import { addConventionsOption, addTargetOptions } from '../target-options.ts';
 import type { ShowOptions } from './show-run.ts';
@@ -24,6 +24,7 @@ export const registerShow: RegisterCommand = (program, io, setExit) => {
     .summary('show one lock in full: who holds it, who waits, and whether the holder lives')
     .description('Show one lock in full, watch its lease, and judge whether its holder lives.')
     .argument('<name>', 'the name as `ls` prints it, or CONTEXT/NAME')
+    .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)
     .option('--convention <id>', 'read the record in this layout, whatever it looks like')
     .option('--holder <owner>', 'of several holders the one whose grant is meant')
     .option(

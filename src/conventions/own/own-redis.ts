@@ -23,7 +23,7 @@ export function ownRedis(description: OwnRedis): RedisConvention {
     types: [description.type],
     ...(description.grantFields === undefined ? {} : { grantFields: description.grantFields }),
     matches: (record) =>
-      captures(record.key) !== undefined && ownerIn(description, record) !== undefined
+      captures(record.key) !== undefined && mayHaveOwner(description, record)
         ? description.confidence
         : undefined,
     siblings: ({ key }) => [
@@ -88,6 +88,12 @@ function ownerIn(
 ): ReturnType<typeof readOwner> | undefined {
   const value = owner.field === undefined ? record.value : record.fields?.get(owner.field);
   return value === undefined ? undefined : readOwner(owner, value);
+}
+
+/** The owner field can be missing from a sample of a large hash. */
+function mayHaveOwner(description: OwnRedis, record: RedisRecord): boolean {
+  const sampled = record.fields !== undefined && record.tooBig !== undefined;
+  return sampled || ownerIn(description, record) !== undefined;
 }
 
 function decode(description: OwnRedis, record: RedisRecord): Decoded {

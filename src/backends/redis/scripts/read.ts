@@ -1,10 +1,13 @@
 /**
  * Read-only scripts: one page of the keyspace, or named keys, each key with its type, time to live
- * and content in one atomic look. Big contents stay on the server: a lock record is small.
+ * and content in one atomic look. Large collections are only sampled; see ../large-records.ts.
  */
 
 /** Longest string and most fields, members or bytes of a hash that are fetched. */
 export const contentLimits = { stringBytes: 4096, hashFields: 64, hashBytes: 65_536, members: 100 };
+
+/** Sample of a large hash: this many fields, and the field that marks a read/write lock. */
+export const hashSample = { fields: 16, marker: 'mode' };
 
 /** Slots per SCAN and keys per page: about 1.5 ms of server time. SCANs per page bound a rare MATCH. */
 export const pageSize = { count: 200, enough: 200, scans: 20 };
@@ -15,7 +18,8 @@ export const pageSize = { count: 200, enough: 200, scans: 20 };
  * `heads`: 16 bytes each, big-endian: length of the key, PTTL as a double, length of the value.
  * `bodies`: key, value, key, value …
  * Every other key: key, type code, PTTL, content are appended to `out`. Content: the flat fields of
- * a hash; {count, member…} of a list when `members`, and of a zset (with scores) or set, of these one
+ * a hash, preceded by the field count if they are a sample;
+ * {count, member…} of a list when `members`, and of a zset (with scores) or set, of these one
  * member without `members`; else a number: the size that was too big, or 0. A server without `struct`
  * also has its strings there, content the string. A key that the account may not read is counted.
  */
@@ -26,12 +30,24 @@ local out, n, hidden = {}, 0, 0
 local heads, bodies, strings = {}, {}, 0
 -- Not every server that speaks Redis has it, and naming what is not there is an error.
 local struct = rawget(_G, 'struct')
+local function sample(key, fields)
+  local bytes = pcall('MEMORY', 'USAGE', key)
+  if type(bytes) == 'number' and bytes > fields * ${contentLimits.stringBytes} then return fields end
+  local found, list = call('HSCAN', key, '0', 'COUNT', ${hashSample.fields})[2], {fields}
+  for i = 1, math.min(#found, ${hashSample.fields * 2}) do list[i + 1] = found[i] end
+  local marker = call('HGET', key, '${hashSample.marker}')
+  if marker then table.insert(list, '${hashSample.marker}'); table.insert(list, marker) end
+  for i = 2, #list do
+    if #list[i] > ${contentLimits.stringBytes} then return fields end
+  end
+  return list
+end
 local function content(kind, key, members)
   if kind == 'hash' then
     local fields = call('HLEN', key)
-    if fields > ${contentLimits.hashFields} then return fields end
+    if fields > ${contentLimits.hashFields} then return sample(key, fields) end
     local bytes = pcall('MEMORY', 'USAGE', key, 'SAMPLES', '0')
-    if type(bytes) == 'number' and bytes > ${contentLimits.hashBytes} then return fields end
+    if type(bytes) == 'number' and bytes > ${contentLimits.hashBytes} then return sample(key, fields) end
     return call('HGETALL', key)
   elseif kind == 'zset' or kind == 'set' then
     -- Without members one of them is read all the same: it tells whether they are holders.

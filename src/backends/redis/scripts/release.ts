@@ -65,7 +65,9 @@ local function may(...)
   return not known or allowed
 end
 local take = {'DEL', lock}
-if #part > 0 then take = {({hash = 'HDEL', zset = 'ZREM', set = 'SREM'})[kind], lock, unpack(part)} end
+-- Lua limits the number of arguments of one call.
+local function chunk(from) return unpack(part, from, math.min(#part, from + 999)) end
+if #part > 0 then take = {({hash = 'HDEL', zset = 'ZREM', set = 'SREM'})[kind], lock, chunk(1)} end
 if ttl ~= '' and #fields == 0 then take = {'SET', lock, owner, 'PX', ttl} end
 local asHash = ttl ~= '' and #fields > 0
 if asHash then take = {'HDEL', lock, ''} end
@@ -77,6 +79,9 @@ local tidies = {}
 for i = 1, #tidying, 3 do
   local tidy = {when = tidying[i], command = tidying[i + 1], key = key(), argument = tidying[i + 2]}
   tidies[#tidies + 1] = tidy
+  if tidy.command == 'INCRBY' and not string.match(tostring(redis.pcall('GET', tidy.key) or 0), '^-?%d+$') then
+    return {'refused', 'ERR the permit counter cannot be read as an integer', ''}
+  end
   if tidy.command == 'DELIF' or tidy.command == 'DEL' then needed[#needed + 1] = {'DEL', tidy.key}
   elseif tidy.command == 'OUTLIVE' then needed[#needed + 1] = {'PEXPIRE', tidy.key, 1}
   else needed[#needed + 1] = {tidy.command, tidy.key, tidy.argument} end
@@ -131,6 +136,7 @@ local function try(...)
   end
   return reply
 end
+for from = 1001, #part, 1000 do try(take[1], lock, chunk(from)) end
 local state = ttl == '' and redis.pcall('EXISTS', lock) == 1 and 'remaining' or 'emptied'
 if state == 'remaining' and #idle > 0 then
   local left = redis.call('HLEN', lock)
