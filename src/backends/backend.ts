@@ -22,6 +22,7 @@ import type {
   ReleaseOptions,
   ReleasePreview,
   ReleaseResult,
+  Preflight,
 } from '../domain/release.ts';
 import type { ServerFacts } from '../domain/server-facts.ts';
 import type { Text } from '../domain/text.ts';
@@ -62,6 +63,10 @@ export interface ListTally {
   server?: ServerView;
   /** Sentences about parts that could not be listed, or not as of one moment. */
   readonly holes: string[];
+  /** Parts that this URL or account can never list. Unlike holes, they are the same in every listing. */
+  outOfReach?: string[];
+  /** Where else to look, if no lock was found. */
+  hints?: string[];
 }
 
 export interface Perhaps {
@@ -171,6 +176,8 @@ export interface Backend {
   ): Promise<RenewalSample>;
   /** What `release` would do. No I/O. */
   preview(seen: LockSnapshot, how: PreviewOptions): ReleasePreview;
+  /** Checks, without changing anything, that the server would accept a possible `release`. */
+  preflight(seen: LockSnapshot, how: PreviewOptions, signal: AbortSignal): Promise<Preflight>;
   /**
    * Deletes (or with `hold` replaces) exactly the grant in `seen.identity`, in one atomic step of
    * the server, raises the fence where there is one and wakes the waiters as the library would.

@@ -1,7 +1,7 @@
 /** Parsers of option values: what commander hands over as text, and a clear refusal of the rest. */
 import { InvalidArgumentError } from 'commander';
 import { parseWait } from '../domain/duration.ts';
-import { FencepostError } from '../domain/errors.ts';
+import { FencepostError, UsageError } from '../domain/errors.ts';
 
 /** `2s`, `500ms` … as milliseconds, at most as long as a timer can wait. */
 export function durationValue(text: string): number {
@@ -48,8 +48,18 @@ export function addressValue(text: string): {
   return { host: host === '' ? undefined : host, port };
 }
 
+const targetScheme = /^\s*(?:redis|valkey|redlock|etcd|zk|zookeeper)s?(?:[+-][a-z]+)?:\/\//i;
+
 /** A glob over names; a word that ends where a part of a name does is the beginning of many. */
 export function patternValue(text: string): string {
+  if (targetScheme.test(text)) {
+    // The URL is not repeated, because it can contain a password.
+    throw new UsageError('the argument is a server URL, but a pattern of lock names is expected', {
+      code: 'url-as-pattern',
+      hint: 'pass the URL with --target; to match lock names that look like a URL, start the pattern with *',
+      definite: true,
+    });
+  }
   return /[/:]$/.test(text) ? `${text}*` : text;
 }
 

@@ -27,7 +27,10 @@ export function lockNow(
 ): LockDetail {
   const goneMs = nowMs - readAtMs;
   const watched = watchedLease(lock);
-  const leftMs = leftNow(sample, nowMs);
+  // The sample of a Redlock is from one server, whose TTL is not that of the majority.
+  const oneCopy =
+    lock.copies !== undefined && ['not-renewed', 'discarded'].includes(sample?.outcome ?? '');
+  const leftMs = oneCopy ? undefined : leftNow(sample, nowMs);
   const movedMs = watched.kind === 'ttl' && leftMs !== undefined ? leftMs - watched.ttlMs : -goneMs;
   const other = (lease: Lease): Lease => moved(lease, -goneMs);
   const own = (lease: Lease): Lease =>

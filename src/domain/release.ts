@@ -61,6 +61,19 @@ export interface ReleaseOptions {
 /** What a preview depends on. */
 export type PreviewOptions = Pick<ReleaseOptions, 'hold' | 'endSession' | 'fenceFloor'>;
 
+/**
+ * Whether the server would accept every command of a plan.
+ * `denied`: nothing would change. `incomplete`: a part would fail, such as notifying the waiters.
+ * `unchecked`: the server cannot report it in advance.
+ */
+export type Preflight =
+  | { readonly result: 'ok' }
+  | {
+      readonly result: 'denied' | 'incomplete' | 'unchecked';
+      readonly reason: string;
+      readonly remedy?: string;
+    };
+
 /** What became of a session that was to be ended after a release. */
 export interface EndedSession {
   /** Its end tells the owner; while it lives the owner has not been told. */

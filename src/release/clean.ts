@@ -37,6 +37,8 @@ import {
 } from './guards/server.ts';
 import { checkOverrides, standing } from './overrides.ts';
 import { type PlanRequest, type ReleaseMemory } from './plan.ts';
+import { withPreflight } from './preflight.ts';
+import { inspectAgain, inspectNamed } from './presence.ts';
 
 export interface CleanPlan {
   readonly request: PlanRequest;
@@ -76,7 +78,7 @@ export async function planClean(
   const { cleaning, display } = backend;
   if (!cleaning.can) throw nothingKept(cleaning);
   const probe = await backend.probe(signal);
-  const { detail, leftovers } = await lookAt(backend, request, signal);
+  const { detail, leftovers } = await lookAt(backend, request, probe, signal);
   const input: GuardInput = {
     probe,
     detail: { ...detail, identity: leftovers.identity },
@@ -91,7 +93,7 @@ export async function planClean(
     auditProblem: memory.problem,
   };
   const reason = reasonGiven(input);
-  const guards = [
+  const judged = [
     rightCluster(input),
     writableSide(input),
     clusterHealthy(input),
@@ -105,6 +107,7 @@ export async function planClean(
     auditWritable(input),
     clockUnused(input),
   ];
+  const guards = withPreflight(judged, await cleaning.preflight(detail, signal));
   checkOverrides(request.overrides, guards);
   const refusedBy = standing(guards, request.overrides);
   return { request, display, probe, detail, leftovers, guards, refusedBy };
@@ -121,14 +124,16 @@ function nothingKept({ reason, remedy }: { reason: string; remedy?: string }): G
 async function lookAt(
   backend: Backend,
   { ref, expect }: PlanRequest,
+  probe: Probe,
   signal: AbortSignal,
 ): Promise<Pick<CleanPlan, 'detail' | 'leftovers'>> {
-  const detail = await backend.inspect(ref, signal);
+  const detail = await inspectNamed(backend, ref, signal);
   if (detail === undefined) {
     throw changed('no-such-lock', `"${ref.name}": no such lock on ${backend.display}`);
   }
   const { leftovers } = detail;
   if (leftovers === undefined) {
+    requireRead(detail, probe);
     throw changed(
       'nothing-left',
       `"${ref.name}": nothing is left to clean, its state is ${detail.state}`,
@@ -137,6 +142,18 @@ async function lookAt(
   const now = leftovers.identity.expect;
   if (expect === undefined || expect === now) return { detail, leftovers };
   throw changed('changed-hands', `"${ref.name}" changed: the leftovers seen ${expect} → ${now}`);
+}
+
+/** "Nothing is left" requires every key of the lock and the server's clock. */
+function requireRead({ ref, notes }: LockDetail, { clockOffsetMs: clock }: Probe): void {
+  const unread = notes.find(({ code }) => code === 'part-unreadable')?.text;
+  const reason = clock.kind === 'unknown' ? clock.reason : unread;
+  if (reason === undefined) return;
+  throw new GuardRefused(`cannot check "${ref.name}" for expired entries: ${reason}`, {
+    code: 'guard-refused',
+    hint: 'the account needs +time and read access to every key of the lock',
+    definite: true,
+  });
 }
 
 function changed(code: string, message: string): LockChanged {
@@ -201,7 +218,11 @@ export async function executeClean(
     await record('interrupted', { reply: 'nothing was sent' });
     throw error;
   }
-  const seen = await afterwards(backend, plan, result, signal);
+  const { seen, remaining } = await afterwards(backend, plan, result, signal);
+  if (remaining > 0 && result.outcome === 'released') {
+    const reason = `${remaining} of the removed entries are present again`;
+    result = { outcome: 'unknown', reason, reply: result.reply, fenceRaisedTo: undefined };
+  }
   const outcome = cleanWord(result);
   const logged = await record(outcome, { ...result, outcome, seen });
   return { result, seen, log: logged, exitCode: exitOfResult[result.outcome] };
@@ -225,9 +246,11 @@ async function lookAgain(
 ): Promise<ReleaseResult | undefined> {
   const otherServer = await changedServer(backend, probe, signal);
   if (otherServer !== undefined) return otherServer;
-  const now = await backend.inspect(detail.ref, signal);
-  if (now?.leftovers === undefined) return { ...nothingSent, outcome: 'already-gone' };
-  const [was, is] = [leftovers.identity.expect, now.leftovers.identity.expect];
+  const now = await inspectAgain(backend, detail, signal);
+  // Entries that are no longer expired may still exist.
+  if (now === undefined || (now.leftovers === undefined && now.state === 'free'))
+    return { ...nothingSent, outcome: 'already-gone' };
+  const [was, is] = [leftovers.identity.expect, now.leftovers?.identity.expect ?? 'none'];
   if (was === is) return undefined;
   return { ...nothingSent, outcome: 'changed-hands', now: `the leftovers seen ${was} → ${is}` };
 }
@@ -238,19 +261,18 @@ async function afterwards(
   { detail, leftovers }: CleanPlan,
   { outcome }: ReleaseResult,
   signal: AbortSignal,
-): Promise<string | undefined> {
-  if (outcome !== 'released' && outcome !== 'unknown') return undefined;
+): Promise<{ readonly seen: string | undefined; readonly remaining: number }> {
+  if (outcome !== 'released' && outcome !== 'unknown') return { seen: undefined, remaining: 0 };
   try {
-    const now = await backend.inspect(detail.ref, signal);
-    const left = now?.leftovers?.removes ?? [];
-    const still = leftovers.removes.filter(({ record }) =>
-      left.some((one) => one.record === record),
-    );
-    const gone = still.length === 0 ? 'none of it is there' : `${still.length} are there still`;
-    return `read again: ${gone}; the lock is ${stateAfter(now)}`;
+    const now = await inspectAgain(backend, detail, signal);
+    const left = new Set(now?.leftovers?.removes.map(({ record }) => record));
+    const remaining = leftovers.removes.filter(({ record }) => left.has(record)).length;
+    const gone = remaining === 0 ? 'none of it is there' : `${remaining} are still there`;
+    const more = left.size > remaining ? '; more entries have expired, so run clean again' : '';
+    return { seen: `read again: ${gone}; the lock is ${stateAfter(now)}${more}`, remaining };
   } catch (error) {
     // It is done: a look that fails must not lose its outcome.
-    return `could not look: ${reasonOf(error)}`;
+    return { seen: `could not look: ${reasonOf(error)}`, remaining: 0 };
   }
 }
 

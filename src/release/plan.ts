@@ -8,7 +8,7 @@ import { lockNow } from '../domain/lock-now.ts';
 import { valueOf } from '../domain/known.ts';
 import type { Probe } from '../domain/probe.ts';
 import type { OwnerToken } from '../domain/holder.ts';
-import type { ReleaseOptions, ReleasePreview } from '../domain/release.ts';
+import type { ReleaseOptions, ReleasePreview, Preflight } from '../domain/release.ts';
 import { stringToText } from '../domain/text.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
@@ -16,6 +16,7 @@ import { quietMs } from './guards/operator.ts';
 import { watchingHelps } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
 import { inspectNamed, isAbsent } from './presence.ts';
+import { withPreflight } from './preflight.ts';
 
 export interface PlanRequest extends ReleaseRequest {
   readonly ref: LockRef;
@@ -74,12 +75,16 @@ export async function planRelease(
     ...releaseOptions(request, 0),
     hold: { owner: request.holdOwner, ttlMs: 1 },
   });
+  const possible = probe.writable.can && preview.possible.can;
+  const preflight: Preflight = possible
+    ? await backend.preflight(read, releaseOptions(request, 0), signal)
+    : { result: 'ok' };
   // What is out of the question anyway is told at once, not after a long look.
-  const hopeless = !probe.writable.can || !preview.possible.can || memory.problem !== undefined;
+  const hopeless = !possible || preflight.result === 'denied' || memory.problem !== undefined;
   const sample = hopeless ? undefined : await observe(backend, read, request, signal, onProgress);
   const detail = lockNow(read, sample, readAtMs, performance.now());
   const liveness = judgeLiveness(detail.evidence, sample);
-  const guards = judgeGuards({
+  const judged = judgeGuards({
     probe,
     detail,
     sample,
@@ -92,6 +97,7 @@ export async function planRelease(
     recentReleases: memory.releasesWithin(quietMs),
     auditProblem: memory.problem,
   });
+  const guards = withPreflight(judged, preflight);
   checkOverrides(request.overrides, guards);
   return {
     request,

@@ -55,6 +55,7 @@ export function summaryJson(summary: ListSummary): object {
     perhaps: summary.perhaps,
     hidden: summary.hidden,
     holes: summary.holes,
+    hints: summary.hints?.length === 0 ? undefined : summary.hints,
     limited: summary.limited,
     elapsedMs: Math.round(summary.elapsedMs),
   };

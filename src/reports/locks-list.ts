@@ -133,6 +133,8 @@ export interface ListSummary {
   readonly perhaps: { readonly count: number; readonly names: readonly Text[] };
   readonly hidden: number;
   readonly holes: readonly string[];
+  /** Where else to look. */
+  readonly hints?: readonly string[];
   readonly elapsedMs: number;
   /** The listing was ended by `--limit`, not by its end. */
   readonly limited: boolean;
@@ -170,6 +172,7 @@ export function summaryLines(summary: ListSummary): readonly string[] {
     ...aloneWords(summary),
     ...perhapsWords(summary),
     ...widerWords(summary),
+    ...(summary.hints ?? []),
     ...tailLines(summary),
   ];
   return [parts.join(' · '), ...lines];
@@ -204,7 +207,8 @@ export function aloneWords({ locks, needAttention, alone }: ListSummary): readon
 }
 
 /** `3 locks, 1 needs attention` */
-export function foundWords({ locks, needAttention }: ListSummary): string {
+export function foundWords({ locks, needAttention, holes, hidden }: ListSummary): string {
+  if (locks === 0 && holes.length + hidden > 0) return 'no locks in the part that could be read';
   if (locks === 0) return 'no locks found';
   const verb = needAttention === 1 ? 'needs' : 'need';
   const attention = needAttention === 0 ? '' : `, ${countWord(needAttention)} ${verb} attention`;

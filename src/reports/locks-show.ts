@@ -330,6 +330,11 @@ function paintVerdict(verdict: LivenessVerdict, paint: Paint): string {
   }
 }
 
+function chooseHolder({ holders }: LockDetail): readonly string[] {
+  const several = holders.kind === 'known' && holders.value.length > 1;
+  return several ? ['to release one of the owners, run this command with --holder OWNER'] : [];
+}
+
 function nextLines(
   { lock, liveness, releaseCommand, freesItself, cleanCommand }: ShownLock,
   columns: number | undefined,
@@ -342,6 +347,7 @@ function nextLines(
   const clean = cleanCommand === undefined ? [] : [`  ${cleanCommand}`];
   if (lock.recognition.convention === unrecognised) return introduced([nameItsLayout], columns);
   if (releaseCommand === undefined) {
+    evidence.push(...chooseHolder(lock));
     const next =
       cleanCommand === undefined
         ? evidence

@@ -17,6 +17,7 @@ import { probeCluster } from './probe.ts';
 import { releaseLock } from './release.ts';
 import { sampleLease } from './sample.ts';
 import type { EtcdWorld } from './world.ts';
+import { preflightRelease } from './preflight.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a path or a bad TLS file */
 export function openEtcdBackend(target: Target, options: BackendOptions): Promise<Backend> {
@@ -36,12 +37,17 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
   const link = new EtcdLink(target, options);
   return Promise.resolve({
     ...etcdBackend({ link, conventions }),
+    // If a client without a user or a certificate can read, authentication is disabled.
+    preflight: (...args: Parameters<Backend['preflight']>) =>
+      target.username === undefined && target.tls === undefined
+        ? Promise.resolve({ result: 'ok' } as const)
+        : preflightRelease({ link, conventions }, ...args),
     auditFacts: (...asked: Parameters<NonNullable<Backend['auditFacts']>>) =>
       readAuditFacts({ link, target, options }, ...asked),
   });
 }
 
-function etcdBackend(world: EtcdWorld): Backend {
+function etcdBackend(world: EtcdWorld): Omit<Backend, 'preflight'> {
   const { link, conventions } = world;
   return {
     kind: 'etcd',

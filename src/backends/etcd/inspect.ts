@@ -18,6 +18,7 @@ import { prefixRange } from './key-range.ts';
 import { readContext } from './server-view.ts';
 import { holderOf, toSnapshot } from './snapshot.ts';
 import type { EtcdWorld } from './world.ts';
+import { withNamedHolder } from '../named-holder.ts';
 
 /** @throws {UsageError} `wrong-type`, `unknown-convention` */
 export async function inspectLock(
@@ -40,7 +41,7 @@ export async function inspectLock(
   ]);
   const holder = holderOf(record);
   return {
-    ...withoutGetters(snapshot),
+    ...withNamedHolder(withoutGetters(snapshot), ref.holder),
     evidence: evidenceOf(snapshot, holder, states),
     facts: factsOf(found, holder),
   };

@@ -30,7 +30,7 @@ export function prefixRange(prefix: Uint8Array): KeyRange {
 }
 
 /** The first key after the range; undefined: it goes to the last key. */
-export function endOf({ from, end }: KeyRange): Uint8Array | undefined {
+function endOf({ from, end }: KeyRange): Uint8Array | undefined {
   if (end === undefined) return Buffer.concat([from, Buffer.of(0)]);
   return end.length === 1 && end[0] === 0 ? undefined : end;
 }
@@ -47,4 +47,20 @@ export function covers(ranges: readonly KeyRange[], wanted: KeyRange): boolean {
     if (Buffer.compare(end, reached) > 0) reached = end;
   }
   return goal !== undefined && Buffer.compare(reached, goal) >= 0;
+}
+
+/** The parts of `wanted` that lie in `ranges`, in key order and without overlaps. */
+export function within(ranges: readonly KeyRange[], wanted: KeyRange): readonly KeyRange[] {
+  const parts: KeyRange[] = [];
+  let reached = wanted.from;
+  for (const range of [...ranges].sort((a, b) => Buffer.compare(a.from, b.from))) {
+    const from = Buffer.compare(range.from, reached) > 0 ? range.from : reached;
+    const ends = [endOf(range), endOf(wanted)].filter((one) => one !== undefined);
+    const [end] = ends.sort((a, b) => Buffer.compare(a, b));
+    if (end === undefined) return [...parts, { from, end: everyKey.end }];
+    if (Buffer.compare(from, end) >= 0) continue;
+    parts.push({ from, end: range.end === undefined ? undefined : end });
+    reached = end;
+  }
+  return parts;
 }

@@ -6,7 +6,7 @@ import type { LimitFunction } from 'p-limit';
 import { FencepostError } from '../../domain/errors.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock.ts';
-import { bytesToText, textToBytes, type Text } from '../../domain/text.ts';
+import { bytesToText, textToBytes, type Text, parseText } from '../../domain/text.ts';
 import type { EtcdLink } from '../../clients/etcd/link.ts';
 import type { EtcdKey, EtcdRecord } from '../../conventions/convention.ts';
 import { countOther, type ListTally, type LockQuery } from '../backend.ts';
@@ -15,11 +15,10 @@ import { findLock } from './find.ts';
 import { Grouper } from './groups.ts';
 import { LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from './pause.ts';
-import { prefixRange, type KeyRange } from './key-range.ts';
+import { prefixRange, type KeyRange, covers, keyRange, within } from './key-range.ts';
 import { readRange, type RangePage } from './range.ts';
-import { formatRange, restrictedRanges } from './readable-ranges.ts';
 import { isLock, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
-import { explainRefusal } from './refusal.ts';
+import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
 import { readContext } from './server-view.ts';
 import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import type { EtcdWorld } from './world.ts';
@@ -27,7 +26,10 @@ import type { EtcdWorld } from './world.ts';
 /** Locks whose leases are asked for together, so that rows flow while pages are long. */
 const batchSize = 200;
 
-/** Streams the locks, some at a time. Counters in `tally` are live. */
+/**
+ * Streams the locks, some at a time. Counters in `tally` are live.
+ * @throws {PermissionError} `range-refused`, after the locks in the ranges that the account may read
+ */
 export async function* listLocks(
   world: EtcdWorld,
   query: LockQuery,
@@ -38,24 +40,73 @@ export async function* listLocks(
   const context = await readContext(link, signal);
   const head = literalHead(query.pattern);
   const range = prefixRange(textToBytes(head));
+  const scan: Scan = { world, context, query, tally, signal };
+  try {
+    yield* listRanges(scan, [range]);
+  } catch (error) {
+    const denied = error instanceof FencepostError && error.code === 'permission-denied';
+    if (denied && tally.read === 0 && (yield* listReadable(scan, range))) return;
+    const what =
+      head === '' ? 'every key' : `keys that begin with ${bytesToText(textToBytes(head))}`;
+    throw await explainRefusal(link, error, what, signal);
+  }
+}
+
+interface Scan {
+  readonly world: EtcdWorld;
+  readonly context: SnapshotContext;
+  readonly query: LockQuery;
+  readonly tally: ListTally;
+  readonly signal: AbortSignal;
+}
+
+/** Lists the permitted parts of a refused range. Returns true if they answer the query. */
+async function* listReadable(
+  scan: Scan,
+  range: KeyRange,
+): AsyncGenerator<readonly LockSnapshot[], boolean> {
+  const { world, query, tally, signal } = scan;
+  const readable = (await readableRanges(world.link, signal)) ?? [];
+  // A lock with an exact name is one key or one queue.
+  const name = query.pattern === literalHead(query.pattern) ? query.pattern : undefined;
+  const wanted = name === undefined ? [range] : [keyRange(name), queueRange(name)];
+  const parts = wanted.flatMap((one) => within(readable, one));
+  if (parts.length === 0) return false;
+  if (query.readableOnly === true) tally.ranges = parts.map(toPattern);
+  if (!wanted.every((one) => covers(readable, one))) {
+    tally.outOfReach = [
+      `this account may not read keys outside ${parts.map(toPattern).join(', ')}`,
+    ];
+  }
+  // In a queue that is only partly readable, a waiter could be taken for the holder.
+  const isWhole = (record: EtcdRecord): boolean =>
+    record.keys[0]?.key === record.name || covers(readable, queueRange(record.name));
+  yield* listRanges(scan, parts, isWhole);
+  return query.readableOnly === true || wanted.some((one) => covers(readable, one));
+}
+
+function queueRange(name: Text): KeyRange {
+  return prefixRange(textToBytes(`${name}/`));
+}
+
+async function* listRanges(
+  { world, context, query, tally, signal }: Scan,
+  ranges: readonly KeyRange[],
+  isWhole: (record: EtcdRecord) => boolean = () => true,
+): AsyncGenerator<readonly LockSnapshot[]> {
   const grouper = new Grouper();
   const choose = chooser(world.conventions, query, tally);
-  const pages = paced(
-    readablePages(link, range, query, tally, signal),
-    pacer(query.ratePerSecond, signal),
-  );
-  const leases = query.withoutLeases === true ? undefined : new LeaseMemory(link, signal);
-  const what = head === '' ? 'every key' : `keys that begin with ${bytesToText(textToBytes(head))}`;
-  try {
+  const pace = pacer(query.ratePerSecond, signal);
+  const leases = query.withoutLeases === true ? undefined : new LeaseMemory(world.link, signal);
+  for (const range of ranges) {
+    const pages = paced(consistentPages(world.link, range, query, tally, signal), pace);
     for await (const page of ahead(pages)) {
       tally.read += page.keys.length;
       const records = page.keys.flatMap((key: EtcdKey) => grouper.add(key));
-      yield* described(leases, context, choose(records));
+      yield* described(leases, context, choose(records.filter(isWhole)));
     }
-    yield* described(leases, context, choose(grouper.end()));
-  } catch (error) {
-    throw await explainRefusal(link, error, what, signal);
   }
+  yield* described(leases, context, choose(grouper.end().filter(isWhole)));
 }
 
 /** These locks as they are now; one that is gone, or is no lock of the query, is left out. */
@@ -88,18 +139,6 @@ async function* paced(
     yield page;
     await pace(page.keys.length);
   }
-}
-
-async function* readablePages(
-  link: EtcdLink,
-  range: KeyRange,
-  query: LockQuery,
-  tally: ListTally,
-  signal: AbortSignal,
-): AsyncGenerator<RangePage> {
-  const ranges = query.readableOnly === true ? await restrictedRanges(link, signal) : undefined;
-  if (ranges !== undefined) tally.ranges = ranges.map(formatRange);
-  for (const part of ranges ?? [range]) yield* consistentPages(link, part, query, tally, signal);
 }
 
 /** All pages at one revision; when that is compacted meanwhile, the rest at the present one. */
@@ -153,8 +192,11 @@ function chooser(
 ): (records: readonly EtcdRecord[]) => readonly Candidate[] {
   const isLockName = conventions.lockNames(query.lockPatterns);
   const wanted = query.pattern === undefined ? () => true : globMatcher([query.pattern]);
+  // `/locks/a/*` matches every key of the queue `/locks/a`.
+  const wantsQueue = ({ name, keys }: EtcdRecord): boolean =>
+    keys[0]?.key !== name && wanted(parseText(`${name}/`));
   const choose = (record: EtcdRecord): readonly Candidate[] => {
-    if (!wanted(record.name)) return [];
+    if (!wanted(record.name) && !wantsQueue(record)) return [];
     const recognised = recognise(record, isLockName, conventions);
     const isClaimed = recognised !== undefined;
     if (!isLock(record, recognised, isLockName)) {

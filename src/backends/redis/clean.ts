@@ -1,19 +1,21 @@
 /** Carries a cleaning out: asks for the role, sends one script once, and says what happened. */
 import { FencepostError, Interrupted } from '../../domain/errors.ts';
-import { known, unknown } from '../../domain/known.ts';
+import { known, unknown, type Known } from '../../domain/known.ts';
 import type { LockDetail } from '../../domain/lock.ts';
 import type { ReleaseResult } from '../../domain/release.ts';
-import { bytesToText, stringToText, type Text } from '../../domain/text.ts';
-import type { Command, RedisConnection } from './connection.ts';
+import { bytesToText, stringToText, type Text, parseText } from '../../domain/text.ts';
+import type { Command, RedisConnection, Sender } from './connection.ts';
 import { readLeftovers, type StoredLeftovers } from './leftovers.ts';
 import { refused, roleProblem, unabortable, wrongWay } from './release.ts';
 import { keyBytes } from './release-command.ts';
 import { asArray, asNumber } from './replies.ts';
 import { cleanScript } from './scripts/clean.ts';
+import { countSubscribers } from './siblings.ts';
+import { formatDuration } from '../../domain/duration.ts';
 
 /** @throws {TargetError} when the server cannot be reached: nothing was sent */
 export async function cleanLeftovers(
-  connection: RedisConnection,
+  { connection, sender }: { readonly connection: RedisConnection; readonly sender: Sender },
   seen: LockDetail,
   { timeoutMs }: { readonly timeoutMs: number },
   signal: AbortSignal,
@@ -23,16 +25,72 @@ export async function cleanLeftovers(
   const session = await connection.session(signal);
   const otherSide = await roleProblem(session, { runId: stored.runId }, signal);
   if (otherSide !== undefined) return otherSide;
+  const listeners =
+    stored.entries.length === 0 ? await countListeners(sender, stored, signal) : undefined;
   if (signal.aborted) throw new Interrupted();
   try {
     const how = { signal: unabortable(), doing: 'write', timeoutMs } as const;
-    return interpret(asArray(await session.send(cleanCommand(stored), how), 'the clean script'));
+    const result = interpret(
+      asArray(await session.send(cleanCommand(stored), how), 'the clean script'),
+    );
+    return listeners === undefined ? result : notificationOnly(result, listeners, seen);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     if (error.definite) return refused(error.message, error.remedy);
     const reason = 'the reply was lost: look again which entries are still there';
     return { outcome: 'unknown', reason, reply: error.message, fenceRaisedTo: undefined };
   }
+}
+
+/** Subscribers on all nodes. In a Cluster, PUBLISH counts only those of the node that runs it. */
+async function countListeners(
+  sender: Sender,
+  { wake }: StoredLeftovers,
+  signal: AbortSignal,
+): Promise<Known<number>> {
+  if (wake === undefined) return known(0);
+  let { channel } = wake;
+  if (wake.list !== undefined) {
+    const head = await sender.send(['LINDEX', keyBytes(wake.list), 0], { signal });
+    if (head === null) return known(0);
+    channel = parseText(`${channel}:${wordOf(head)}`);
+  }
+  return (await countSubscribers(sender, [channel], { signal })).get(channel) ?? known(0);
+}
+
+/** With no entry to remove, the command succeeds only if a waiter received the notification. */
+function notificationOnly(
+  result: ReleaseResult,
+  listeners: Known<number>,
+  seen: LockDetail,
+): ReleaseResult {
+  if (result.outcome !== 'released') return result;
+  const { woken, reply, fenceRaisedTo } = result;
+  if (woken.kind === 'unknown') return { ...refused(woken.reason), reply };
+  if (woken.value > 0) return result;
+  if (seen.server.slot !== undefined) {
+    if (listeners.kind === 'unknown') {
+      const reason = `nothing was removed, and no waiter is known to have been notified: ${listeners.reason}`;
+      return { outcome: 'unknown', reason, reply, fenceRaisedTo };
+    }
+    if (listeners.value > 0) return { ...result, woken: listeners };
+  }
+  return {
+    ...refused(
+      'nothing changed: no entry can be removed yet, and no waiter received the notification',
+      blockedRemedy(seen),
+    ),
+    reply,
+  };
+}
+
+function blockedRemedy({ waiters }: LockDetail): string {
+  const head = waiters.kind === 'exact' ? waiters.list[0] : undefined;
+  if (head === undefined) return 'run `fencepost show` to see the current waiters';
+  const blocks = `${head.owner ?? 'the first waiter'} blocks the queue`;
+  return head.lease?.kind === 'ttl'
+    ? `${blocks} for another ${formatDuration(head.lease.ttlMs)}; run clean again after that`
+    : `${blocks} and has no timeout; if its process is gone, remove it from the queue with LREM`;
 }
 
 function cleanCommand({ lock, entries, counter, wake }: StoredLeftovers): Command {

@@ -41,6 +41,7 @@ import { releaseLock, type ReleaseWorld } from './release.ts';
 import { sampleLease } from './sample.ts';
 import { readServerFacts, toServerView } from './server-view.ts';
 import type { SnapshotContext } from './snapshot.ts';
+import { preflightClean, preflightRelease } from './preflight.ts';
 
 /** Opens nothing yet. @throws {UsageError} when the target names a database, or on a bad TLS file */
 export function openClusterBackend(target: Target, options: BackendOptions): Promise<Backend> {
@@ -65,10 +66,11 @@ class ClusterBackend implements Backend {
   readonly columns = redisColumns;
   readonly cleaning: Cleaning = {
     can: true,
+    preflight: async (seen, signal) =>
+      preflightClean(await this.#cluster.ownerOf(leftoversKey(seen), signal), seen, signal),
     clean: async (seen, how, signal) => {
       await this.#cluster.refresh(signal);
-      const { connection } = await this.#siteOf(leftoversKey(seen), signal);
-      return cleanLeftovers(connection, seen, how, signal);
+      return cleanLeftovers(await this.#siteOf(leftoversKey(seen), signal), seen, how, signal);
     },
   };
   readonly #cluster: Cluster;
@@ -196,6 +198,12 @@ class ClusterBackend implements Backend {
 
   preview(...[seen, how]: Parameters<Backend['preview']>): ReturnType<Backend['preview']> {
     return previewRelease(this.#conventions, seen, how);
+  }
+
+  async preflight(...args: Parameters<Backend['preflight']>): ReturnType<Backend['preflight']> {
+    const [seen, how, signal] = args;
+    const connection = await this.#cluster.ownerOf(this.#keyOf(seen), signal);
+    return preflightRelease({ connection, conventions: this.#conventions }, seen, how, signal);
   }
 
   async release(...args: Parameters<Backend['release']>): ReturnType<Backend['release']> {

@@ -19,5 +19,5 @@ export const redlockColumns: ColumnMeanings = {
   ...redisColumns,
   STATE:
     'Over all servers: held when one value is on a majority, PARTIAL when it is on fewer, SPLIT when several values are there and none has a majority, UNKNOWN when too few servers answer.',
-  TTL: 'The shortest PTTL among the servers that have the record: the majority may end with it.',
+  TTL: 'The time until the owner loses its majority. Without a majority, the time until the last copy expires.',
 };

@@ -13,6 +13,9 @@ import type {
 } from '../../conventions/convention.ts';
 import type { GrantSource } from './identity.ts';
 
+/** Bounds the time for which one script blocks the server. */
+const maxEntries = 5_000;
+
 const text = z.string().transform(parseText);
 const stored = z.object({
   database: z.number(),
@@ -39,8 +42,9 @@ export function leftoversIn(
   record: RedisRecord,
   convention: RedisConvention | undefined,
 ): Pick<LockDetail, 'leftovers'> {
-  const found = convention?.leftovers?.(record);
-  if (found === undefined) return {};
+  const all = convention?.leftovers?.(record);
+  if (all === undefined) return {};
+  const found = { ...all, entries: all.entries.slice(0, maxEntries) };
   const { database, runId } = source;
   const json = JSON.stringify({ database, runId, lock: record.key, ...found });
   // Without the server process: a restart does not make other leftovers of them.

@@ -2,10 +2,10 @@
 import type { Endpoint, Target } from '../../domain/target.ts';
 import { ConventionSet } from '../../conventions/convention-set.ts';
 import { redisConventions } from '../../conventions/redis-index.ts';
-import type { Backend, BackendOptions } from '../backend.ts';
+import type { Backend, BackendOptions, ListTally } from '../backend.ts';
 import { flatten } from '../streams.ts';
 import { known, valueOf } from '../../domain/known.ts';
-import type { ServerView } from '../../domain/lock.ts';
+import type { ServerView, LockSnapshot } from '../../domain/lock.ts';
 import type { Probe } from '../../domain/probe.ts';
 import type { ReleaseResult } from '../../domain/release.ts';
 import { applicationOf, type AuditArguments } from './audit-application.ts';
@@ -29,16 +29,19 @@ import {
   stillPrimary,
   type SentinelView,
 } from './sentinel.ts';
-import { readServerFacts, toServerView } from './server-view.ts';
+import { readServerFacts, toServerView, oneNode } from './server-view.ts';
 import { sampleLease } from './sample.ts';
 import { readSentinelFacts } from './audit-groups.ts';
 import type { SnapshotContext } from './snapshot.ts';
+import { preflightClean, preflightRelease } from './preflight.ts';
+import { noteOtherDatabases } from './databases.ts';
+import { slotOf } from './hash-slot.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
 export function openRedisBackend(target: Target, options: BackendOptions): Promise<Backend> {
   const connection = new RedisConnection(target, options);
   return Promise.resolve({
-    ...redisBackend(connection, options, undefined),
+    ...redisBackend(target, connection, options, undefined),
     auditFacts: (...[locks, signal, user]: AuditArguments) =>
       readAuditFacts(connection, target.tls !== undefined, {
         locks,
@@ -58,7 +61,7 @@ export function openSentinelBackend(target: Target, options: BackendOptions): Pr
     (await sentinels.ask(signal)).primary;
   const connection = new RedisConnection(target, options, located);
   return Promise.resolve({
-    ...redisBackend(connection, options, sentinels),
+    ...redisBackend(target, connection, options, sentinels),
     auditFacts: (...[locks, signal, user]: AuditArguments) =>
       readSentinelFacts(sentinels, connection, target.tls !== undefined, {
         locks,
@@ -69,6 +72,7 @@ export function openSentinelBackend(target: Target, options: BackendOptions): Pr
 }
 
 function redisBackend(
+  target: Target,
   connection: RedisConnection,
   options: BackendOptions,
   sentinels: Sentinels | undefined,
@@ -80,15 +84,8 @@ function redisBackend(
     options.lockPatterns,
   );
   const reader = new RecordReader(connection);
-  const context = async (signal: AbortSignal): Promise<SnapshotContext> => {
-    const facts = await readServerFacts(connection, { signal });
-    const seen = named(await sentinels?.ask(signal), connection.endpoint);
-    return {
-      database: connection.database,
-      runId: valueOf(facts.runId),
-      server: { ...toServerView(connection, facts), ...seen },
-    };
-  };
+  const context = (signal: AbortSignal): Promise<SnapshotContext> =>
+    readContext(connection, sentinels, signal);
   const listWorld = (signal: AbortSignal): ListWorld => {
     return { sender: connection, reader, conventions, context: () => context(signal) };
   };
@@ -106,7 +103,7 @@ function redisBackend(
     list(query, signal) {
       const tally = { read: 0, others: 0, hidden: 0, holes: [] };
       const locks = listLocks(listWorld(signal), query, tally, signal);
-      return { locks: flatten(locks), tally };
+      return { locks: flatten(withScope(locks, { target, connection }, tally, signal)), tally };
     },
     follow: (query) => followLocks({ world: listWorld, conventions, connection }, query),
     inspect: async (ref, signal) => inspectLock(await world(signal), ref),
@@ -128,11 +125,44 @@ function redisBackend(
   };
 }
 
+async function readContext(
+  connection: RedisConnection,
+  sentinels: Sentinels | undefined,
+  signal: AbortSignal,
+): Promise<SnapshotContext> {
+  const facts = await readServerFacts(connection, { signal });
+  const seen = named(await sentinels?.ask(signal), connection.endpoint);
+  return {
+    database: connection.database,
+    runId: valueOf(facts.runId),
+    server: { ...toServerView(connection, facts), ...seen },
+    ...(facts.mode === 'cluster' ? { slotOf } : {}),
+  };
+}
+
+/** After the last page, names what a listing of one database on one server leaves out. */
+async function* withScope(
+  pages: AsyncIterable<readonly LockSnapshot[]>,
+  { target, connection }: { readonly target: Target; readonly connection: RedisConnection },
+  tally: ListTally,
+  signal: AbortSignal,
+): AsyncGenerator<readonly LockSnapshot[]> {
+  let found = false;
+  for await (const page of pages) {
+    found = true;
+    yield page;
+  }
+  if (tally.server?.doubts?.includes(oneNode(connection.endpoint)) === true) {
+    tally.outOfReach = ['the other nodes of the cluster were not read'];
+  }
+  if (!found) await noteOtherDatabases(target, [connection], tally, signal);
+}
+
 /** Releases and cleans only where the sentinels, asked once more, see the primary still. */
 function writesOn(
   world: ReleaseWorld,
   sentinels: Sentinels | undefined,
-): Pick<Backend, 'release' | 'cleaning'> {
+): Pick<Backend, 'preflight' | 'release' | 'cleaning'> {
   const { connection } = world;
   const replaced = async (signal: AbortSignal): Promise<ReleaseResult | undefined> => {
     if (sentinels === undefined) return undefined;
@@ -142,12 +172,15 @@ function writesOn(
     return still.can ? undefined : refused(still.reason, still.remedy);
   };
   return {
+    preflight: (seen, how, signal) => preflightRelease(world, seen, how, signal),
     release: async (seen, how, signal) =>
       (await replaced(signal)) ?? releaseLock(world, seen, how, signal),
     cleaning: {
       can: true,
+      preflight: (seen, signal) => preflightClean(connection, seen, signal),
       clean: async (seen, how, signal) =>
-        (await replaced(signal)) ?? cleanLeftovers(connection, seen, how, signal),
+        (await replaced(signal)) ??
+        cleanLeftovers({ connection, sender: connection }, seen, how, signal),
     },
   };
 }

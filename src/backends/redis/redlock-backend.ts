@@ -8,7 +8,7 @@ import { unknown, valueOf, type Known } from '../../domain/known.ts';
 import type { RenewalSample } from '../../domain/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../domain/lock.ts';
 import type { Probe } from '../../domain/probe.ts';
-import type { ReleasePreview, ReleaseResult } from '../../domain/release.ts';
+import type { ReleasePreview, ReleaseResult, Preflight } from '../../domain/release.ts';
 import type { RedlockFacts } from '../../domain/redis-group-facts.ts';
 import { displayTarget, type Target } from '../../domain/target.ts';
 import type { Cleaning } from '../../domain/leftovers.ts';
@@ -19,11 +19,11 @@ import { applicationOf, type AuditArguments } from './audit-application.ts';
 import { readRedlockFacts } from './audit-groups.ts';
 import { RedisConnection } from './connection.ts';
 import { tolerated } from './errors.ts';
-import { inspectLock } from './inspect.ts';
+import { toDetail, type InspectWorld } from './inspect.ts';
 import { listLocks } from './list.ts';
 import { clockOffset, probeServer } from './probe.ts';
 import { RecordReader } from './reader.ts';
-import { recognise, type RedisConventions } from './recognise.ts';
+import type { RedisConventions } from './recognise.ts';
 import {
   firstGrant,
   grantOn,
@@ -31,12 +31,13 @@ import {
   previewRedlock,
   unreached,
   type NodeOutcome,
+  joinPreflights,
+  untouched,
 } from './redlock-release.ts';
 import {
   combine,
   copiesOf,
   heldRecords,
-  majorityOf,
   majorityUnread,
   readRedlockIdentity,
   type NodeView,
@@ -46,7 +47,13 @@ import { releaseLock } from './release.ts';
 import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from './sample.ts';
 import { readServerFacts, toServerView } from './server-view.ts';
-import { toSnapshot, type SnapshotContext } from './snapshot.ts';
+import { type SnapshotContext, ownersOf } from './snapshot.ts';
+import { majorityOf } from './redlock-votes.ts';
+import { readCopies, readCopy, type Source } from './redlock-read.ts';
+import { readIdentity } from './identity.ts';
+import type { Text } from '../../domain/text.ts';
+import { preflightRelease } from './preflight.ts';
+import { noteOtherDatabases } from './databases.ts';
 
 /** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
 export function openRedlockBackend(target: Target, options: BackendOptions): Promise<Backend> {
@@ -72,13 +79,13 @@ class RedlockBackend implements Backend {
     remedy: 'clean one server at a time: --target redis://HOST:PORT',
   };
   readonly display: string;
-  readonly #encrypted: boolean;
+  readonly #target: Target;
   readonly #members: readonly Member[];
   readonly #conventions: RedisConventions;
 
   constructor(target: Target, options: BackendOptions) {
     this.display = displayTarget(target);
-    this.#encrypted = target.tls !== undefined;
+    this.#target = target;
     this.#conventions = new ConventionSet(
       options.conventions?.redis ?? [],
       redisConventions,
@@ -106,7 +113,7 @@ class RedlockBackend implements Backend {
   }
 
   /**
-   * Walks one server after the other; each lock is shown with the first that has it. A server that
+   * Walks one server after the other; each lock is shown once, so their keys are kept in memory. A server that
    * did not answer at first is unread in all of the listing: nothing waits for it again.
    */
   async *#pages(
@@ -116,14 +123,18 @@ class RedlockBackend implements Backend {
   ): AsyncGenerator<readonly LockSnapshot[]> {
     const atFirst = await this.#contexts(signal);
     const failures: FencepostError[] = [];
+    const listed = new Set<Text>();
     let found = false;
     for (const [index, member] of this.#members.entries()) {
       try {
         const answer = atFirst[index];
         if (answer instanceof FencepostError) throw answer;
         for await (const page of this.#walk(member, query, tally, signal)) {
-          const refs = page.map(({ ref }) => ref);
-          const combined = await this.#combined(refs, index, atFirst, signal);
+          const refs = page
+            .map(({ ref }) => this.#byKey(ref))
+            .filter(({ key }) => !listed.has(key));
+          for (const { key } of refs) listed.add(key);
+          const combined = await this.#combined(refs, query, atFirst, signal);
           found ||= combined.length > 0;
           if (combined.length > 0) yield combined;
         }
@@ -136,6 +147,15 @@ class RedlockBackend implements Backend {
     }
     // One of several is not who answered.
     delete tally.server;
+    if (!found)
+      await noteOtherDatabases(
+        this.#target,
+        this.#members
+          .filter((_, at) => !(atFirst[at] instanceof Error))
+          .map(({ connection }) => connection),
+        tally,
+        signal,
+      );
     // None was seen, and a majority may have some: that is no empty listing.
     if (!found && failures.length >= majorityOf(this.#members.length)) {
       const whys = failures.map(({ message }) => message);
@@ -155,48 +175,47 @@ class RedlockBackend implements Backend {
     return listLocks(world, query, tally, signal);
   }
 
-  /** What all servers have of these; those that an earlier server has were shown with it. */
+  #byKey({ name, convention }: LockRef): LockRef & { readonly key: Text } {
+    const derived =
+      convention === undefined ? name : this.#conventions.byId(convention).keyOf?.(name);
+    return { name, key: derived ?? name };
+  }
+
+  /** Reads these locks on all servers. */
   async #combined(
     refs: readonly LockRef[],
-    walked: number,
+    query: LockQuery,
     atFirst: readonly (SnapshotContext | FencepostError)[],
     signal: AbortSignal,
   ): Promise<readonly LockSnapshot[]> {
+    if (refs.length === 0) return [];
     const limit = pLimit(atOnce);
     const contexts = await this.#each((member, index) => {
       const answer = atFirst[index];
       return answer instanceof FencepostError ? Promise.reject(answer) : contextOf(member, signal);
     });
-    const found = await Promise.all(
-      refs.map((ref) => limit(() => this.#views(ref, contexts, signal))),
-    );
-    return found.flatMap((views) => {
-      const first = views.findIndex(({ kind }) => kind === 'has');
-      const lock = first < walked ? undefined : combine(views);
+    const listing = { isLockName: this.#conventions.lockNames(query.lockPatterns) };
+    const sources = this.#sources(contexts, { signal, listing });
+    const found = await Promise.all(refs.map((ref) => limit(() => readCopies(sources, ref))));
+    return found.flatMap((readings) => {
+      const lock = combine(readings.map(({ view }) => view));
       return lock === undefined ? [] : [withUnproven(lock, answering(contexts))];
     });
   }
 
-  #views(
-    ref: LockRef,
+  #sources(
     contexts: readonly (SnapshotContext | FencepostError)[],
-    signal: AbortSignal,
-  ): Promise<readonly NodeView[]> {
-    return Promise.all(
-      this.#members.map(async (member, index): Promise<NodeView> => {
-        const { endpoint } = member;
-        const context = contexts[index] ?? new Interrupted();
-        if (context instanceof FencepostError) {
-          return { kind: 'unread', endpoint, why: context.message };
-        }
-        try {
-          const lock = await this.#read(member, ref, context, signal);
-          return lock === undefined ? { kind: 'lacks', endpoint } : { kind: 'has', endpoint, lock };
-        } catch (error) {
-          return { kind: 'unread', endpoint, why: tolerated(error).message };
-        }
-      }),
-    );
+    how: Pick<InspectWorld, 'signal' | 'listing'>,
+  ): readonly Source[] {
+    const conventions = this.#conventions;
+    return this.#members.map(({ endpoint, connection: sender, reader }, index) => {
+      const context = contexts[index] ?? new Interrupted();
+      const failed = context instanceof FencepostError;
+      return {
+        endpoint,
+        world: failed ? context : { sender, reader, conventions, context, ...how },
+      };
+    });
   }
 
   /** @throws {UsageError} `one-server-twice` */
@@ -206,29 +225,11 @@ class RedlockBackend implements Backend {
     return contexts;
   }
 
-  /** The bare record: what belongs to a lock besides is not shared among the servers. */
-  async #read(
-    member: Member,
-    ref: LockRef,
-    context: SnapshotContext,
-    signal: AbortSignal,
-  ): Promise<LockSnapshot | undefined> {
-    const forced =
-      ref.convention === undefined ? undefined : this.#conventions.byId(ref.convention);
-    const key = forced?.keyOf?.(ref.name) ?? ref.name;
-    const [record] = (await member.reader.keys([key], { signal })).records;
-    if (record === undefined || record.type === 'none') return undefined;
-    const recognised =
-      forced === undefined
-        ? recognise(record, this.#conventions.isLockName, this.#conventions)
-        : { convention: forced, confidence: 'high' as const, candidates: [], forced: true };
-    return toSnapshot(context, record, recognised);
-  }
-
   async inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined> {
     const contexts = await this.#contexts(signal);
-    const views = await this.#views(ref, contexts, signal);
-    const lock = combine(views);
+    const readings = await readCopies(this.#sources(contexts, { signal }), ref);
+    const views = readings.map(({ view }) => view);
+    const lock = combine(views, ref.holder);
     if (lock === undefined) {
       const unread = views.filter((view) => view.kind === 'unread');
       if (unread.length < majorityOf(views.length)) return undefined;
@@ -238,31 +239,27 @@ class RedlockBackend implements Backend {
         unread.map(({ why }) => why),
       );
     }
-    const at = views.findIndex(({ kind }) => kind === 'has');
-    const member = this.#members[at];
-    const detail = member && (await this.#detail(member, ref, signal));
+    // The evidence must be about the selected owner.
+    const endpoint = firstGrant(lock)[0]?.server.endpoint;
+    const own = readings.filter(({ view }) => view.endpoint === endpoint);
+    const [copy] = [...own, ...readings].flatMap((one) => one.copy ?? []);
+    if (copy === undefined) return undefined;
+    const { evidence, facts } = await toDetail(copy.world, copy.found, ref);
     const clocks = await this.#each(({ connection }) => clockOffset(connection, { signal }));
     return {
       ...withUnproven(lock, answering(contexts)),
-      evidence: detail?.evidence ?? [],
+      key: copy.found.record.key,
+      evidence,
       copies: copiesOf(views, clocks),
-      facts: detail?.facts ?? {},
+      facts,
     };
   }
 
-  async #detail(
-    member: Member,
-    ref: LockRef,
-    signal: AbortSignal,
-  ): Promise<LockDetail | undefined> {
-    const { connection: sender, reader } = member;
-    const context = await contextOf(member, signal);
-    return inspectLock({ sender, reader, conventions: this.#conventions, context, signal }, ref);
-  }
-
   history(ref: LockRef, signal: AbortSignal): LockHistory {
-    const views = async (): Promise<readonly NodeView[]> =>
-      this.#views(ref, await this.#contexts(signal), signal);
+    const views = async (): Promise<readonly NodeView[]> => {
+      const sources = this.#sources(await this.#contexts(signal), { signal });
+      return (await readCopies(sources, ref)).map(({ view }) => view);
+    };
     const none: Known<string> = unknown(
       'Redis keeps no history of this layout: only the present holder is known',
     );
@@ -324,39 +321,54 @@ class RedlockBackend implements Backend {
         const { endpoint, connection } = member;
         const grant = grants.find((one) => one.endpoint === endpoint);
         try {
-          if (grant === undefined) return await this.#without(member, seen, grants, signal);
           const world = { connection, conventions: this.#conventions };
-          return { endpoint, result: await releaseLock(world, grantOn(seen, grant), how, signal) };
+          const result = grant && (await releaseLock(world, grantOn(seen, grant), how, signal));
+          if (result !== undefined && result.outcome !== 'changed-hands')
+            return { endpoint, result };
+          return untouched(endpoint, result, await this.#hasOwner(member, seen, signal));
         } catch (error) {
           return unreached(endpoint, error);
         }
       }),
     );
-    return joinOutcomes(nodes, outcomes);
+    return joinOutcomes({ nodes, grants }, outcomes);
   }
 
-  /** A server without the grant when it was seen: it may have got it since. */
-  async #without(
-    member: Member,
-    seen: LockSnapshot,
-    grants: readonly { readonly expect: string }[],
-    signal: AbortSignal,
-  ): Promise<NodeOutcome> {
-    const { endpoint } = member;
-    const now = await this.#read(member, seen.ref, await contextOf(member, signal), signal);
-    if (now?.identity === undefined || now.identity.expect !== grants[0]?.expect) {
-      return { endpoint, result: { outcome: 'lacks' } };
-    }
-    const reason = 'it has the grant now and had not when it was seen: plan again';
-    return {
-      endpoint,
-      result: { outcome: 'refused', reason, reply: 'nothing was sent', fenceRaisedTo: undefined },
-    };
+  /** Whether the selected owner has a copy on this server now. */
+  async #hasOwner(member: Member, seen: LockSnapshot, signal: AbortSignal): Promise<boolean> {
+    const { endpoint, connection: sender, reader } = member;
+    const conventions = this.#conventions;
+    const planned = firstGrant(seen)[0]?.identity;
+    if (planned === undefined) return false;
+    const { key } = readIdentity(planned.record, conventions).record;
+    const world = { sender, reader, conventions, context: await contextOf(member, signal), signal };
+    const { view, error } = await readCopy({ endpoint, world }, { ...seen.ref, key });
+    if (error !== undefined) throw error;
+    if (view.kind !== 'has') return false;
+    const owner = seen.ref.holder ?? ownersOf(seen)[0];
+    return owner === undefined
+      ? view.lock.identity?.expect === planned.expect
+      : ownersOf(view.lock).includes(owner);
+  }
+
+  async preflight(...[seen, how, signal]: Parameters<Backend['preflight']>): Promise<Preflight> {
+    if (seen.identity === undefined) return { result: 'ok' };
+    const { nodes, grants } = readRedlockIdentity(seen.identity.record);
+    const checks = grants.flatMap((grant) => {
+      const connection = this.#memberAt(grant.endpoint)?.connection;
+      if (connection === undefined) return [];
+      const world = { connection, conventions: this.#conventions };
+      return [preflightRelease(world, grantOn(seen, grant), how, signal)];
+    });
+    return joinPreflights(nodes, await Promise.all(checks));
   }
 
   auditFacts(...[locks, signal, user]: AuditArguments): Promise<RedlockFacts> {
     const application = applicationOf(user, locks.flatMap(firstGrant));
-    return readRedlockFacts(this.#members, this.#encrypted, { signal, ...application });
+    return readRedlockFacts(this.#members, this.#target.tls !== undefined, {
+      signal,
+      ...application,
+    });
   }
 
   close(): Promise<void> {

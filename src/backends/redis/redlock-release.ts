@@ -5,17 +5,26 @@
  */
 import { FencepostError } from '../../domain/errors.ts';
 import type { LockSnapshot } from '../../domain/lock.ts';
-import type { ReleaseOptions, ReleasePreview, ReleaseResult } from '../../domain/release.ts';
+import type {
+  ReleaseOptions,
+  ReleasePreview,
+  ReleaseResult,
+  Preflight,
+} from '../../domain/release.ts';
 import { stringToText } from '../../domain/text.ts';
 import { previewRelease } from './preview.ts';
 import type { RedisConventions } from './recognise.ts';
-import { majorityOf, readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
+import { readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
+import { majorityOf } from './redlock-votes.ts';
+import { refused } from './release.ts';
 
 /** How one server came out of it. */
 export interface NodeOutcome {
   readonly endpoint: string;
   /** `lacks`: it had no such grant to begin with. */
   readonly result: ReleaseResult | { readonly outcome: 'lacks' };
+  /** The record changed, but its owner did not: for example, the hold count rose. */
+  readonly sameOwner?: boolean;
 }
 
 /** The snapshot as one server's own release wants it. */
@@ -70,29 +79,60 @@ const noHold = {
 } as const;
 
 /** Joins what the servers answered. Pure. */
-export function joinOutcomes(nodes: number, outcomes: readonly NodeOutcome[]): ReleaseResult {
+export function joinOutcomes(
+  { nodes, grants }: RedlockIdentity,
+  outcomes: readonly NodeOutcome[],
+): ReleaseResult {
   const majority = majorityOf(nodes);
   const results = outcomes.map(({ result }) => result);
-  const lacking = results.filter(lacks).length;
-  const released = results.filter((one) => one.outcome === 'released');
   const reply = outcomes.map(lineOf).join('; ');
   const base = { reply: stringToText(reply), fenceRaisedTo: highestFence(results) };
-  if (lacking >= majority) {
-    const [first] = released;
-    if (first !== undefined) return { ...base, outcome: 'released', woken: first.woken };
-    const changed = results.find((one) => one.outcome === 'changed-hands');
-    return changed === undefined
-      ? { ...base, outcome: 'already-gone' }
-      : { ...base, outcome: 'changed-hands', now: changed.now };
+  const lacking = outcomes.filter(lacks).length;
+  const planned = outcomes.filter(({ endpoint }) =>
+    grants.some((one) => one.endpoint === endpoint),
+  );
+  // An owner without a majority is released only when all its copies are gone.
+  const ended = lacking >= majority && (grants.length >= majority || planned.every(lacks));
+  const released = results.find((one) => one.outcome === 'released');
+  if (released !== undefined && ended)
+    return { ...base, outcome: 'released', woken: released.woken };
+  if (released === undefined && planned.every(({ result }) => result.outcome !== 'unknown')) {
+    const unchanged =
+      results.find((one) => one.outcome === 'refused') ??
+      results.find((one) => one.outcome === 'changed-hands');
+    if (unchanged !== undefined) return { ...unchanged, ...base };
+    if (ended) return { ...base, outcome: 'already-gone' };
   }
-  const refusal = results.find((one) => one.outcome === 'refused');
-  const doubt = results.some((one) => one.outcome === 'unknown');
-  if (released.length === 0 && !doubt && refusal !== undefined) return { ...refusal, ...base };
+  const problem =
+    lacking >= majority
+      ? 'some copies may remain'
+      : `${lacking} of ${nodes} servers are known to lack it, and it takes ${majority}`;
+  return { ...base, outcome: 'unknown', reason: `${problem}: ${reply}` };
+}
+
+/** A server where nothing was deleted, because its copy changed or the plan had none (no `result`). */
+export function untouched(
+  endpoint: string,
+  result: ReleaseResult | undefined,
+  sameOwner: boolean,
+): NodeOutcome {
+  if (result !== undefined) return { endpoint, result, sameOwner };
+  if (!sameOwner) return { endpoint, result: { outcome: 'lacks' } };
   return {
-    ...base,
-    outcome: 'unknown',
-    reason: `${lacking} of ${nodes} servers are known to lack it, and it takes ${majority}: ${reply}`,
+    endpoint,
+    result: refused('the owner has a copy here that the plan did not include', 'plan again'),
   };
+}
+
+/** A server that would refuse can be overridden if the others suffice to end the majority. */
+export function joinPreflights(nodes: number, checks: readonly Preflight[]): Preflight {
+  const failing = checks.filter((one) => one.result !== 'ok');
+  const denied = failing.filter(({ result }) => result === 'denied');
+  const [first] = denied;
+  if (first === undefined)
+    return failing.find(({ result }) => result === 'incomplete') ?? failing[0] ?? { result: 'ok' };
+  const enough = Math.min(checks.length, nodes - denied.length) >= majorityOf(nodes);
+  return enough ? { ...first, result: 'incomplete' } : first;
 }
 
 function highestFence(results: readonly NodeOutcome['result'][]): bigint | undefined {
@@ -105,8 +145,8 @@ function highestFence(results: readonly NodeOutcome['result'][]): bigint | undef
 }
 
 /** The grant seen is not there (any more). */
-function lacks({ outcome }: NodeOutcome['result']): boolean {
-  return ['lacks', 'released', 'already-gone', 'changed-hands'].includes(outcome);
+function lacks({ result: { outcome }, sameOwner = false }: NodeOutcome): boolean {
+  return !sameOwner && ['lacks', 'released', 'already-gone', 'changed-hands'].includes(outcome);
 }
 
 function lineOf({ endpoint, result }: NodeOutcome): string {

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { FencepostError, InternalError, TargetError } from '../../domain/errors.ts';
 import type { FenceRecord } from '../../domain/fence.ts';
-import { known, unknown, valueOf, type Known } from '../../domain/known.ts';
+import { known, unknown, valueOf, type Known, partial } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lease.ts';
 import type {
   IdentityRecord,
@@ -16,8 +16,18 @@ import type {
   LockState,
   ServerCopy,
   ServerView,
+  LockRef,
 } from '../../domain/lock.ts';
 import { formatDuration } from '../../domain/duration.ts';
+import {
+  countVotes,
+  leaseOfVote,
+  majorityOf,
+  nthLongest,
+  selectVote,
+  type Vote,
+} from './redlock-votes.ts';
+import type { Text } from '../../domain/text.ts';
 
 /** What one server has. */
 export type NodeView =
@@ -25,101 +35,116 @@ export type NodeView =
   | { readonly kind: 'lacks'; readonly endpoint: string }
   | { readonly kind: 'unread'; readonly endpoint: string; readonly why: string };
 
-type Having = NodeView & { readonly kind: 'has' };
-
-export function majorityOf(nodes: number): number {
-  return Math.floor(nodes / 2) + 1;
-}
-
-/** Undefined when no server that could be read has it. */
-export function combine(views: readonly NodeView[]): LockSnapshot | undefined {
-  const having = views.filter((view) => view.kind === 'has');
-  const [first] = having;
-  if (first === undefined) return undefined;
-  const leading = leadingOwner(having);
-  const state = stateOf(views, having, leading);
-  const lease = shortest(leading);
+/**
+ * Undefined when no server that could be read has it.
+ * @param named the owner selected with `--holder`
+ */
+export function combine(views: readonly NodeView[], named?: Text): LockSnapshot | undefined {
+  const copies = views.filter((view) => view.kind === 'has');
+  const votes = countVotes(copies);
+  const majority = majorityOf(views.length);
+  const selected = selectVote(votes, majority, named);
+  const [base] = (selected ?? votes[0])?.copies ?? copies;
+  if (base === undefined) return undefined;
+  const held = votes.filter((vote) => vote.copies.length >= majority);
+  const counted = held.length > 0 ? held : votes;
+  const lease = nthLongest(
+    counted.map((vote) => leaseOfVote(vote, majority)),
+    1,
+  );
+  // Stray copies of other owners are notes while one owner holds the lock.
+  const shown = selected !== undefined && selected === votes[0] ? counted : votes;
   return {
-    ...first.lock,
-    state,
-    holders:
-      state === 'split'
-        ? known(having.flatMap(({ lock }) => valueOf(lock.holders) ?? []))
-        : (leading[0] ?? first).lock.holders,
+    ...base.lock,
+    ref: refOf(base.lock.ref, named),
+    state: stateOf(views, votes, lease) ?? base.lock.state,
+    holders: holdersOf(views, shown),
     lease,
-    notes: [...(leading[0] ?? first).lock.notes, ...notesOf(views, leading)],
-    identity: identityOf(views, leading),
+    notes: [...base.lock.notes, ...notesOf(views, votes[0])],
+    identity: identityOf(views, selected),
     server: serverOf(views),
   };
 }
 
-/** The servers whose owner most of them have. */
-function leadingOwner(having: readonly Having[]): readonly Having[] {
-  const groups = new Map<string, Having[]>();
-  for (const view of having) {
-    const owner = ownerOf(view.lock);
-    groups.set(owner, [...(groups.get(owner) ?? []), view]);
-  }
-  return [...groups.values()].reduce((best, group) => (group.length > best.length ? group : best));
+/** A holder that one server selected by itself does not apply to the others. */
+function refOf({ name, convention }: LockRef, holder: Text | undefined): LockRef {
+  return {
+    name,
+    ...(convention === undefined ? {} : { convention }),
+    ...(holder === undefined ? {} : { holder }),
+  };
+}
+
+function holdersOf(views: readonly NodeView[], votes: readonly Vote[]): LockSnapshot['holders'] {
+  const majority = majorityOf(views.length);
+  const holders = votes.flatMap((vote) => {
+    const { holder } = vote;
+    if (holder === undefined) return [];
+    const ownLease = votes.length > 1 || holder.lease !== undefined;
+    return [ownLease ? { ...holder, lease: leaseOfVote(vote, majority) } : holder];
+  });
+  const gap = votes
+    .flatMap(({ copies }) => copies.map(({ lock }) => lock.holders))
+    .find((one) => one.kind !== 'known');
+  if (gap !== undefined) return holders.length === 0 ? gap : partial(holders, gap.reason);
+  return mayHoldElsewhere(views, 0)
+    ? partial(holders, 'a majority of the servers could not be read')
+    : known(holders);
 }
 
 function ownerOf(lock: LockSnapshot): string {
   return (valueOf(lock.holders) ?? []).map(({ owner }) => owner).join(' ');
 }
 
+/** Undefined if the records have no holders: their own state applies. */
 function stateOf(
   views: readonly NodeView[],
-  having: readonly Having[],
-  leading: readonly Having[],
-): LockState {
-  if (leading.length >= majorityOf(views.length)) return leading[0]?.lock.state ?? 'held';
-  if (having.length > leading.length) return 'split';
-  return mayHoldElsewhere(views, leading) ? 'unknown' : 'partial';
+  votes: readonly Vote[],
+  lease: Lease,
+): LockState | undefined {
+  const copies = votes[0]?.copies ?? [];
+  if (copies.length >= majorityOf(views.length)) {
+    const other = copies.find(({ lock }) => lock.state !== 'held' && lock.state !== 'no-ttl');
+    return other?.lock.state ?? (lease.kind === 'never' ? 'no-ttl' : 'held');
+  }
+  if (mayHoldElsewhere(views, copies.length)) return 'unknown';
+  if (votes.length === 0) return undefined;
+  return votes.length > 1 ? 'split' : 'partial';
 }
 
-/** Those that could not be read may have what is missing to a majority. */
-function mayHoldElsewhere(views: readonly NodeView[], leading: readonly Having[]): boolean {
+/** Whether the unread servers could complete a majority. */
+function mayHoldElsewhere(views: readonly NodeView[], copies: number): boolean {
   const unread = views.filter(({ kind }) => kind === 'unread').length;
-  return leading.length + unread >= majorityOf(views.length);
+  return copies + unread >= majorityOf(views.length);
 }
 
-/** It is valid for no longer than the server that forgets it first keeps it. */
-function shortest(leading: readonly Having[]): Lease {
-  const leases = leading.map(({ lock }) => lock.lease);
-  const [first = { kind: 'unknown', reason: 'nobody holds it' }, ...rest] = leases;
-  return rest.reduce<Lease>(
-    (least, lease) =>
-      lease.kind === 'ttl' && (least.kind !== 'ttl' || lease.ttlMs < least.ttlMs) ? lease : least,
-    first,
-  );
-}
-
-/** One line for each server that is not like the majority, and the count. */
-function notesOf(views: readonly NodeView[], leading: readonly Having[]): readonly LockNote[] {
+/** The count of the leading owner, and one note for each server that differs. */
+function notesOf(views: readonly NodeView[], leading: Vote | undefined): readonly LockNote[] {
   const majority = majorityOf(views.length);
-  const holds = leading.length >= majority;
-  const unread = views.filter((view) => view.kind === 'unread');
-  const owner = leading[0] === undefined ? 'nobody' : ownerOf(leading[0].lock);
-  const short = mayHoldElsewhere(views, leading)
+  const endpoints = leading?.copies.map(({ endpoint }) => endpoint) ?? [];
+  const holds = endpoints.length >= majority;
+  const owner = leading === undefined ? 'nobody' : (leading.holder?.owner ?? 'an unknown owner');
+  const short = mayHoldElsewhere(views, endpoints.length)
     ? `, and needs ${majority}: it may hold it on those that could not be read`
     : `, and needs ${majority}: nobody holds it for sure`;
-  const count: LockNote = {
-    code: 'majority',
-    severity: holds ? 'info' : 'warn',
-    text: `${owner} has it on ${leading.length} of ${views.length} servers${holds ? '' : short}`,
-  };
   return [
-    count,
+    {
+      code: 'majority',
+      severity: holds ? 'info' : 'warn',
+      text: `${owner} has it on ${endpoints.length} of ${views.length} servers${holds ? '' : short}`,
+    },
     ...views.flatMap((view): LockNote[] =>
-      view.kind === 'has' && !leading.includes(view)
+      view.kind === 'has' && view.lock.state !== 'free' && !endpoints.includes(view.endpoint)
         ? [{ code: 'other-owner', severity: 'warn', text: `${view.endpoint}: ${lineOf(view)}` }]
         : [],
     ),
-    ...unread.map(({ endpoint, why }): LockNote => ({
-      code: 'unread-server',
-      severity: 'warn',
-      text: `${endpoint} could not be read: ${why}`,
-    })),
+    ...views
+      .filter((view) => view.kind === 'unread')
+      .map(({ endpoint, why }): LockNote => ({
+        code: 'unread-server',
+        severity: 'warn',
+        text: `${endpoint} could not be read: ${why}`,
+      })),
   ];
 }
 
@@ -177,7 +202,7 @@ const shape = z.strictObject({
   grants: z.array(z.strictObject({ endpoint: z.string(), expect: z.string(), record: z.string() })),
 });
 
-/** The grants of the leading owner, one for each server that has it. */
+/** The grants of the selected owner, one for each server that has it. */
 export interface RedlockIdentity {
   readonly nodes: number;
   readonly grants: readonly (LockIdentity & { readonly endpoint: string })[];
@@ -185,17 +210,18 @@ export interface RedlockIdentity {
 
 function identityOf(
   views: readonly NodeView[],
-  leading: readonly Having[],
+  selected: Vote | undefined,
 ): LockIdentity | undefined {
-  const grants = leading.flatMap(({ endpoint, lock }) => {
+  if (selected === undefined) return undefined;
+  const grants = selected.copies.flatMap(({ endpoint, lock }) => {
     if (lock.identity === undefined) return [];
     const { expect, record } = lock.identity;
     return [{ endpoint, expect, record }];
   });
-  if (grants.length === 0) return undefined;
-  // The same grant whichever of the servers could be read: all of them have the same value.
+  if (grants.length < selected.copies.length) return undefined;
+  // Equal copies give the same token, whichever of the servers could be read.
   const digest = createHash('sha256')
-    .update(grants[0]?.expect ?? '')
+    .update([...new Set(grants.map(({ expect }) => expect))].sort().join(' '))
     .digest('hex');
   const record = JSON.stringify({ nodes: views.length, grants }) as IdentityRecord;
   return { expect: `rl1.${digest.slice(0, 8)}`, record };

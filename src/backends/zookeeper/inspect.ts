@@ -18,6 +18,7 @@ import { readIdentity } from './identity.ts';
 import { nodeName } from './records.ts';
 import { nodeOf, toSnapshot, type Connections } from './snapshot.ts';
 import { withWatches } from './watching.ts';
+import { withNamedHolder } from '../named-holder.ts';
 
 export interface InspectWorld extends FindWorld {
   readonly target: Target;
@@ -48,14 +49,19 @@ export async function inspectLock(
     readWatches(world.target, world.timeoutMs),
   ]);
   const { record } = read;
-  const snapshot = toSnapshot({
+  const input = {
     record,
     recognized,
     connections,
     server: world.server,
     hiddenChildren: read.hidden,
     focus,
-  });
+  };
+  const snapshot = withNamedHolder(toSnapshot(input), ref.holder, (holder) =>
+    focus === undefined || focus === holder.record
+      ? toSnapshot({ ...input, focus: holder.record })
+      : undefined,
+  );
   const chroot = chrootOf(world.target);
   const { convention } = recognized;
   const watched = withWatches(snapshot, { record, convention, watches, chroot });

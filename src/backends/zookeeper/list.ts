@@ -33,6 +33,8 @@ export interface ListWorld {
   readonly admit: () => Promise<void>;
 }
 
+/** Further unreadable paths are only counted. */
+const maxNamedPaths = 10;
 const noData = Buffer.alloc(0);
 const noConnections = unknown('a listing does not ask the members', '`show` does');
 
@@ -50,8 +52,11 @@ export async function* listLocks(
       root: rootOf(query.pattern),
       descend: (parent, child) =>
         !isContender(child) && !(parent.path === '/' && child === 'zookeeper'),
-      onHidden: () => {
+      onHidden: (path) => {
         tally.hidden += 1;
+        tally.outOfReach ??= [];
+        if (tally.outOfReach.length < maxNamedPaths)
+          tally.outOfReach.push(`this account may not list ${stringToText(path)}`);
       },
       admit: world.admit,
     },
@@ -98,10 +103,16 @@ function contenderTest({ all }: ZooKeeperConventions): (name: string) => boolean
 }
 
 /** By its path, or by the name that its layout gives it. */
-function wanted({ conventions }: ListWorld, { path }: WalkedNode, { pattern }: LockQuery): boolean {
+function wanted(
+  { conventions }: ListWorld,
+  { path, children }: WalkedNode,
+  { pattern }: LockQuery,
+): boolean {
   if (pattern === undefined) return true;
   const matches = globMatcher([pattern]);
   const text = stringToText(path);
+  // `/locks/a/*` matches every contender of the lock `/locks/a`.
+  if (matches(stringToText(`${path}/`)) && children.some(contenderTest(conventions))) return true;
   return matches(text) || conventions.all.some((one) => isNamed(one.nameOf?.(text), matches));
 }
 

@@ -37,7 +37,7 @@ function capabilities(connections: Known<unknown>): Capabilities {
   const told: Ability =
     connections.kind === 'unknown' ? { can: false, ...withoutKind(connections) } : { can: true };
   return {
-    // The ACL of each node decides: it is known only when the write is tried.
+    // The ACL of each node decides: see preflight.ts.
     release: { can: true },
     hold: noHold,
     endSession: noEndSession,

@@ -18,6 +18,14 @@ import { probeEnsemble } from './probe.ts';
 import { rateLimiter } from './rate.ts';
 import { releaseNode } from './release.ts';
 import { sampleSession } from './sample.ts';
+import { preflightRelease } from './preflight.ts';
+
+const cleaning: Backend['cleaning'] = {
+  can: false,
+  reason:
+    'ZooKeeper keeps no queue beside the nodes of those who contend, and each of them ends with the session of its client; a breadcrumb of Hadoop is a message to the next in line and must stay',
+  remedy: 'a persistent node is a grant of its own: `fencepost show` names its release',
+};
 
 /** Opens the adapter; it connects with the first request. */
 export function openZooKeeperBackend(target: Target, options: BackendOptions): Promise<Backend> {
@@ -38,12 +46,7 @@ export function openZooKeeperBackend(target: Target, options: BackendOptions): P
   return Promise.resolve({
     kind: 'zookeeper',
     columns: zookeeperColumns,
-    cleaning: {
-      can: false,
-      reason:
-        'ZooKeeper keeps no queue beside the nodes of those who contend, and each of them ends with the session of its client; a breadcrumb of Hadoop is a message to the next in line and must stay',
-      remedy: 'a persistent node is a grant of its own: `fencepost show` names its release',
-    },
+    cleaning,
     display: displayTarget(target),
     probe: async (signal) =>
       untilAborted(probeEnsemble(target, await world(signal), memberTimeoutMs), signal),
@@ -72,6 +75,8 @@ export function openZooKeeperBackend(target: Target, options: BackendOptions): P
     sample: async (seen, forMs, signal, onProgress) =>
       sampleSession(await world(signal), seen, forMs, signal, onProgress),
     preview: (seen, how) => previewRelease(conventions, seen, how),
+    preflight: async (seen, _how, signal) =>
+      untilAborted(preflightRelease(await world(signal), seen), signal),
     release: (seen, how, signal) =>
       releaseNode({ open: () => connection.session(), conventions }, seen, how, signal),
     auditFacts: async (...[locks, signal, user]) =>

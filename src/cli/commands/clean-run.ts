@@ -177,6 +177,8 @@ function outcomeLines(plan: CleanPlan, { result, seen, log }: CleanReport): read
   if (result.outcome === 'unknown' || result.outcome === 'refused') {
     lines.push(line('reason', result.reason));
   }
+  if (result.outcome === 'refused' && result.remedy !== undefined)
+    lines.push(line('next', result.remedy));
   if (seen !== undefined) lines.push(line('verified', seen));
   else lines.push(line('note', 'nothing was removed'));
   return lines;

@@ -152,7 +152,7 @@ async function liveSides(
       for await (const lock of listing.locks) if (fits(lock)) locks.push(lock);
       for await (const lock of unlistedButPresent(backend, before, locks, io.signal))
         locks.push(lock);
-      const holes = [...listing.tally.holes];
+      const holes = [...listing.tally.holes, ...(listing.tally.outOfReach ?? [])];
       sides.push({ target: backend.display, atMs: Date.now(), locks, clusterId, holes });
     }
   } finally {

@@ -1,6 +1,6 @@
 /** The work of `ls`: one listing after another, streamed in the form asked for. */
 import { loadConventions } from '../../config/conventions-file.ts';
-import { exitCodes, UsageError, type ExitCode } from '../../domain/errors.ts';
+import { exitCodes, UsageError, type ExitCode, FencepostError } from '../../domain/errors.ts';
 import { defaultLockPatterns, isWholeName } from '../../domain/glob.ts';
 import { parseText } from '../../domain/text.ts';
 import { summaryLines, type TargetWord } from '../../reports/locks-list.ts';
@@ -115,7 +115,8 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
       try {
         await listOne(target, index, { ...listing, sink, totals, progress });
       } catch (error) {
-        if (targets.length === 1 || io.signal.aborted || save?.failed === true) throw error;
+        const fatal = targets.length === 1 && !isPartlyListed(error, totals);
+        if (fatal || io.signal.aborted || save?.failed === true) throw error;
         progress.clear();
         const failed = reportMissing(error, io);
         if (code !== exitCodes.target) code = failed;
@@ -131,6 +132,13 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
   }
   for (const line of summaryLines(totals.summary())) io.err(`${line}\n`);
   return code;
+}
+
+/** The ranges that the account may read were listed, so the output is completed. */
+function isPartlyListed(error: unknown, totals: Totals): boolean {
+  return (
+    error instanceof FencepostError && error.code === 'range-refused' && totals.summary().read > 0
+  );
 }
 
 /** All are named alike: by URLs, or by contexts. */

@@ -90,8 +90,8 @@ export class SavedListing {
     }
   }
 
-  add(target: number, { read, others, hidden, holes }: ListTally): void {
-    this.#tallies.set(target, { target, read, others, hidden, holes: [...holes] });
+  add(target: number, { read, others, hidden, holes, outOfReach = [] }: ListTally): void {
+    this.#tallies.set(target, { target, read, others, hidden, holes: [...holes, ...outOfReach] });
   }
 
   /** A target that could not be read to its end. */

@@ -10,6 +10,7 @@ export class Totals {
   readonly #all: boolean;
   readonly #targets: number;
   readonly #holes: string[] = [];
+  readonly #hints = new Set<string>();
   readonly #alone = new Map<LockState, number>();
   #listed = 0;
   #locks = 0;
@@ -60,7 +61,8 @@ export class Totals {
       this.#perhaps = { count: known.count + count, names: [...known.names, ...names] };
     }
     this.#hidden += tally.hidden;
-    this.#holes.push(...tally.holes);
+    this.#holes.push(...tally.holes, ...(tally.outOfReach ?? []));
+    for (const hint of tally.hints ?? []) this.#hints.add(hint);
   }
 
   /** The name that was typed is no lock's: what follows matches this pattern. */
@@ -87,7 +89,8 @@ export class Totals {
       others: this.#others,
       perhaps: this.#perhaps,
       hidden: this.#hidden,
-      holes: this.#holes,
+      holes: [...new Set(this.#holes)],
+      hints: this.#listed === 0 || this.#targets > 1 ? [...this.#hints] : [],
       elapsedMs: performance.now() - this.#startedMs,
       limited: this.#limited,
       unread: this.#read === 0 && this.#missed === this.#targets,

@@ -61,6 +61,7 @@ export const overridable: readonly string[] = [
   'right-cluster',
   'writable-side',
   'cluster-healthy',
+  'account-may-release',
   'format-recognised',
   'owner-distinct',
   'expires-soon',

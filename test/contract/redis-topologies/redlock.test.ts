@@ -42,7 +42,7 @@ async function look(name: string): Promise<LockDetail> {
 const listed = () => collect(backend.list(everyLock, forever).locks);
 
 describe('a lock on five servers', () => {
-  test('is held by the owner that a majority has, for as long as the shortest TTL', async () => {
+  test('is held by the owner that a majority has, until the majority expires', async () => {
     await take('held:lock', token, [0, 1, 2], 60_000);
     await take('held:lock', token, [3], 20_000);
     const seen = await look('held:lock');
@@ -51,7 +51,7 @@ describe('a lock on five servers', () => {
       holders: { value: [{ owner: token }] },
       server: { via: '5 of 5 servers read', doubts: [] },
     });
-    expect(seen.lease.kind === 'ttl' && seen.lease.ttlMs).toBeLessThanOrEqual(20_000);
+    expect(seen.lease.kind === 'ttl' && seen.lease.ttlMs).toBeGreaterThan(20_000);
     expect(seen.notes).toContainEqual({
       code: 'majority',
       severity: 'info',

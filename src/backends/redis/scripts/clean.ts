@@ -26,7 +26,18 @@ for i = 5, #ARGV, 5 do
     place = ARGV[i + 2], member = ARGV[i + 3], due = tonumber(ARGV[i + 4]),
   }
 end
+if #entries == 0 and redis.pcall('EXISTS', KEYS[1]) == 1 then return {'changed', KEYS[1], 'is held again'} end
+if counter ~= '' and not string.match(tostring(redis.pcall('GET', KEYS[tonumber(counter)]) or 0), '^-?%d+$') then
+  return {'refused', 'ERR the permit counter cannot be read as an integer', 0}
+end
+local queues, queued = {}, {}
 for _, entry in ipairs(entries) do
+  if entry.list and not queues[entry.list] then
+    local all = redis.pcall('LRANGE', entry.list, 0, -1)
+    if refused(all) then return {'refused', all.err, 0} end
+    queues[entry.list], queued[entry.list] = all, {}
+    for _, member in ipairs(all) do queued[entry.list][member] = true end
+  end
   local score = redis.pcall('ZSCORE', entry.times, entry.member)
   if refused(score) then return {'refused', score.err, 0} end
   if not score then return {'changed', entry.member, 'is no longer there'} end
@@ -35,15 +46,10 @@ for _, entry in ipairs(entries) do
   if entry.place == 'head' then
     local at = heads[entry.list] or 0
     heads[entry.list] = at + 1
-    local head = redis.pcall('LINDEX', entry.list, at)
-    if refused(head) then return {'refused', head.err, 0} end
+    local head = queues[entry.list][at + 1]
     if head ~= entry.member then return {'changed', entry.member, 'is no longer at the head of the queue'} end
-  elseif entry.place == 'absent' then
-    local all = redis.pcall('LRANGE', entry.list, 0, -1)
-    if refused(all) then return {'refused', all.err, 0} end
-    for _, member in ipairs(all) do
-      if member == entry.member then return {'changed', entry.member, 'is in the queue again'} end
-    end
+  elseif entry.place == 'absent' and queued[entry.list][entry.member] then
+    return {'changed', entry.member, 'is in the queue again'}
   end
 end
 
@@ -66,7 +72,7 @@ for _, entry in ipairs(entries) do
   if refused(gone) then return {'refused', gone.err, removed} end
   if entry.place == 'head' then
     local popped = redis.pcall('LPOP', entry.list)
-    if refused(popped) then return {'refused', popped.err, removed} end
+    if refused(popped) then return {'refused', popped.err, removed + 1} end
   end
   removed = removed + 1
 end
@@ -74,7 +80,7 @@ end
 local tell = redis.pcall('EXISTS', KEYS[1]) ~= 1
 if counter ~= '' and removed > 0 then
   local value = redis.pcall('INCRBY', KEYS[tonumber(counter)], removed)
-  if refused(value) then return {'cleaned', removed, -1, value.err} end
+  if refused(value) then return {'refused', value.err, removed} end
   message, tell = tostring(value), true
 end
 if line ~= '' then
