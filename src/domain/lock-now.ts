@@ -21,16 +21,16 @@ export function watchedLease({
  */
 export function lockNow(
   lock: LockDetail,
-  sample: RenewalSample | undefined,
+  observed: RenewalSample | undefined,
   readAtMs: number,
   nowMs: number,
 ): LockDetail {
+  // The sample of a Redlock is from one server, whose TTL is not that of the majority.
+  const changed = ['renewed', 'gone', 'changed-hands'].includes(observed?.outcome ?? '');
+  const sample = lock.copies === undefined || changed ? observed : undefined;
   const goneMs = nowMs - readAtMs;
   const watched = watchedLease(lock);
-  // The sample of a Redlock is from one server, whose TTL is not that of the majority.
-  const oneCopy =
-    lock.copies !== undefined && ['not-renewed', 'discarded'].includes(sample?.outcome ?? '');
-  const leftMs = oneCopy ? undefined : leftNow(sample, nowMs);
+  const leftMs = leftNow(sample, nowMs);
   const movedMs = watched.kind === 'ttl' && leftMs !== undefined ? leftMs - watched.ttlMs : -goneMs;
   const other = (lease: Lease): Lease => moved(lease, -goneMs);
   const own = (lease: Lease): Lease =>

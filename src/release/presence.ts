@@ -37,7 +37,7 @@ export async function inspectNamed(
 ): Promise<LockDetail | undefined> {
   const lock = await backend.inspect(ref, signal);
   if (lock === undefined) return undefined;
-  if (ref.convention !== undefined && isAbsent(lock, ref.holder))
+  if (ref.convention !== undefined && isAbsent(lock, undefined))
     await checkConvention(backend, lock, ref, signal);
   if (ref.holder === undefined || lock.ref.holder === ref.holder || isAbsent(lock, undefined))
     return lock;

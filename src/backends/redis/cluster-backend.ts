@@ -42,6 +42,7 @@ import { sampleLease } from './sample.ts';
 import { readServerFacts, toServerView } from './server-view.ts';
 import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './preflight.ts';
+import { grantOf } from './grant.ts';
 
 /** Opens nothing yet. @throws {UsageError} when the target names a database, or on a bad TLS file */
 export function openClusterBackend(target: Target, options: BackendOptions): Promise<Backend> {
@@ -177,7 +178,7 @@ class ClusterBackend implements Backend {
     const { world, home } = await this.#reachableWorld(ref, signal);
     const seen = await inspectLock(world, ref);
     if (seen === undefined) return undefined;
-    const key = seen.key ?? home;
+    const key = seen.identity === undefined ? (seen.key ?? home) : this.#keyOf(seen);
     if (slotOf(key) === slotOf(home)) return withMove(seen, world.sender.aheadAt(key));
     // Found under a key of another slot than the name's: then another node answers for it.
     const there = await this.#world(key, signal);
@@ -231,11 +232,11 @@ class ClusterBackend implements Backend {
     return Promise.resolve();
   }
 
-  /** The key whose slot decides: the record's own, which people may know by another name. */
+  /** The key that holds the grant. Its slot selects the node. */
   #keyOf(seen: LockSnapshot): Text {
-    return seen.identity === undefined
-      ? seen.ref.name
-      : readIdentity(seen.identity.record, this.#conventions).record.key;
+    if (seen.identity === undefined) return seen.ref.name;
+    const { record, convention, holder } = readIdentity(seen.identity.record, this.#conventions);
+    return (grantOf(record, convention, holder) ?? record).key;
   }
 
   async #siteOf(key: Text, signal: AbortSignal): Promise<Site> {

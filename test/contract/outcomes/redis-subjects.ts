@@ -140,7 +140,8 @@ async function checkClean(backend: Backend, raw: Raw, name: string, one: CleanCa
     'distributed-lock-semaphore': name,
   }[convention];
   const queue = `redisson_lock_queue:{${name}}`;
-  const members = numbers(expired + live).map(handle);
+  const owner = convention === 'distributed-lock-semaphore' ? handle : token;
+  const members = numbers(expired + live).map(owner);
   await Promise.all(
     members.map((member, n) => raw.zadd(times, n < expired ? 1000 : future, member)),
   );
@@ -148,7 +149,7 @@ async function checkClean(backend: Backend, raw: Raw, name: string, one: CleanCa
     await Promise.all(members.map((member) => raw.rpush(queue, member)));
   const outcome = await clean(backend, name, {
     ...(one.forced ? { convention } : {}),
-    ...(one.renewed ? { meanwhile: () => raw.zadd(times, future, handle(0)) } : {}),
+    ...(one.renewed ? { meanwhile: () => raw.zadd(times, future, owner(0)) } : {}),
   });
   if (expired === 0) expect(['refused', 'nothing-left', 'no-such-lock']).toContain(outcome);
   else expect(outcome).toBe(one.renewed ? 'changed' : 'cleaned');
