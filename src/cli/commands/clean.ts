@@ -17,8 +17,9 @@ Only what is past its time by the clock of the server is removed: waiters of a
 fair queue that gave up, permits that ran out. The lock itself, fencing tokens
 and counters of the application stay. Nobody holds it: whoever sleeps is woken.
 One script compares every entry; when one differs, none is removed.
-Exit codes: 0 cleaned; 3 unknown; 5 a guard refused, or this kind of lock
-service keeps no such thing; 6 it changed, or nothing is left.`;
+Exit codes: 0 cleaned; 3 unknown; 5 a guard refused, nothing could be removed
+and no waiter was notified, or the target does not support cleaning;
+6 it changed, or nothing is left.`;
 
 export const registerClean: RegisterCommand = (program, io, setExit) => {
   const command = program
