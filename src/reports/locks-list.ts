@@ -207,8 +207,8 @@ export function aloneWords({ locks, needAttention, alone }: ListSummary): readon
 }
 
 /** `3 locks, 1 needs attention` */
-export function foundWords({ locks, needAttention, holes, hidden }: ListSummary): string {
-  if (locks === 0 && holes.length + hidden > 0) return 'no locks in the part that could be read';
+export function foundWords({ locks, needAttention, holes }: ListSummary): string {
+  if (locks === 0 && holes.length > 0) return 'no locks in the part that could be read';
   if (locks === 0) return 'no locks found';
   const verb = needAttention === 1 ? 'needs' : 'need';
   const attention = needAttention === 0 ? '' : `, ${countWord(needAttention)} ${verb} attention`;

@@ -17,7 +17,7 @@ beforeAll(async () => {
     ['RPUSH', 'queue:mail', 'a', 'b'],
     ['SET', 'lock:sku:12', token, 'PX', '600000'],
     ['HSET', 'invoice:close', '7d1b2c3d-0000-4000-8000-1234567890ab:31', '2'],
-    ['PEXPIRE', 'invoice:close', '120000'],
+    ['PEXPIRE', 'invoice:close', '900000'],
   );
 });
 

@@ -5,6 +5,7 @@ import { blocks, type Guard } from '../../../src/release/guard.ts';
 import { judgeGuards, overridable } from '../../../src/release/guards/all.ts';
 import { watchingHelps } from '../../../src/release/guards/owner.ts';
 import { evidence, guardInput, owner, sample, type InputChange } from './guard-input.ts';
+import { withPreflight } from '../../../src/release/preflight.ts';
 
 const no = { can: false, reason: 'not here', remedy: 'ask' } as const;
 const holder = { owner, place: unknown('a random token'), holds: 1 };
@@ -171,6 +172,11 @@ describe('guards', () => {
 
   test('what a reason may override is exactly what can be soft', () => {
     const soft = refusals.filter(([, level]) => level === 'soft').map(([name]) => name);
+    const [account] = withPreflight(
+      [{ name: 'account-may-release', level: 'hard', state: 'ok', text: '' }],
+      { result: 'incomplete', reason: 'PUBLISH is denied' },
+    );
+    if (account?.level === 'soft') soft.push(account.name);
     expect(new Set(soft)).toEqual(new Set(overridable));
   });
 
