@@ -36,6 +36,7 @@ interface WarmUp extends ProgramModel {
   readonly profile: Profile;
   readonly lockNames: readonly string[];
   readonly otherLockNames: readonly string[];
+  readonly acquiresUnconditionally: boolean;
   /** The requests that were sent under the lock. */
   readonly section: readonly Exchange[];
 }
@@ -121,6 +122,9 @@ class BaselineRuns {
         profile: profileOf(instance, grants),
         lockNames: discovery.namesOf(grants),
         otherLockNames: otherNames,
+        acquiresUnconditionally: grants.some(
+          ({ acquiredBy }) => acquiredBy?.request.unconditional === true,
+        ),
         section: exchanges.filter(({ arrivedMs }) =>
           grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs),
         ),
@@ -191,12 +195,14 @@ class BaselineRuns {
     return instance;
   }
 
-  *#limits({ profile, otherLockNames }: WarmUp): Iterable<string> {
+  *#limits({ profile, otherLockNames, acquiresUnconditionally }: WarmUp): Iterable<string> {
     const { app, invariants } = this.#context.file;
     if (invariants.length === 0)
       yield 'No business invariant is declared. Only the lock was checked.';
     if (otherLockNames.length > 0)
       yield `Leases were not ended for ${otherLockNames.join(', ')}. To test another lock, set lock.name.`;
+    if (acquiresUnconditionally)
+      yield 'The lock is written without NX, so two instances can take it at once. That race was not tested.';
     const direct = [...new Set(this.#direct.map(displayEndpoint))].slice(0, 5);
     if (direct.length > 0)
       yield `The program also connects to ${direct.join(', ')}, without a proxy. Those requests are not pause points.`;

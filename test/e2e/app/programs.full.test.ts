@@ -63,7 +63,7 @@ describe('pause points', () => {
     async (lock) => {
       const report = await expectExit(
         0,
-        mailer('counter cache', { lock: { system: 'redis', ...lock } }),
+        mailer('counter cache', { env: { LEASE_MS: 60_000 }, lock: { system: 'redis', ...lock } }),
         '--list',
       );
       expect(report.lock.names).toEqual(['busy:42']);
@@ -165,7 +165,11 @@ describe('invariants', () => {
     [
       'no-work',
       'no-mail',
-      { dependencies: {}, invariants: [{ command: { name: 'check', run: ['true'] } }] },
+      {
+        env: { MAIL_URL: '' },
+        dependencies: {},
+        invariants: [{ command: { name: 'check', run: ['true'] } }],
+      },
     ],
     ['undecodable-traffic', '', { env: { LOCK_URL: '${mail.url}' } }],
   ])('reports %s for "%s" with %j', async (code, variants, changes) => {

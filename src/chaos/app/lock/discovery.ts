@@ -78,9 +78,9 @@ function shapesOf(grants: readonly Grant[]): ReadonlySet<string> {
   return new Set(grants.map(({ record }) => maskName(record)));
 }
 
-/** At least two of the signs that `score` counts, one of which is expiry or release. */
+/** It expires or is released, and has another of the signs that `score` counts. */
 function isLockLike(grant: Grant): boolean {
-  return (grant.leaseMs !== undefined || grant.releasedBy !== undefined) && score(grant) >= 3;
+  return (grant.leaseMs !== undefined || grant.releasedBy !== undefined) && score(grant) > 4;
 }
 
 function score({ record, releasedBy, leaseMs, acquiredBy }: Grant): number {
@@ -88,6 +88,6 @@ function score({ record, releasedBy, leaseMs, acquiredBy }: Grant): number {
     (releasedBy === undefined ? 0 : 2.5) +
     (leaseMs === undefined ? 0 : 2) +
     (lockWord.test(record) ? 2 : 0) +
-    (acquiredBy?.request.unconditional === true ? 0 : 1)
+    (acquiredBy?.request.unconditional === true ? 0 : 3)
   );
 }
