@@ -101,7 +101,7 @@ async function observe(
     (owner) => stage.watch.endOf(owner)?.cause === 'expired',
   );
   const { recorder, faults } = stage;
-  const machine = { totalLagMs: lag.totalMs, schedulerLagMs, clockStepMs };
+  const machine = { totalLagMs: lag.totalWithin(script.leaseMs), schedulerLagMs, clockStepMs };
   return { recorder, script, faults, ledger, grantOwners, expiredOwners, ...machine, notes, own };
 }
 

@@ -20,7 +20,7 @@ export interface ArmFacts {
   /** Owners whose lease ran out by the service's own clock. */
   readonly expiredOwners: readonly string[];
   readonly schedulerLagMs: number;
-  /** The sum of all delays of the runner. */
+  /** The largest sum of the runner's delays within one lease. */
   readonly totalLagMs: number;
   readonly clockStepMs: number | undefined;
   readonly leaseMs: number;
@@ -116,8 +116,9 @@ function expiryProblems(facts: ArmFacts): readonly string[] {
 
 function lagProblems(facts: ArmFacts): readonly string[] {
   const { schedulerLagMs, totalLagMs, leaseMs, machine } = facts;
-  // Many short delays matter only if a lease was lost.
-  const lagMs = Math.max(schedulerLagMs, expiryProblems(facts).length > 0 ? totalLagMs : 0);
+  // Many short delays matter only if the script did not go as planned.
+  const disturbed = [...stepProblems(facts.steps), ...expiryProblems(facts)].length > 0;
+  const lagMs = Math.max(schedulerLagMs, disturbed ? totalLagMs : 0);
   if (lagMs <= leaseMs / 4) return [];
   return [
     `scheduler lag on ${machine} was ${lagMs} ms, more than a quarter of the lease (${leaseMs} ms)`,

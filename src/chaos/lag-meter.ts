@@ -17,6 +17,11 @@ interface Gap {
   readonly toNs: bigint;
 }
 
+interface Stall {
+  readonly atMs: number;
+  readonly lateMs: number;
+}
+
 const resolutionMs = 10;
 const gapsKept = 50;
 
@@ -26,7 +31,7 @@ export class LagMeter {
   }, resolutionMs).unref();
   #lastTickMs = performance.now();
   #maxMs = 0;
-  #totalMs = 0;
+  readonly #stalls: Stall[] = [];
   readonly #heartbeatEveryMs: number;
   readonly #gaps: Gap[] = [];
 
@@ -45,9 +50,18 @@ export class LagMeter {
     return Math.round(Math.max(this.#maxMs, ...late));
   }
 
-  /** The sum of our own delays, without ordinary timer jitter. */
-  get totalMs(): number {
-    return Math.round(this.#totalMs);
+  /** The largest sum of our own delays in any period of `windowMs`, without ordinary timer jitter. */
+  totalWithin(windowMs: number): number {
+    const window: Stall[] = [];
+    let [sumMs, maxMs] = [0, 0];
+    for (const stall of this.#stalls) {
+      window.push(stall);
+      sumMs += stall.lateMs;
+      while ((window[0] ?? stall).atMs < stall.atMs - windowMs)
+        sumMs -= window.shift()?.lateMs ?? 0;
+      maxMs = Math.max(maxMs, sumMs);
+    }
+    return Math.round(maxMs);
   }
 
   #tick(): void {
@@ -55,7 +69,7 @@ export class LagMeter {
     const lateMs = nowMs - this.#lastTickMs - resolutionMs;
     this.#lastTickMs = nowMs;
     this.#maxMs = Math.max(this.#maxMs, lateMs);
-    if (lateMs > resolutionMs) this.#totalMs += lateMs;
+    if (lateMs > resolutionMs) this.#stalls.push({ atMs: nowMs, lateMs });
   }
 
   #listen(actor: Actor): void {
