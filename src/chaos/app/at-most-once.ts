@@ -17,9 +17,11 @@ function effects(
   const [method = '', path = ''] = request.split(/ +/);
   const matchesPath = globMatcher([path], 'exact');
   const digests = new Map<string | Exchange, string>();
-  for (const exchange of exchanges) {
+  const accepted = exchanges.filter(
+    ({ channel, reply }) => channel === on && reply?.status === 'accepted',
+  );
+  for (const exchange of accepted) {
     const { http } = exchange.request;
-    if (exchange.channel !== on || exchange.reply?.status !== 'accepted') continue;
     if (http?.method !== method.toUpperCase() || !matchesPath(stringToText(http.path))) continue;
     const key = String(http.headers[idempotencyHeader.toLowerCase()] ?? '');
     digests.set(key === '' ? exchange : `${http.digest} ${key}`, http.digest);

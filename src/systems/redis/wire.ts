@@ -101,7 +101,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
     tokens,
     unconditional:
       /^(?:m?set|p?setex)$/.test(command) && !tokens.some((word) => /^nx$/i.test(word)),
-    blocking: /^wait/.test(command) || (known && hasFlag(command, 'blocking')),
+    blocking: command.startsWith('wait') || (known && hasFlag(command, 'blocking')),
   };
 }
 
