@@ -12,6 +12,7 @@ import { isReason } from '../release/reason.ts';
 import { rulingContext, type ChosenTarget } from './chosen-targets.ts';
 import type { Io } from './io.ts';
 import { lockRef, type LockRefOptions } from './lock-ref.ts';
+import { outputRedactor } from './output-redactor.ts';
 import { askLine } from './prompts.ts';
 import type { TargetOptions } from './target-options.ts';
 
@@ -46,7 +47,7 @@ export function askedAct(
     interactive: io.inIsTerminal,
     confirm: confirm === undefined ? undefined : parseText(confirm),
     reason: requireReason(options),
-    overrides: parseOverrides(options.override ?? []),
+    overrides: parseOverrides(options.override?.map(withoutPasswords) ?? []),
   };
 }
 
@@ -63,7 +64,14 @@ function requireReason({ execute, reason }: ActOptions): Text | undefined {
 
 /** A reason that says nothing is none: who pastes `--reason "…"` as it was printed gave none. */
 export function givenReason(text: string | undefined): Text | undefined {
-  return text !== undefined && isReason(text) ? stringToText(text.trim()) : undefined;
+  return text !== undefined && isReason(text)
+    ? stringToText(withoutPasswords(text.trim()))
+    : undefined;
+}
+
+/** Reasons are stored in the release log, which later commands print. */
+function withoutPasswords(text: string): string {
+  return outputRedactor([text], {})(text);
 }
 
 /** The context of the target, and which production one sets its rules, if any. */

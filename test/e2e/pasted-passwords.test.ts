@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { givenReason } from '../../src/cli/release-consent.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 
@@ -19,4 +20,10 @@ test.each([
   const { stdout, stderr } = await fencepost(args.map((arg) => arg.replace('ADDR', address)));
   expect(stdout + stderr).toContain('***');
   expect(stdout + stderr).not.toMatch(/s3cretpw/i);
+});
+
+test('the reason for a release is recorded without a password', () => {
+  expect(givenReason('stuck on redis://:s3cretpw@example.com')).toBe(
+    'stuck on redis://:***@example.com',
+  );
 });
