@@ -1,5 +1,11 @@
 /** Explains each violated invariant: the interleaving, the usual fix, and how to repeat it. */
-import type { Finding, TrialEvent, TrialReport, Violation } from '../../domain/app-report.ts';
+import {
+  lockChannel,
+  type Finding,
+  type TrialEvent,
+  type TrialReport,
+  type Violation,
+} from '../../domain/app-report.ts';
 import { violatedInvariants, violates } from './sweep.ts';
 
 const lockFixes: Readonly<Record<string, string>> = {
@@ -9,7 +15,7 @@ const lockFixes: Readonly<Record<string, string>> = {
     'Use a unique owner token, and compare it in the same atomic step that extends the lock',
   'lock-expires': 'Set the expiry in the request that creates the lock',
 };
-const maxRequestsPerStep = 4;
+const maxRequestsPerStep = 6;
 const maxRequestChars = 60;
 
 /** @param command the `fencepost test` command line, without `--only` */
@@ -33,7 +39,7 @@ export function findingsOf(trials: readonly TrialReport[], command: string): rea
 
 function fixFor({ kind, invariant }: Violation): string {
   if (kind === 'at-most-once')
-    return 'Send an idempotency key that is derived from the work, or claim the work with a conditional write first';
+    return 'Make both instances send the same idempotency key and body, or claim the work with a conditional write first';
   return (
     lockFixes[invariant] ??
     'Make the write conditional on a fencing token, or on the state that was read'
@@ -44,9 +50,10 @@ function fixFor({ kind, invariant }: Violation): string {
 function interleaving(events: readonly TrialEvent[]): readonly string[] {
   const stretches: TrialEvent[][] = [];
   const holders = new Set<string>();
-  for (const event of events) {
+  for (const event of events.slice(events.findIndex(({ kind }) => kind === 'acquire'))) {
     if (event.kind === 'acquire') holders.add(event.instance);
-    if (event.writes === false && !holders.has(event.instance)) continue;
+    const preparesLock = event.writes === false || event.channel === lockChannel;
+    if (preparesLock && !holders.has(event.instance)) continue;
     const previous = stretches.at(-1)?.at(-1);
     const continues =
       previous?.instance === event.instance &&
@@ -65,10 +72,9 @@ function interleaving(events: readonly TrialEvent[]): readonly string[] {
       stretch.at(-1)?.kind === 'pause'
         ? writes.slice(-maxRequestsPerStep)
         : writes.slice(0, maxRequestsPerStep);
-    const phrases = stretch.flatMap((event) => {
-      if (event.kind !== 'request' || shown.includes(event)) return phrase(event);
-      return event.writes === true ? '…' : [];
-    });
+    const phrases = stretch.map((event) =>
+      event.kind !== 'request' || shown.includes(event) ? phrase(event) : '…',
+    );
     return `${stretch[0]?.instance ?? ''} ${phrases.filter((text, index) => text !== phrases[index - 1]).join('; ')}.`;
   });
 }

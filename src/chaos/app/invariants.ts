@@ -77,11 +77,14 @@ async function checkSql(
         ]),
       ),
     );
+  const [first] = Object.values(rows[0] ?? {});
+  const actual =
+    spec.rows !== undefined || first === undefined ? amount(found.length, 'row') : String(first);
   const expected = spec.rows ?? `the value ${String(spec.value)}`;
   return {
     invariant: spec.name,
     kind: 'sql',
-    detail: `the query returned ${amount(found.length, 'row')}, expected ${expected}`,
+    detail: `the query returned ${actual}, expected ${expected}`,
     rows,
   };
 }

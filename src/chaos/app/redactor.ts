@@ -1,5 +1,6 @@
 /** Removes the credentials that a program was given from the text that it produces. */
 import { unescape } from 'node:querystring';
+import { findPasswords } from '../../domain/find-passwords.ts';
 import { blot, redactSecrets } from '../../domain/redact.ts';
 import type { AppFile } from './file/read.ts';
 import { expandValues, type Variables } from './file/templates.ts';
@@ -14,9 +15,12 @@ export function createRedactor({ app }: AppFile, variables: Variables): (text: s
   const secrets = [variables, ...settings.map((map) => expandValues(map, variables))]
     .flatMap((map) => Object.entries(map))
     .flatMap(([name, value = '']) => {
-      const [, password = ''] = /:\/\/[^/:@]*:(.*)@/.exec(value) ?? [];
+      const passwords = findPasswords(value).flatMap(({ password }) => [
+        password,
+        unescape(password),
+      ]);
       const named = secretName.test(name) ? value.replace(/^(?:Bearer|Basic) /i, '') : '';
-      return [password, unescape(password), named];
+      return [...passwords, named];
     })
     .filter((secret) => secret.length >= minSecretChars && !/^(?:true|false)$/.test(secret))
     .sort((a, b) => b.length - a.length);

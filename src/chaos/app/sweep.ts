@@ -74,9 +74,10 @@ export class Sweep {
       maxPairs,
       ({ point, pair }) => priority(point) + priority(pair),
     );
-    this.#noteLimit(chosen.length, pairs.length, 'pair', '--max-pairs');
     this.#noteUnreached(singles, points);
-    await this.#runEach('pair', chosen);
+    const ran = await this.#runEach('pair', chosen);
+    if (ran.length === chosen.length)
+      this.#noteLimit(chosen.length, pairs.length, 'pair', '--max-pairs');
   }
 
   async #runEach(noun: string, plans: readonly TrialPlan[]): Promise<readonly TrialResult[]> {

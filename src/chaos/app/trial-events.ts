@@ -26,7 +26,7 @@ export function trialEvents(
         .filter((one, index) => one === held || index < maxRequestsPerInstance),
     )
     .filter(({ lockEffect }) => lockEffect !== 'acquire' && lockEffect !== 'release')
-    .flatMap(({ sentMs, instance, channel, request, reply }): readonly TrialEvent[] =>
+    .flatMap(({ sentMs, instance, channel, request, reply, lockEffect }): readonly TrialEvent[] =>
       sentMs === undefined
         ? []
         : [
@@ -35,7 +35,7 @@ export function trialEvents(
               instance,
               kind: 'request',
               channel,
-              text: request.text,
+              text: lockEffect === 'renew' ? `a renewal, ${request.text}` : request.text,
               writes: request.effect === 'write',
               reply: reply?.text,
               rejected: reply?.status === 'rejected',

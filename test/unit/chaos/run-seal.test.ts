@@ -46,7 +46,9 @@ function refusal(): unknown {
 
 describe('a stored run', () => {
   test('is read again while all is as the run left it', () => {
-    expect(readRun('r1', out).report.seal?.files.map(({ path }) => path)).toEqual(files);
+    expect(readRun('r1', out)).toMatchObject({
+      report: { seal: { files: files.map((path) => ({ path })) } },
+    });
     expect(readRuns(out)).toHaveLength(1);
   });
 
