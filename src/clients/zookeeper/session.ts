@@ -258,6 +258,7 @@ export class Session {
       path,
       'write',
       (_, done) => {
+        // eslint-disable-next-line no-restricted-syntax -- addOperation preserves version 0
         const transaction = this.#raw.transaction();
         for (const one of operations)
           addOperation(transaction, { ...one, path: this.#full(one.path) });

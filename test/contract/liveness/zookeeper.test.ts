@@ -9,7 +9,7 @@ import { observe } from './observe.ts';
 const ensemble = useLab({ system: 'zookeeper', members: 3 });
 
 function memberUrl(index: number, port = ensemble.lab.servers[index]?.port): string {
-  const admin = ensemble.lab.servers[index]?.otherPorts['admin'];
+  const admin = ensemble.lab.servers[index]?.otherPorts.admin;
   return `zk://127.0.0.1:${String(port)}?admin=${String(admin)}`;
 }
 

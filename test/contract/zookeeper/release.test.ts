@@ -1,7 +1,4 @@
-/**
- * Releasing on ZooKeeper where it is dangerous: a node that takes the name between two requests, lost
- * requests and replies, missing rights, and the client library's transactions, which drop version 0.
- */
+/** ZooKeeper releases with a replaced node, lost messages, missing permissions and version 0. */
 import zookeeper from 'node-zookeeper-client';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../src/backends/backend.ts';
