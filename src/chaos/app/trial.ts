@@ -249,9 +249,7 @@ class Trial {
     }
     if (pair !== undefined && b.gate.held === undefined)
       return { outcome: 'not-reached', note: 'B took another path' };
-    const lost = [a.gate.held, b.gate.held].find(
-      (held) => held !== undefined && held.reply === undefined,
-    );
+    const lost = [a.gate, b.gate].find((gate) => gate.held !== undefined && !gate.delivered)?.held;
     if (lost === undefined) return { outcome: 'passed' };
     // ZooKeeper always closes the connection of an expired session.
     if (lost.channel === lockChannel && this.#execution.tracker.sessions.length > 0) {
@@ -286,7 +284,7 @@ class Trial {
       ...(violations.length > 0 ? { outcome: 'violated' } : verdict),
       expiry: this.#expiry,
       takeover: this.#takeover,
-      delivered: execution.instances[0]?.gate.held?.reply !== undefined,
+      delivered: execution.instances[0]?.gate.delivered === true,
       blocked: this.#blocked,
       violations,
       evidence: this.#evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),

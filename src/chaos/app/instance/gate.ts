@@ -72,6 +72,17 @@ export class InstanceGate {
     this.#closed.resolve(undefined);
   }
 
+  /** Whether the server answered the held request, or the client's retry on a new connection. */
+  get delivered(): boolean {
+    const { held, trace } = this;
+    if (held === undefined) return false;
+    // After a new grant, the same request is new work and not a retry.
+    const retries = trace.exchanges
+      .slice(trace.exchanges.indexOf(held))
+      .filter((one) => one.signature === held.signature && one.occurrence === 0);
+    return [held, ...retries].some(({ reply }) => reply !== undefined);
+  }
+
   get #frozen(): boolean {
     return this.held !== undefined && this.#rules.onHold !== undefined;
   }

@@ -83,7 +83,7 @@ export class Program {
       lines.at(-1) ??
       '';
     const state = this.ended ?? 'still running';
-    return line === '' ? state : `${state}: ${stringToText(line.trim().slice(0, 300))}`;
+    return line === '' ? state : `${state}, output: ${stringToText(line.trim().slice(0, 300))}`;
   }
 
   pids(): readonly number[] {
