@@ -65,7 +65,7 @@ export class Execution {
 
   async start(
     name: InstanceName,
-    rules: Pick<GateRules, 'holdAt' | 'onHold' | 'onPoint'> = {},
+    rules: Pick<GateRules, 'holdAt' | 'onHold' | 'onPoint' | 'standby'> = {},
   ): Promise<Instance> {
     const gate = new InstanceGate(name, this.tracker, {
       ...rules,

@@ -21,6 +21,19 @@ const maxConfirmationsPerInvariant = 4;
 /** The same problem is likely to recur, and each timeout is expensive. */
 const maxTimeouts = 3;
 
+/** A longer wait could trigger B's connection timeouts. */
+const maxStandbyMs = 500;
+
+/** Most of a trial is the start-up of two processes, which can overlap if B need not wait long. */
+function allowsStandby({ expiry, events }: TrialReport): boolean {
+  const [acquired, expired] = ['acquire', 'expire'].map((wanted) =>
+    events.find(({ kind }) => kind === wanted),
+  );
+  return (
+    expiry === 'shortened' && (expired?.atMs ?? Infinity) - (acquired?.atMs ?? 0) < maxStandbyMs
+  );
+}
+
 export function violates({ violations }: TrialReport, invariant: string): boolean {
   return violations.some((violation) => violation.invariant === invariant);
 }
@@ -66,8 +79,13 @@ export class Sweep {
     );
     const pairs = singles
       .filter(({ report }) => report.outcome !== 'inconclusive')
-      .flatMap(({ report: { point }, pointsOfB }) =>
-        pointsOfB.map((pair) => ({ point, pair, naturalExpiry })),
+      .flatMap(({ report, pointsOfB }) =>
+        pointsOfB.map((pair) => ({
+          point: report.point,
+          pair,
+          naturalExpiry,
+          standby: allowsStandby(report),
+        })),
       );
     const chosen = limitByRank(
       pairs,
@@ -92,11 +110,20 @@ export class Sweep {
       this.#context.onProgress(
         `${noun} ${index + 1}/${plans.length}: ${pointText(plan.point)}${heldAt}`,
       );
-      const result = await runTrial(this.#context, this.#baseline, plan);
+      const result = await this.#runOne(plan);
       results.push(result);
       this.trials.push(result.report);
     }
     return results;
+  }
+
+  /** A program may give up while it is on standby. Then the trial is run in the normal order. */
+  async #runOne(plan: TrialPlan): Promise<TrialResult> {
+    const result = await runTrial(this.#context, this.#baseline, plan);
+    const missed = ['inconclusive', 'not-reached'].includes(result.report.outcome);
+    if (plan.standby !== true || !missed) return result;
+    this.#context.onProgress(`repeating ${result.report.id}, with B started after the expiry`);
+    return runTrial(this.#context, this.#baseline, { ...plan, standby: false });
   }
 
   async #reasonToStop(): Promise<string | undefined> {

@@ -26,6 +26,8 @@ export interface TrialPlan {
   /** Where B is held while A resumes. */
   readonly pair?: PausePoint | undefined;
   readonly naturalExpiry: boolean;
+  /** Starts B together with A, and holds its traffic until A's lease has ended. */
+  readonly standby?: boolean;
 }
 
 export interface TrialResult {
@@ -125,6 +127,7 @@ class Trial {
         this.#pause = a.program.pause();
       },
     });
+    if (this.#plan.standby === true) await this.#startB();
     const stopped = await execution.waitFor(
       () => a.gate.held !== undefined || execution.completion.isFinished(a),
     );
@@ -144,10 +147,15 @@ class Trial {
     this.#step('A', 'expire', this.#expiry);
   }
 
-  /** B starts only now, because a program that tries once would give up while A holds the lock. */
+  #startB(): Promise<Instance> {
+    return this.#execution.start('B', { holdAt: this.#plan.pair?.id, standby: true });
+  }
+
+  /** B proceeds only now, because a program that tries once would give up while A holds the lock. */
   async #takeOver(a: Instance): Promise<Instance> {
     const { pair } = this.#plan;
-    const b = await this.#execution.start('B', { holdAt: pair?.id });
+    const b = this.#execution.instances[1] ?? (await this.#startB());
+    b.gate.activate();
     this.#blocked = await this.#runUntilStuck(b, a, () => b.gate.held !== undefined);
     if (pair !== undefined && b.gate.held !== undefined) this.#step('B', 'hold', pointText(pair));
     else b.gate.release();

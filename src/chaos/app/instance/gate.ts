@@ -11,6 +11,8 @@ export interface GateRules {
   readonly holdAt?: string | undefined;
   /** Called when that request arrives. If it is set, all later requests are held too. */
   readonly onHold?: (() => void) | undefined;
+  /** Holds all traffic, without recording it, until `activate` is called. */
+  readonly standby?: boolean;
   /** Whether the request begins work beyond what a trial runs. It is never forwarded. */
   readonly exceedsBound: (exchange: Exchange) => boolean;
   /** Called at the first occurrence of each request under the lock. @returns a delay for it */
@@ -30,6 +32,7 @@ export class InstanceGate {
   readonly #name: InstanceName;
   readonly #tracker: LockTracker;
   readonly #rules: GateRules;
+  readonly #active = deferred<undefined>();
   readonly #released = deferred<undefined>();
   readonly #closed = deferred<undefined>();
   #armed = true;
@@ -39,12 +42,15 @@ export class InstanceGate {
     this.#name = name;
     this.#tracker = tracker;
     this.#rules = rules;
+    if (rules.standby !== true) this.activate();
   }
 
   forChannel(channel: string): RequestGate {
     return {
-      admit: (request) =>
-        request.effect === 'control' ? this.#admitControl() : this.#admit(channel, request),
+      admit: async (request) => {
+        await this.#active.promise;
+        return request.effect === 'control' ? this.#admitControl() : this.#admit(channel, request);
+      },
       undecodable: (reason) => {
         const message = `cannot decode what ${this.#name} sends to "${channel}": ${reason}`;
         this.#rules.onError(
@@ -58,6 +64,11 @@ export class InstanceGate {
     };
   }
 
+  activate(): void {
+    this.trace.progressMs = performance.now();
+    this.#active.resolve(undefined);
+  }
+
   /** Forwards the held requests, and holds no others. */
   release(): void {
     this.#armed = false;
@@ -68,6 +79,7 @@ export class InstanceGate {
   /** Drops the held requests and all later ones. */
   close(): void {
     this.#open = false;
+    this.#active.resolve(undefined);
     this.#released.resolve(undefined);
     this.#closed.resolve(undefined);
   }
