@@ -74,7 +74,7 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
   const source = {
     positionOf: (path: Path, atKey = false) => at(offsetOf(document, path, atKey)),
   };
-  const errors = [...syntaxErrors(document), ...surprises(document, kind.meant ?? {})];
+  const errors = [...syntaxErrors(document, text), ...surprises(document, kind.meant ?? {})];
   if (errors.length > 0) {
     throw joinErrors(
       errors.map(({ offset, ...error }) => ({ ...error, position: at(offset) })),
@@ -90,7 +90,18 @@ interface Located {
   readonly hint?: string;
 }
 
-function syntaxErrors(document: Document): readonly Located[] {
+function syntaxErrors(document: Document, text: string): readonly Located[] {
+  // The parser cannot recover from this, and reports most of the following lines too.
+  const offset = (document.errors[0]?.pos[0] ?? NaN) - 1;
+  if (offset >= 0 && text.startsWith('${', offset)) {
+    return [
+      {
+        offset,
+        message: 'a value that contains "${" must be quoted inside { } or [ ]',
+        hint: 'put the whole value in quotes',
+      },
+    ];
+  }
   return document.errors.map((error) => ({
     offset: error.pos[0],
     message:

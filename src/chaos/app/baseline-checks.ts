@@ -38,7 +38,7 @@ export function crashed({ name, summary }: Instance): Inconclusive {
 /** @param otherNames records that the program used like a lock */
 export function lockNotTaken(
   instance: Instance,
-  { lock }: AppFile,
+  { lock, app }: AppFile,
   otherNames: readonly string[],
 ): Inconclusive {
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
@@ -50,11 +50,28 @@ export function lockNotTaken(
     );
   }
   if (hasCrashed(instance)) return crashed(instance);
-  const usedProxy = instance.gate.trace.exchanges.some(({ channel }) => channel === lockChannel);
-  const hint = usedProxy
-    ? 'Check that "setup" gives the program work to do, and set lock.name.'
-    : 'The lock proxy received no request, so the program may bypass it. Pass ${lock.url} or ${lock.hosts} in app.env.';
-  return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, hint);
+  return new Inconclusive(
+    'lock-not-taken',
+    `${message} (${instance.summary})`,
+    hintForIdle(instance, app),
+  );
+}
+
+function hintForIdle(
+  { readiness, triggered, gate }: Instance,
+  { mode, trigger }: AppFile['app'],
+): string {
+  if (readiness?.ok === false)
+    return 'Check that the service listens on ${port}, and the URLs in app.ready and app.trigger.';
+  if (triggered?.ok === false)
+    return 'Check the URL and method of app.trigger, and the output of the service.';
+  const untriggered =
+    mode === 'service' && trigger === undefined
+      ? 'If the service acts on request, set app.trigger. '
+      : '';
+  return gate.trace.exchanges.some(({ channel }) => channel === lockChannel)
+    ? `${untriggered}Check that "setup" gives the program work to do, and set lock.name.`
+    : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env.`;
 }
 
 /** @throws {Inconclusive} */

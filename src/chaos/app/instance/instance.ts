@@ -73,7 +73,7 @@ export class Instance {
 
   /** Kills the program and saves its output. @param folder relative to the run folder */
   async stop(folder: string): Promise<InstanceReport> {
-    const ended = this.program.ended ?? 'stopped by fencepost';
+    const ended = (this.program.ended ??= 'stopped by fencepost');
     this.gate.close();
     this.#stop.abort();
     await this.program.kill();

@@ -64,7 +64,7 @@ export class Program {
       .on('error', (error) => (this.ended = `cannot start "${executable}": ${systemReason(error)}`))
       .on('exit', (code, signal) => {
         this.exitCode = code ?? undefined;
-        this.ended = code === null ? `signal ${signal ?? ''}` : `exit code ${code}`;
+        this.ended ??= code === null ? `signal ${signal ?? ''}` : `exit code ${code}`;
       })
       .on('close', () => (this.closed = true));
     this.#journalEntry = this.#journal();

@@ -28,6 +28,7 @@ function read(text: string) {
 
 it.each([
   ['db.url', 'bd.url', 5, 15],
+  ['"${db.url}"', '${db.url}', 5, 15],
   ['db.url', 'env.UNSET', 5, 15],
   ['env: { URL', 'trigger: { http', 5, 3],
   ['redis', 'redlock', 6, 17],
