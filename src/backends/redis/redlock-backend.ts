@@ -4,7 +4,7 @@ import { ConventionSet } from '../../conventions/convention-set.ts';
 import { redisConventions } from '../../conventions/redis-index.ts';
 import { FencepostError, Interrupted } from '../../domain/errors.ts';
 import type { FenceRecord } from '../../domain/fence.ts';
-import { unknown, valueOf, type Known } from '../../domain/known.ts';
+import { unknown, type Known } from '../../domain/known.ts';
 import type { RenewalSample } from '../../domain/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../domain/lock.ts';
 import type { Probe } from '../../domain/probe.ts';
@@ -46,11 +46,9 @@ import { joinProbes, refuseTwice, withUnproven, type AnsweringServer } from './r
 import { releaseLock } from './release.ts';
 import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from './sample.ts';
-import { readServerFacts, toServerView } from './server-view.ts';
-import { type SnapshotContext, ownersOf } from './snapshot.ts';
+import type { SnapshotContext } from './snapshot.ts';
 import { majorityOf } from './redlock-votes.ts';
-import { readCopies, readCopy, type Source } from './redlock-read.ts';
-import { readIdentity } from './identity.ts';
+import { readCopies, type Source, contextOf, hasOwner, type Member } from './redlock-read.ts';
 import type { Text } from '../../domain/text.ts';
 import { preflightRelease } from './preflight.ts';
 import { noteOtherDatabases } from './databases.ts';
@@ -58,13 +56,6 @@ import { noteOtherDatabases } from './databases.ts';
 /** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
 export function openRedlockBackend(target: Target, options: BackendOptions): Promise<Backend> {
   return Promise.resolve(new RedlockBackend(target, options));
-}
-
-/** One of the servers. */
-interface Member {
-  readonly endpoint: string;
-  readonly connection: RedisConnection;
-  readonly reader: RecordReader;
 }
 
 /** Locks of a page that are looked up on the other servers at once. */
@@ -325,30 +316,17 @@ class RedlockBackend implements Backend {
           const result = grant && (await releaseLock(world, grantOn(seen, grant), how, signal));
           if (result !== undefined && result.outcome !== 'changed-hands')
             return { endpoint, result };
-          return untouched(endpoint, result, await this.#hasOwner(member, seen, signal));
+          return untouched(
+            endpoint,
+            result,
+            await hasOwner(member, this.#conventions, seen, signal),
+          );
         } catch (error) {
           return unreached(endpoint, error);
         }
       }),
     );
     return joinOutcomes({ nodes, grants }, outcomes);
-  }
-
-  /** Whether the selected owner has a copy on this server now. */
-  async #hasOwner(member: Member, seen: LockSnapshot, signal: AbortSignal): Promise<boolean> {
-    const { endpoint, connection: sender, reader } = member;
-    const conventions = this.#conventions;
-    const planned = firstGrant(seen)[0]?.identity;
-    if (planned === undefined) return false;
-    const { key } = readIdentity(planned.record, conventions).record;
-    const world = { sender, reader, conventions, context: await contextOf(member, signal), signal };
-    const { view, error } = await readCopy({ endpoint, world }, { ...seen.ref, key });
-    if (error !== undefined) throw error;
-    if (view.kind !== 'has') return false;
-    const owner = seen.ref.holder ?? ownersOf(seen)[0];
-    return owner === undefined
-      ? view.lock.identity?.expect === planned.expect
-      : ownersOf(view.lock).includes(owner);
   }
 
   async preflight(...[seen, how, signal]: Parameters<Backend['preflight']>): Promise<Preflight> {
@@ -383,15 +361,6 @@ class RedlockBackend implements Backend {
   #each<T>(ask: (member: Member, index: number) => Promise<T>): Promise<(T | FencepostError)[]> {
     return Promise.all(this.#members.map((member, index) => ask(member, index).catch(tolerated)));
   }
-}
-
-async function contextOf({ connection }: Member, signal: AbortSignal): Promise<SnapshotContext> {
-  const facts = await readServerFacts(connection, { signal });
-  return {
-    database: connection.database,
-    runId: valueOf(facts.runId),
-    server: toServerView(connection, facts),
-  };
 }
 
 function answering(contexts: readonly (SnapshotContext | FencepostError)[]): AnsweringServer[] {

@@ -1,11 +1,24 @@
 /** Reads one lock on every server of a Redlock, in the same way as on a single server. */
 import { FencepostError, UsageError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
-import type { LockRef } from '../../domain/lock.ts';
+import type { LockRef, LockSnapshot } from '../../domain/lock.ts';
 import { tolerated } from './errors.ts';
 import { findLock, type Found, type InspectWorld } from './inspect.ts';
 import type { NodeView } from './redlock-view.ts';
-import { toSnapshot } from './snapshot.ts';
+import { toSnapshot, ownersOf, type SnapshotContext } from './snapshot.ts';
+import type { RedisConnection } from './connection.ts';
+import type { RecordReader } from './reader.ts';
+import type { RedisConventions } from './recognise.ts';
+import { firstGrant } from './redlock-release.ts';
+import { readIdentity } from './identity.ts';
+import { readServerFacts, toServerView } from './server-view.ts';
+
+/** One of the servers. */
+export interface Member {
+  readonly endpoint: string;
+  readonly connection: RedisConnection;
+  readonly reader: RecordReader;
+}
 
 /** A server, or the reason why it cannot be read. */
 export interface Source {
@@ -37,7 +50,7 @@ export async function readCopies(
     : readCopies(sources, { ...ref, key: keys.has(ref.name) ? ref.name : first });
 }
 
-export async function readCopy({ endpoint, world }: Source, ref: LockRef): Promise<Reading> {
+async function readCopy({ endpoint, world }: Source, ref: LockRef): Promise<Reading> {
   try {
     if (world instanceof FencepostError) throw world;
     const found = await findLock(world, ref);
@@ -52,4 +65,37 @@ export async function readCopy({ endpoint, world }: Source, ref: LockRef): Promi
     const error = tolerated(caught);
     return { view: { kind: 'unread', endpoint, why: error.message }, error };
   }
+}
+
+/** Whether the selected owner has a copy on this server now. */
+export async function hasOwner(
+  member: Member,
+  conventions: RedisConventions,
+  seen: LockSnapshot,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { endpoint, connection: sender, reader } = member;
+  const planned = firstGrant(seen)[0]?.identity;
+  if (planned === undefined) return false;
+  const { key } = readIdentity(planned.record, conventions).record;
+  const world = { sender, reader, conventions, context: await contextOf(member, signal), signal };
+  const { view, error } = await readCopy({ endpoint, world }, { ...seen.ref, key });
+  if (error !== undefined) throw error;
+  if (view.kind !== 'has') return false;
+  const owner = seen.ref.holder ?? ownersOf(seen)[0];
+  return owner === undefined
+    ? view.lock.identity?.expect === planned.expect
+    : ownersOf(view.lock).includes(owner);
+}
+
+export async function contextOf(
+  { connection }: Member,
+  signal: AbortSignal,
+): Promise<SnapshotContext> {
+  const facts = await readServerFacts(connection, { signal });
+  return {
+    database: connection.database,
+    runId: valueOf(facts.runId),
+    server: toServerView(connection, facts),
+  };
 }
