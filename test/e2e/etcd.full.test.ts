@@ -266,14 +266,14 @@ describe('with users', () => {
     plain.close();
   });
 
-  test('a prefix is listed, everything is refused with that prefix named, and no password is shown', async () => {
+  test('the readable prefix is listed, the rest is reported as refused, and no password is shown', async () => {
     const target = secured.target.replace('etcd://', 'etcd://op@');
     const listing = (password: string, ...args: readonly string[]): Promise<Ran> =>
       fencepost(['ls', '--target', target, ...args], { FENCEPOST_PASSWORD: password });
     const some = await listing('s3cretpw', '/locks/*');
     expect([some.code, some.stdout]).toEqual([0, expect.stringContaining(name)]);
     const everything = await listing('s3cretpw');
-    expect([everything.code, everything.stdout]).toEqual([4, '']);
+    expect([everything.code, everything.stdout]).toEqual([4, expect.stringContaining(name)]);
     expect(everything.stderr).toContain('may not read the whole range (every key)');
     expect(everything.stderr).toContain('fencepost ls "/locks/*"');
     const wrong = await listing('wr0ngpw', '/locks/*');

@@ -53,7 +53,7 @@ export async function checkReleases(backend: Backend, subject: Subject): Promise
     seed: 1861 + subject.convention.length,
     numRuns: 14,
     examples,
-    unbiased: true,
+    plugins: [fc.unbiased()],
   });
 }
 

@@ -128,7 +128,7 @@ export function cleanProperty(target: () => string, raw: () => Raw): void {
     const property = fc.asyncProperty(cases, (one) =>
       checkClean(backend, raw(), `queue:${(id += 1)}`, one),
     );
-    await fc.assert(property, { seed: 1861, numRuns: 40, unbiased: true });
+    await fc.assert(property, { seed: 1861, numRuns: 40, plugins: [fc.unbiased()] });
   });
 }
 

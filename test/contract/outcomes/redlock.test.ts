@@ -63,7 +63,7 @@ test('for any distribution of owners, only the selected one is released', async 
       expect(await values()).toEqual(before.map((one) => (one === meant ? null : one)));
     },
   );
-  await fc.assert(property, { seed: 1861, numRuns: 40, unbiased: true });
+  await fc.assert(property, { seed: 1861, numRuns: 40, plugins: [fc.unbiased()] });
 });
 
 test('an owner counts once', async () => {
