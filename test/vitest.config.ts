@@ -1,10 +1,24 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const unit = 'test/unit/**/*.test.ts';
 const race = 'test/contract/**/*race.test.ts';
 const full = 'test/**/*.full.test.ts';
 const soak = 'test/soak/**/*.test.ts';
+/** Each of these runs dozens of scenarios with short leases, and needs the machine to itself. */
+const serial = 'test/e2e/{scenarios,documents}.full.test.ts';
+
+const slowFiles =
+  /faults|protocol-|-backend|topolog|deployments|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
+
+/** Starts slow files first, so that none runs alone at the end. Vitest itself sorts by file size. */
+class SlowFilesFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (slowFiles.test(moduleId) ? 0 : 1);
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+  }
+}
 
 type ProjectOptions = NonNullable<TestProjectInlineConfiguration['test']>;
 
@@ -21,7 +35,8 @@ const projects: readonly ProjectOptions[] = [
   },
   { name: 'race', include: [race] },
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
-  { name: 'full', include: [full], exclude: [soak], testTimeout: 300_000 },
+  { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000 },
+  { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 1 },
   { name: 'soak', include: [soak], testTimeout: 1_800_000, maxWorkers: 1 },
 ];
 
@@ -30,6 +45,7 @@ export default defineConfig({
     root: fileURLToPath(new URL('..', import.meta.url)),
     globalSetup: ['test/helpers/global-setup.ts'],
     maxWorkers: 3,
+    sequence: { sequencer: SlowFilesFirst },
     testTimeout: 120_000,
     hookTimeout: 120_000,
     projects: projects.map((options, index) => ({
