@@ -41,9 +41,7 @@ const preserveModuleUrls = {
 /** Dependencies stay in node_modules, where users can audit, override and update them. */
 function externalPackages() {
   const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
-  return Object.keys(dependencies)
-
-    .map((name) => new RegExp(`^${name}(?:/|$)`));
+  return Object.keys(dependencies).map((name) => new RegExp(`^${name}(?:/|$)`));
 }
 
 /** @param {string[]} sourceFiles every file in src/, relative to the working directory */

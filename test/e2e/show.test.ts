@@ -22,7 +22,7 @@ beforeAll(async () => {
     ['SET', 'sku:12', '{"price":3}', 'PX', '600000'],
     ['RPUSH', 'queue:mail', 'a', 'b'],
     ['HSET', 'invoice:close', '7d1b2c3d-0000-4000-8000-1234567890ab:31', '2'],
-    ['PEXPIRE', 'invoice:close', '120000'],
+    ['PEXPIRE', 'invoice:close', '900000'],
   );
 });
 

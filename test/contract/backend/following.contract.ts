@@ -9,12 +9,15 @@ import { gate, type Gate } from '../../helpers/tcp.ts';
 import { until } from '../../helpers/until.ts';
 import { everyLock, type World } from './subject.ts';
 
+/** A watch polls less often the longer a listing takes, so it must not list other tests' locks. */
+const followedPrefix = 'followed-lock';
+
 /** Registers this part. */
 export function describeFollowing(world: World): void {
   describe('following', () => {
     test('a lock that comes, changes hands and goes is told, each in its turn', async () => {
-      await following(world.backend, async ({ told }) => {
-        const name = world.fresh();
+      await following(world, async ({ told }) => {
+        const name = world.fresh(followedPrefix);
         const first = await world.seeder.take(name, 'owner-1', 30_000);
         await told(name, 'taken');
         const second = await world.seeder.steal(first, 'owner-2', 30_000);
@@ -26,9 +29,9 @@ export function describeFollowing(world: World): void {
     });
 
     test('a lock that was there before is seen, and its renewal is told where leases have one', async () => {
-      const name = world.fresh();
+      const name = world.fresh(followedPrefix);
       const grant = await world.seeder.take(name, 'owner-1', 30_000);
-      await following(world.backend, async ({ told, changes }) => {
+      await following(world, async ({ told, changes }) => {
         await told(name, 'seen');
         if (world.facts.lease === 'session') {
           await world.seeder.renew(grant);
@@ -45,7 +48,7 @@ export function describeFollowing(world: World): void {
     });
 
     test('time in which the target was away is told, with the sum of what happened', async () => {
-      const name = world.fresh();
+      const name = world.fresh(followedPrefix);
       const first = await world.seeder.take(name, 'owner-1', 60_000);
       const ways: Gate[] = [];
       const backend = await openThrough(world, async (port) => {
@@ -56,7 +59,7 @@ export function describeFollowing(world: World): void {
       const troubles: (string | undefined)[] = [];
       try {
         await following(
-          backend,
+          { subject: world.subject, backend },
           async ({ told, gaps }) => {
             await told(name, 'seen');
             for (const way of ways) way.shut();
@@ -88,7 +91,7 @@ export function describeFollowing(world: World): void {
       let said = 0;
       const pattern = world.subject.pattern('limit-lock');
       await following(
-        world.backend,
+        world,
         async ({ locks }) => {
           await until('two are seen', () => locks() === 2);
           await until('the limit is said', () => said > 0);
@@ -110,12 +113,13 @@ interface Followed {
 
 /** Follows for as long as `use` takes. */
 async function following(
-  backend: Backend,
+  { subject, backend }: Pick<World, 'subject' | 'backend'>,
   use: (followed: Followed) => Promise<void>,
   more: Partial<FollowOptions> = {},
 ): Promise<void> {
   const end = new AbortController();
-  const options: FollowOptions = { ...followDefaults, everyMs: 300, query: everyLock, ...more };
+  const query = { ...everyLock, pattern: subject.pattern(followedPrefix) };
+  const options: FollowOptions = { ...followDefaults, everyMs: 300, query, ...more };
   const changes: LockChange[] = [];
   const gaps: unknown[] = [];
   let locks = -1;
