@@ -10,7 +10,7 @@ const soak = 'test/soak/**/*.test.ts';
 const serial = 'test/e2e/{scenarios,documents}.full.test.ts';
 
 const slowFiles =
-  /faults|protocol-|-backend|topolog|deployments|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
+  /faults|liveness|protocol-|-backend|topolog|deployments|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
 
 /** Starts slow files first, so that none runs alone at the end. Vitest itself sorts by file size. */
 class SlowFilesFirst extends BaseSequencer {

@@ -101,8 +101,10 @@ describe('a recording', () => {
     file = join(folder, 'locks.jsonl');
     const recorder = await Recorder.open(file, { tool: 'test', targets: [redis.target] });
     const owner = '9f31c0a7d2e84b5fa1c6';
+    // Grants are sorted by time, and two polls never end in the same millisecond.
+    const earlier = new Date(Date.now() - 200).toISOString();
     const changes = [
-      seen({ kind: 'seen', state: 'held', owners: ['before'], fence: undefined }),
+      seen({ at: earlier, kind: 'seen', state: 'held', owners: ['before'], fence: undefined }),
       seen({ kind: 'handed-over', oldOwner: 'before', owner, ended: 'before-its-lease' }),
       seen({ kind: 'renewed', ttlMs: 30_000, lowestTtlMs: 4000, everyMs: undefined }),
     ];

@@ -9,7 +9,6 @@ test.each([
   [['ls', '--target', 'ADDR,password=s3cretpw,ssl=False']],
   [['ls', '--target', 'redis://ADDR,password=s3cretpw,ssl=False']],
   [['ls', '--target', 'redis://ADDR,password=a@s3cretpw,ssl=False']],
-  [['ls', 'redis://:s3cretpw@ADDR', '--target', 'redis://ADDR']],
   [['history', 'redis://:s3cretpw@ADDR', '--target', 'redis://ADDR', '-o', 'json']],
   [['audit', '--check', 'redis://:s3cretpw,x@ADDR', '--target', 'redis://ADDR']],
   [['check', 'redis-cli -a s3cretpw']],
@@ -19,6 +18,13 @@ test.each([
   const address = new URL(redis.target).host;
   const { stdout, stderr } = await fencepost(args.map((arg) => arg.replace('ADDR', address)));
   expect(stdout + stderr).toContain('***');
+  expect(stdout + stderr).not.toMatch(/s3cretpw/i);
+});
+
+test('a URL given as a pattern is rejected without printing the password', async () => {
+  const url = redis.target.replace('://', '://:s3cretpw@');
+  const { stdout, stderr, code } = await fencepost(['ls', url, '--target', redis.target]);
+  expect(code).toBe(2);
   expect(stdout + stderr).not.toMatch(/s3cretpw/i);
 });
 

@@ -7,7 +7,7 @@ import { followDefaults, type FollowOptions } from '../../../src/watch/follow.ts
 import { watchLocks } from '../../../src/watch/watch-locks.ts';
 import { gate, type Gate } from '../../helpers/tcp.ts';
 import { until } from '../../helpers/until.ts';
-import { everyLock, type World } from './subject.ts';
+import { collect, everyLock, type World } from './subject.ts';
 
 /** A watch polls less often the longer a listing takes, so it must not list other tests' locks. */
 const followedPrefix = 'followed-lock';
@@ -120,6 +120,8 @@ async function following(
   const end = new AbortController();
   const query = { ...everyLock, pattern: subject.pattern(followedPrefix) };
   const options: FollowOptions = { ...followDefaults, everyMs: 300, query, ...more };
+  // Connect first, so that the time to connect does not lengthen the poll interval.
+  await collect(backend.list(query, end.signal).locks);
   const changes: LockChange[] = [];
   const gaps: unknown[] = [];
   let locks = -1;
