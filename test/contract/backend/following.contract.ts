@@ -11,6 +11,8 @@ import { collect, everyLock, type World } from './subject.ts';
 
 /** A watch polls less often the longer a listing takes, so it must not list other tests' locks. */
 const followedPrefix = 'followed-lock';
+/** Longer than the test timeout: no lock expires while a slow poll is due. */
+const leaseMs = 180_000;
 
 /** Registers this part. */
 export function describeFollowing(world: World): void {
@@ -18,9 +20,9 @@ export function describeFollowing(world: World): void {
     test('a lock that comes, changes hands and goes is told, each in its turn', async () => {
       await following(world, async ({ told }) => {
         const name = world.fresh(followedPrefix);
-        const first = await world.seeder.take(name, 'owner-1', 30_000);
+        const first = await world.seeder.take(name, 'owner-1', leaseMs);
         await told(name, 'taken');
-        const second = await world.seeder.steal(first, 'owner-2', 30_000);
+        const second = await world.seeder.steal(first, 'owner-2', leaseMs);
         const change = await told(name, 'handed-over');
         expect(change).toMatchObject({ oldOwner: first.owner, owner: second.owner });
         await world.seeder.end(second);
@@ -30,7 +32,7 @@ export function describeFollowing(world: World): void {
 
     test('a lock that was there before is seen, and its renewal is told where leases have one', async () => {
       const name = world.fresh(followedPrefix);
-      const grant = await world.seeder.take(name, 'owner-1', 30_000);
+      const grant = await world.seeder.take(name, 'owner-1', leaseMs);
       await following(world, async ({ told, changes }) => {
         await told(name, 'seen');
         if (world.facts.lease === 'session') {
@@ -49,7 +51,7 @@ export function describeFollowing(world: World): void {
 
     test('time in which the target was away is told, with the sum of what happened', async () => {
       const name = world.fresh(followedPrefix);
-      const first = await world.seeder.take(name, 'owner-1', 60_000);
+      const first = await world.seeder.take(name, 'owner-1', leaseMs);
       const ways: Gate[] = [];
       const backend = await openThrough(world, async (port) => {
         const way = await gate(port);
@@ -64,7 +66,7 @@ export function describeFollowing(world: World): void {
             await told(name, 'seen');
             for (const way of ways) way.shut();
             await until('the loss is told', () => troubles.at(-1) !== undefined, 30_000);
-            const second = await world.seeder.steal(first, 'owner-2', 60_000);
+            const second = await world.seeder.steal(first, 'owner-2', leaseMs);
             for (const way of ways) way.open();
             expect(await told(name, 'handed-over')).toMatchObject({ afterGap: true });
             expect(gaps()).toHaveLength(1);
@@ -86,7 +88,7 @@ export function describeFollowing(world: World): void {
     test('no more locks than the limit are followed, and that is said', async () => {
       const grants = [];
       for (const word of ['limit-lock', 'limit-lock', 'limit-lock']) {
-        grants.push(await world.seeder.take(world.fresh(word), 'owner-1', 30_000));
+        grants.push(await world.seeder.take(world.fresh(word), 'owner-1', leaseMs));
       }
       let said = 0;
       const pattern = world.subject.pattern('limit-lock');
@@ -143,7 +145,7 @@ async function following(
         until(
           `"${kind}" is told of ${name}`,
           () => of(name).find((one) => one.kind === kind),
-          30_000,
+          90_000,
         ),
       changes: of,
       gaps: () => gaps,
