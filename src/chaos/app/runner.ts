@@ -88,7 +88,10 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
 
 /** Rethrows an error that is not a result of the test. */
 function problemOf(error: unknown, { told }: EarlyEnd, { baseline }: TestState): AppProblem {
-  if (told !== undefined) return { code: 'not-finished', message: told.problem };
+  if (told !== undefined) {
+    const cause = told.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
+    return { code: 'not-finished', message: `the test ${cause}` };
+  }
   if (error instanceof Inconclusive) return error.problem;
   if (
     baseline !== undefined &&

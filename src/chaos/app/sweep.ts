@@ -110,7 +110,12 @@ export class Sweep {
       this.#context.onProgress(
         `${noun} ${index + 1}/${plans.length}: ${pointText(plan.point)}${heldAt}`,
       );
-      const result = await this.#runOne(plan);
+      const result = await this.#runOne(plan).catch((error: unknown) => {
+        this.notCovered.push(
+          `${amount(plans.length - index, noun)} not run (the test ended early).`,
+        );
+        throw error;
+      });
       results.push(result);
       this.trials.push(result.report);
     }

@@ -256,7 +256,7 @@ class Trial {
       );
     }
     if (pair !== undefined && b.gate.held === undefined)
-      return { outcome: 'not-reached', note: 'B took another path' };
+      return { outcome: 'not-reached', note: 'B did not send its request in the trial' };
     const lost = [a.gate, b.gate].find((gate) => gate.held !== undefined && !gate.delivered)?.held;
     if (lost === undefined) return { outcome: 'passed' };
     // ZooKeeper always closes the connection of an expired session.
