@@ -145,7 +145,11 @@ class BaselineRuns {
       if (execution.tracker.heldBy('A').length === 0) {
         const second = await this.#start(execution, 'B', 0);
         await execution.finish();
-        if (hasCrashed(second) && second.gate.trace.exchanges.length === 0) throw crashed(second);
+        // A job may exit with an error because it found no work.
+        const looked =
+          this.#context.file.app.mode === 'job' && second.gate.trace.exchanges.length > 0;
+        if (hasCrashed(second) && !looked && execution.tracker.grantsOf('B').length === 0)
+          throw crashed(second);
       }
       const faultFree = execution.exchanges;
       const violations = await checkFinalState(this.#context, execution, faultFree);

@@ -236,7 +236,7 @@ class Trial {
     if (this.#blocked === databaseLock)
       return { outcome: 'not-reached', note: 'B was blocked before it took the lock' };
     if (exchanges.length > 0 && !tried)
-      return { outcome: 'not-reached', note: 'B did not request the lock' };
+      return { outcome: 'not-reached', note: `B did not request the lock (${b.summary})` };
     throw new Inconclusive(
       'no-takeover',
       `no takeover: B did not acquire the lock after A's lease ended (${b.summary})`,

@@ -13,7 +13,7 @@ import type {
 } from '../../proxy/wire.ts';
 
 const controlCommands =
-  /^(?:auth|hello|client|select|ping|quit|reset|script|command|multi|discard|unwatch)$/;
+  /^(?:auth|hello|info|client|select|ping|quit|reset|script|command|multi|discard|unwatch)$/;
 const subscription = /^[ps]?(?:un)?subscribe$/;
 const pushMessage = /^\*\d\r\n\$\d+\r\n[ps]?(?:message|(?:un)?subscribe)\r\n/;
 const scriptCall = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
@@ -106,7 +106,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
 }
 
 function isRead(command: string): boolean {
-  return hasFlag(command, 'readonly') || /^(?:info|time|echo|role|watch|pubsub)$/.test(command);
+  return hasFlag(command, 'readonly') || /^(?:time|echo|role|watch|pubsub)$/.test(command);
 }
 
 /** EVAL and EVALSHA of one script get the same label. */

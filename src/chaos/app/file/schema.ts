@@ -1,8 +1,13 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
 import { z } from 'zod';
+import { stringToText } from '../../../domain/text.ts';
 import { waitShape } from '../../../files/shapes.ts';
 
-const name = z.string().regex(/^[a-z\d][\w.-]{0,60}$/i, 'use letters, digits, "-", "_" and "."');
+const name = z
+  .string()
+  .min(1)
+  .max(100)
+  .transform((value): string => stringToText(value));
 const text = z.string().min(1);
 const scalar = z
   .union([z.string(), z.number(), z.boolean()], 'write a string, number or boolean')

@@ -55,6 +55,10 @@ it('accepts a byte order mark, CRLF, a quoted version and an empty section', () 
   expect(read(text)).toMatchObject({ name: 'orders', setup: [] });
 });
 
+it('accepts any name, and escapes its control characters', () => {
+  expect(read(valid.replace('orders', '"订单 job\\e"')).name).toBe('订单 job\\x1b');
+});
+
 it.each(['${db.url}', '"${db.url}"', "'${db.url}'"])(
   'passes %s to a shell line as text',
   (word) => {
