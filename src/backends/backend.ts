@@ -55,7 +55,7 @@ export interface ListTally {
   hidden: number;
   /** Names of some of the others that match a lock pattern: locks in a layout that is not known? */
   alike?: Text[];
-  /** Others whose names say nothing, but which are held as a lock is: by a random token, lease or session. */
+  /** Other records that may be locks: they have a random token, lease or session, but no lock name. */
   perhaps?: Perhaps;
   /** The key ranges to which `readableOnly` limited the listing. */
   ranges?: readonly string[];

@@ -11,6 +11,9 @@ import { ObservationFailed } from '../domain/liveness.ts';
 /** The longest window that `auto` chooses. */
 export const autoLimitMs = 20_000;
 
+/** Covers a TTL that is rounded down and a server that removes expired leases periodically. */
+const expiryMarginMs = 2000;
+
 type Ending = Pick<RenewalSample, 'outcome' | 'note'>;
 
 export interface LeaseReading {
@@ -28,6 +31,8 @@ export interface LeaseSource {
   readonly inspected: { readonly maxTtlMs: number; readonly epoch: string | undefined };
   /** Allowance for rounding and clock slew. */
   readonly toleranceMs: number;
+  /** A record can expire on a replica while it is still renewed on the primary. */
+  readonly isReplica?: boolean;
   readonly minWindowMs: number;
   readonly minIntervalMs: number;
   /** See `RenewalSample.neededMs`. */
@@ -54,8 +59,7 @@ export async function sampleTtl(
   const startMs = performance.now();
   const ttlMs = first.observation.ttlMs ?? 0;
   const neededMs = source.neededMs(ttlMs);
-  // With an unknown schedule, look for a renewal but stop while the lock still exists.
-  const autoMs = Math.min(autoLimitMs, valueOf(neededMs) ?? (ttlMs * 2) / 3);
+  const autoMs = Math.min(autoLimitMs, valueOf(neededMs) ?? unscheduledWindowMs(source, ttlMs));
   const totalMs = Math.max(source.minWindowMs, forMs === 'auto' ? autoMs : forMs);
   const intervalMs = Math.min(1000, Math.max(source.minIntervalMs, totalMs / 40));
   let windowMs = 0;
@@ -77,6 +81,14 @@ export async function sampleTtl(
   }
 }
 
+/**
+ * With an unknown schedule, a renewal can come at any time, so the window includes the expiry.
+ * On a replica it ends earlier, because an expiry there does not show that the lock is free.
+ */
+function unscheduledWindowMs({ isReplica }: LeaseSource, ttlMs: number): number {
+  return isReplica === true ? Math.max(ttlMs / 2, ttlMs - 1000) : ttlMs + expiryMarginMs;
+}
+
 class Readings {
   readonly #toleranceMs: number;
   readonly #observations: LeaseObservation[] = [];
@@ -93,10 +105,11 @@ class Readings {
   }
 
   add(next: LeaseReading): void {
-    const { epoch } = next.observation;
+    const { epoch, ttlMs = 0 } = next.observation;
     this.#observations.push(next.observation);
     this.#epoch ??= epoch;
-    const moved = next.earliestDeadlineMs > this.#deadlineMs + this.#toleranceMs;
+    // etcd keeps reporting a TTL of 0 between the expiry of a lease and its revocation.
+    const moved = ttlMs > 0 && next.earliestDeadlineMs > this.#deadlineMs + this.#toleranceMs;
     if (epoch !== this.#epoch) {
       this.discard(
         `the server restarted or the leader changed (${this.#epoch ?? '?'} → ${epoch ?? '?'}), so TTLs cannot be compared`,
@@ -135,7 +148,8 @@ class Readings {
       const then = end === undefined ? '' : `; then ${end.note}`;
       return { outcome: 'renewed', note: `renewed ${times} in ${window}${then}` };
     }
-    const ttl = (at: number): string => formatDuration(this.#observations.at(at)?.ttlMs ?? 0);
+    const ttl = (at: number): string =>
+      formatDuration(Math.max(0, this.#observations.at(at)?.ttlMs ?? 0));
     const note = `TTL fell from ${ttl(0)} to ${ttl(-1)} without a renewal in ${window}`;
     return end ?? { outcome: 'not-renewed', note };
   }

@@ -59,6 +59,24 @@ export interface LockNote {
   readonly text: string;
 }
 
+/** Marks a record that only `--all` lists: a low-confidence match without a lock name. */
+const maybeDataNote: LockNote = {
+  code: 'maybe-data',
+  severity: 'info',
+  text: 'may be application data',
+};
+
+export function markMaybeData(lock: LockSnapshot): LockSnapshot {
+  return { ...lock, notes: [maybeDataNote, ...lock.notes] };
+}
+
+/** Whether a listed record is not counted as a lock. */
+export function isOtherRecord({ recognition, notes }: LockSnapshot): boolean {
+  return (
+    recognition.convention === unrecognised || notes.some(({ code }) => code === maybeDataNote.code)
+  );
+}
+
 /** Which server answered. Shown with every answer. */
 export interface ServerView {
   readonly endpoint: string;

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Backend } from '../backends/backend.ts';
 import { formatDuration } from '../domain/duration.ts';
 import { GuardRefused, LockChanged } from '../domain/errors.ts';
+import type { Lease } from '../domain/lease.ts';
 import type { LockDetail, LockRef } from '../domain/lock.ts';
 import { valueOf } from '../domain/known.ts';
 import { watchedLease } from '../domain/lock-now.ts';
@@ -37,7 +38,8 @@ export async function waitForExpiry(
   requireExpected(request, first);
   const startedAt = performance.now();
   const lease = watchedLease({ ...first, ref });
-  if (lease.kind !== 'ttl') throw stillHeld(first, 'its lease does not end by itself');
+  if (lease.kind !== 'ttl') throw stillHeld(first, lease);
+  let latest: Lease = lease;
   const deadlineAt = startedAt + lease.ttlMs + marginMs;
   while (performance.now() < deadlineAt) {
     onProgress(Math.max(0, startedAt + lease.ttlMs - performance.now()));
@@ -46,11 +48,16 @@ export async function waitForExpiry(
     if (now === undefined || hasEnded(first, now, ref)) {
       return {
         waitedMs: performance.now() - startedAt,
-        now: now?.identity?.expect ?? now?.state ?? 'free',
+        now: grantOrState(now),
       };
     }
+    latest = watchedLease({ ...now, ref });
   }
-  throw stillHeld(first, `it was renewed: still held after ${formatDuration(lease.ttlMs)}`);
+  throw stillHeld(first, latest);
+}
+
+function grantOrState(lock: LockDetail | undefined): string {
+  return lock?.identity?.expect ?? lock?.state ?? 'free';
 }
 
 /** A new hold count or an additional reader changes the record, but does not end the grant. */
@@ -73,10 +80,33 @@ function isNewGrant(first: LockDetail, now: LockDetail): boolean {
   return first.fence.token !== now.fence.token && !reentered;
 }
 
-function stillHeld(lock: LockDetail, why: string): GuardRefused {
-  return new GuardRefused(`"${lock.ref.name}" will not free itself: ${why}`, {
+function stillHeld(lock: LockDetail, lease: Lease): GuardRefused {
+  const { why, next } = explainStillHeld(lease);
+  return new GuardRefused(`"${lock.ref.name}" is still held: ${why}`, {
     code: 'still-held',
-    hint: 'nothing was deleted; plan a release without --wait-expiry',
+    hint: `nothing was deleted; ${next}`,
     definite: true,
   });
+}
+
+function explainStillHeld(lease: Lease): { why: string; next: string } {
+  const check = 'check whether the holder is alive with `fencepost show`';
+  switch (lease.kind) {
+    case 'ttl':
+      return lease.ttlMs > 0
+        ? {
+            why: `its lease was extended and has ${formatDuration(lease.ttlMs)} left`,
+            next: 'the holder is probably alive: let it finish, or stop its process and run this command again',
+          }
+        : { why: 'its lease has run out, but the record has not been removed', next: check };
+    case 'session':
+      return { why: 'it has no TTL and lasts as long as its session', next: check };
+    case 'unknown':
+      return { why: `its expiry is unknown: ${lease.reason}`, next: check };
+    case 'never':
+      return {
+        why: 'it has no TTL and will not free itself',
+        next: 'if the holder has stopped, plan a release without --wait-expiry',
+      };
+  }
 }

@@ -129,7 +129,7 @@ export interface ListSummary {
   readonly needAttention: number;
   readonly read: number;
   readonly others: number;
-  /** Of the others, those that are held as a lock is; the names of a few. */
+  /** Of the others, those that may be locks; the names of a few. */
   readonly perhaps: { readonly count: number; readonly names: readonly Text[] };
   readonly hidden: number;
   readonly holes: readonly string[];
@@ -188,9 +188,9 @@ function perhapsWords({ perhaps: { count, names } }: ListSummary): readonly stri
   if (count === 0) return [];
   const shown = names.slice(0, 3);
   const more = count > shown.length ? ' …' : '';
-  const verb = count === 1 ? 'is' : 'are';
+  const what = count === 1 ? 'a lock' : 'locks';
   return [
-    `${amount(count, 'other record')} ${verb} held as a lock is, under no lock’s name: ${shown.join(', ')}${more} (--all lists them)`,
+    `${amount(count, 'other record')} may be ${what} or application data: ${shown.join(', ')}${more} (--all lists them)`,
   ];
 }
 

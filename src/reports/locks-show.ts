@@ -357,13 +357,13 @@ function nextLines(
   const orClean = clean.length === 0 ? [] : ['or clean what dead waiters left:', ...clean];
   if (freesItself !== undefined) {
     const left = formatDuration(freesItself.leftMs);
-    const wait = `it frees itself in ${left} if nobody renews it; wait for it instead of a release:`;
+    const wait = `the lock expires in ${left} unless it is renewed; to wait for the expiry:`;
     return [...introduced([wait], columns), `  ${freesItself.command}`, ...orClean];
   }
   const where = lock.server.replicaOf;
   if (where !== undefined) return [`Next: release it on the primary, ${where.primary}`];
   return [
-    ...introduced([...evidence, ...planning(liveness)], columns),
+    ...introduced([...evidence, ...planning(lock, liveness)], columns),
     `  ${releaseCommand}`,
     ...orClean,
   ];
@@ -373,8 +373,13 @@ const nameItsLayout =
   'if it is a lock, say in which layout: --convention ID; `fencepost conventions` lists them';
 
 /** A lock whose owner works is not stuck, and the plan is not the first thing to do about it. */
-function planning(liveness: Liveness | undefined): readonly string[] {
+function planning({ recognition }: LockDetail, liveness: Liveness | undefined): readonly string[] {
   const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
+  if (!lives && recognition.confidence === 'low' && !recognition.forced) {
+    return [
+      'this record may be application data; if it is a lock, plan its release (changes nothing yet):',
+    ];
+  }
   return lives
     ? [
         'let its owner finish, or stop it: it seems to live, and would work beside the next holder',

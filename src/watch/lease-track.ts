@@ -80,7 +80,8 @@ export function nextReading(
   const deadlineMs = reading.endedMs + reading.ttlMs;
   const fullMs = Math.max(before.fullMs, reading.ttlMs, reading.grantedMs ?? 0);
   const movedMs = deadlineMs - before.deadlineMs;
-  if (movedMs <= jitterMs(reading)) {
+  // etcd keeps reporting a TTL of 0 between the expiry of a lease and its revocation.
+  if (reading.ttlMs <= 0 || movedMs <= jitterMs(reading)) {
     const lowMs = Math.min(before.lowMs, reading.ttlMs);
     const earliest = Math.min(before.deadlineMs, deadlineMs);
     return warned({ ...before, deadlineMs: earliest, fullMs, lowMs }, reading);

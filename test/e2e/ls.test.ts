@@ -101,8 +101,25 @@ describe('what is a lock, and until when', () => {
     await redisDo(redis, ['DEL', 'nightly']);
     expect(stdout).not.toContain('nightly');
     expect(stderr).toMatch(
-      /^1 other record is held as a lock is, .*: nightly \(--all lists them\)$/m,
+      /^1 other record may be a lock or application data: nightly \(--all lists them\)$/m,
     );
+  });
+
+  test('possible data is not counted as a lock by --all, and release warns about it', async () => {
+    await redisDo(redis, ['SET', 'cart:42', '7d1b2c3d-0000-4000-8000-1234567890ab', 'EX', '900']);
+    const listed = await ls('cart:*', '--all');
+    const plan = await fencepost([
+      'release',
+      'cart:42',
+      '--observe',
+      'off',
+      '--target',
+      redis.target,
+    ]);
+    await redisDo(redis, ['DEL', 'cart:42']);
+    expect(listed.stdout).toMatch(/^cart:42 .*may be application data/m);
+    expect(listed.stderr).toMatch(/^no locks found .* 1 other record$/m);
+    expect(plan.stdout).toMatch(/REFUSED +format-recognised +may be application data/);
   });
 
   test('--pattern names the plain strings that are locks', async () => {

@@ -67,7 +67,7 @@ describe('a release plan', () => {
     const plan = await stage.release('lock:job', ...unwatched);
     clearInterval(refill);
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toMatch(/REFUSED +expires-soon +frees itself in/);
+    expect(plan.stdout).toMatch(/REFUSED +expires-soon +expires in \S+ unless it is renewed/);
     expect(plan.stdout).toContain('--wait-expiry');
   });
 
@@ -325,6 +325,17 @@ describe('waiting for the expiry instead', () => {
     expect(waited.code).toBe(0);
     expect(waited.stdout).toContain('ended by itself');
     expect(waited.stdout).toContain('nothing was deleted');
+  });
+
+  test('does not advise releasing a lock that is being renewed', async () => {
+    const renew = () => stage.raw.set('lock:job', token, 'PX', 3_000);
+    await renew();
+    const refill = setInterval(() => void renew(), 100);
+    const waited = await stage.release('lock:job', '--wait-expiry');
+    clearInterval(refill);
+    expect(waited.code).toBe(5);
+    expect(waited.stderr).toContain('let it finish');
+    expect(waited.stderr).not.toContain('release');
   });
 
   test('exits 5 for a lease that has no end', async () => {

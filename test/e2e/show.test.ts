@@ -49,15 +49,12 @@ describe('a lock in full', () => {
   });
 
   test('a lease that ends soon is waited for, and what is left of it is left now', async () => {
-    await redisDo(redis, ['SET', 'lock:short', 'f0f1f2f3f4f5', 'PX', '15000']);
-    const { stdout, stderr } = await show('lock:short');
-    expect(stderr).toMatch(
-      /^fencepost: watching the lease for a renewal, up to [0-9.]+s; --observe off skips it\n$/,
-    );
+    await redisDo(redis, ['SET', 'lock:short', 'f0f1f2f3f4f5', 'PX', '10000']);
+    const { stdout } = await show('lock:short', '--observe', '500ms');
     const [, ended = ''] = /TTL fell from \S+ to (\S+) without/.exec(stdout) ?? [];
     const left = /lease +(\S+) left/.exec(stdout)?.[1] ?? '';
     expect(parseDuration(left)).toBeLessThanOrEqual(parseDuration(ended));
-    expect(stdout).toContain(`Next: it frees itself in ${left} if nobody renews it; wait for it`);
+    expect(stdout).toContain(`Next: the lock expires in ${left} unless it is renewed`);
     const wait = `fencepost release lock:short --target ${redis.target} --wait-expiry`;
     expect(stdout.trimEnd().split('\n').at(-1)).toBe(`  ${wait}`);
     // The guard of a release gives the same advice.

@@ -5,7 +5,7 @@
 import type { LimitFunction } from 'p-limit';
 import { FencepostError } from '../../domain/errors.ts';
 import { globMatcher } from '../../domain/glob.ts';
-import type { LockRef, LockSnapshot } from '../../domain/lock.ts';
+import { markMaybeData, type LockRef, type LockSnapshot } from '../../domain/lock.ts';
 import { bytesToText, textToBytes, type Text, parseText } from '../../domain/text.ts';
 import type { EtcdLink } from '../../clients/etcd/link.ts';
 import type { EtcdKey, EtcdRecord } from '../../conventions/convention.ts';
@@ -182,6 +182,7 @@ const noStates: ReadonlyMap<bigint, LeaseState> = new Map();
 interface Candidate {
   readonly record: EtcdRecord;
   readonly recognised: Recognised | undefined;
+  readonly maybeData?: true;
 }
 
 /** Decides which records are listed, and counts the others. */
@@ -219,7 +220,7 @@ function chooser(
 
 /** A queue that nobody recognises is no queue: its keys are shown one by one. */
 function singly(record: EtcdRecord, recognised: Recognised | undefined): readonly Candidate[] {
-  if (recognised !== undefined) return [{ record, recognised }];
+  if (recognised !== undefined) return [{ record, recognised, maybeData: true }];
   return record.keys.map((key) => ({
     record: { system: 'etcd', name: key.key, keys: [key] },
     recognised: undefined,
@@ -235,6 +236,9 @@ async function* described(
     const batch = candidates.slice(at, at + batchSize);
     const holders = batch.flatMap(({ record }) => holderOf(record)?.lease ?? []);
     const states = (await leases?.read(holders)) ?? noStates;
-    yield batch.map(({ record, recognised }) => toSnapshot(context, record, recognised, states));
+    yield batch.map(({ record, recognised, maybeData }) => {
+      const lock = toSnapshot(context, record, recognised, states);
+      return maybeData === true ? markMaybeData(lock) : lock;
+    });
   }
 }

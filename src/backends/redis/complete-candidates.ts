@@ -9,6 +9,8 @@ import { withSiblings, type Incomplete } from './siblings.ts';
 export interface Candidate {
   readonly record: RedisRecord;
   readonly recognised: Recognised | undefined;
+  /** Matches a convention, but is listed only because of `all`. */
+  readonly maybeData?: boolean;
 }
 
 /** Candidates that turn out not to be locks are dropped, unless `all` is set and the key exists. */
@@ -28,11 +30,12 @@ export async function completed(
   if (wanted.length === 0) return rest;
   const full = await withSiblings(sender, reader, wanted, how);
   const byKey = new Map(full.map((record) => [record.key, record]));
-  return rest.flatMap(({ record: first, recognised }): Candidate[] => {
+  return rest.flatMap((candidate): Candidate[] => {
+    const { record: first, recognised } = candidate;
     const record = byKey.get(first.key) ?? first;
     const provisional = record.type === 'none' || isPartial(first);
     if (!provisional || recognised?.convention.matches(record) !== undefined)
-      return [{ record, recognised }];
+      return [{ ...candidate, record }];
     return how.all && record.type !== 'none' ? [{ record, recognised: undefined }] : [];
   });
 }
@@ -54,14 +57,14 @@ async function readAgain(
   const found = new Map(page.records.map((record) => [record.key, record]));
   return chosen.flatMap((candidate) => {
     if (!needed(candidate)) return [candidate];
-    const { record, recognised } = candidate;
+    const { record } = candidate;
     const failure = page.unread.get(record.key);
     if (failure !== undefined) {
       return [
-        { record: { ...record, unread: new Map([[record.key, failure.message]]) }, recognised },
+        { ...candidate, record: { ...record, unread: new Map([[record.key, failure.message]]) } },
       ];
     }
     const now = found.get(record.key);
-    return now?.type === record.type ? [{ record: now, recognised }] : [];
+    return now?.type === record.type ? [{ ...candidate, record: now }] : [];
   });
 }

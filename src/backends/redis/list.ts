@@ -5,7 +5,12 @@
  * SCAN may give a key twice when the server's hash table is resized meanwhile. The last names
  * listed are remembered, so a repetition over more than four thousand locks is shown twice.
  */
-import type { ConventionId, LockNote, LockSnapshot } from '../../domain/lock.ts';
+import {
+  markMaybeData,
+  type ConventionId,
+  type LockNote,
+  type LockSnapshot,
+} from '../../domain/lock.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { textToBytes, type Text } from '../../domain/text.ts';
 import type { RedisRecord } from '../../conventions/convention.ts';
@@ -235,7 +240,7 @@ class Chooser {
     const recognised = recognise(record, this.#isLockName, this.#conventions);
     const isClaimed = recognised !== undefined;
     if (isLock(record, recognised, this.#isLockName)) return this.#wanted({ record, recognised });
-    if (this.#query.all) return this.#wanted({ record, recognised });
+    if (this.#query.all) return this.#wanted({ record, recognised, maybeData: isClaimed });
     countOther(this.#tally, record.key, {
       isLockName: this.#isLockName(record.key),
       isClaimed,
@@ -262,7 +267,7 @@ function describe(
   candidates: readonly Candidate[],
   known: Recent<string>,
 ): LockSnapshot[] {
-  const rows = candidates.map((one) => toSnapshot(context, one.record, one.recognised));
+  const rows = candidates.map((one) => toRow(context, one));
   const owners = rows.map(ownersOf);
   const here = new Set<string>();
   const shared = new Set<string>();
@@ -280,10 +285,17 @@ function describe(
     const notes = (owners[index] ?? [])
       .filter((owner) => shared.has(owner))
       .map((owner) => sharedNote(owner, row));
-    return one === undefined || notes.length === 0
-      ? row
-      : toSnapshot(context, one.record, one.recognised, { notes });
+    return one === undefined || notes.length === 0 ? row : toRow(context, one, notes);
   });
+}
+
+function toRow(
+  context: SnapshotContext,
+  { record, recognised, maybeData }: Candidate,
+  notes: readonly LockNote[] = [],
+): LockSnapshot {
+  const row = toSnapshot(context, record, recognised, { notes });
+  return maybeData === true ? markMaybeData(row) : row;
 }
 
 function isWeak({ notes }: LockSnapshot): boolean {

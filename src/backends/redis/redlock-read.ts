@@ -1,14 +1,14 @@
 /** Reads one lock on every server of a Redlock, in the same way as on a single server. */
 import { FencepostError, UsageError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
-import type { LockRef, LockSnapshot } from '../../domain/lock.ts';
+import { markMaybeData, type LockRef, type LockSnapshot } from '../../domain/lock.ts';
 import { tolerated } from './errors.ts';
 import { findLock, type Found, type InspectWorld } from './inspect.ts';
 import type { NodeView } from './redlock-view.ts';
 import { toSnapshot, ownersOf, type SnapshotContext } from './snapshot.ts';
 import type { RedisConnection } from './connection.ts';
 import type { RecordReader } from './reader.ts';
-import type { RedisConventions } from './recognise.ts';
+import { isLock, type RedisConventions } from './recognise.ts';
 import { firstGrant } from './redlock-release.ts';
 import { readIdentity } from './identity.ts';
 import { readServerFacts, toServerView } from './server-view.ts';
@@ -56,7 +56,8 @@ async function readCopy({ endpoint, world }: Source, ref: LockRef): Promise<Read
     const found = await findLock(world, ref);
     if (found === undefined) return { view: { kind: 'lacks', endpoint } };
     const { record, recognised, notes } = found;
-    const lock = toSnapshot(world.context, record, recognised, { notes, holder: ref.holder });
+    const read = toSnapshot(world.context, record, recognised, { notes, holder: ref.holder });
+    const lock = mayBeData(world, found) ? markMaybeData(read) : read;
     // A counter or a queue without its lock is not a copy.
     if (record.type === 'none' && valueOf(lock.holders)?.length === 0)
       return { view: { kind: 'lacks', endpoint } };
@@ -65,6 +66,11 @@ async function readCopy({ endpoint, world }: Source, ref: LockRef): Promise<Read
     const error = tolerated(caught);
     return { view: { kind: 'unread', endpoint, why: error.message }, error };
   }
+}
+
+function mayBeData({ listing }: InspectWorld, { record, recognised }: Found): boolean {
+  if (listing === undefined || recognised === undefined) return false;
+  return !isLock(record, recognised, listing.isLockName);
 }
 
 /** Whether the selected owner has a copy on this server now. */

@@ -58,6 +58,7 @@ export async function sampleLease(
       epoch: 'copies' in seen ? undefined : epochOf(stored.runId, role),
     },
     toleranceMs: 5,
+    isReplica: role === 'replica',
     minWindowMs: 0,
     minIntervalMs: 50,
     neededMs: (ttlMs) =>

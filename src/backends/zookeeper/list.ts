@@ -8,7 +8,12 @@ import type { ZooKeeperChild, ZooKeeperRecord } from '../../conventions/conventi
 import { sequentialNodes } from '../../conventions/plain-zookeeper.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { valueOf, unknown } from '../../domain/known.ts';
-import { unrecognised, type LockSnapshot, type ServerView } from '../../domain/lock.ts';
+import {
+  markMaybeData,
+  unrecognised,
+  type LockSnapshot,
+  type ServerView,
+} from '../../domain/lock.ts';
 import { stringToText, type Text } from '../../domain/text.ts';
 import type { Session } from '../../clients/zookeeper/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../../clients/zookeeper/errors.ts';
@@ -161,7 +166,7 @@ export async function snapshotOf(
     ? seen
     : await readHolders(session, seen.record, recognized);
   tally.hidden += hidden;
-  const snapshot = toSnapshot({
+  const lock = toSnapshot({
     record: await withGateNames(session, record, recognized.convention),
     recognized,
     connections: noConnections,
@@ -169,6 +174,12 @@ export async function snapshotOf(
     hiddenChildren: hidden,
     focus: undefined,
   });
+  const maybeData =
+    query.all && claim(conventions, seen.record, { ...query, all: false }) === undefined;
+  return withWaiterCount(maybeData ? markMaybeData(lock) : lock);
+}
+
+function withWaiterCount(snapshot: LockSnapshot): LockSnapshot {
   const { waiters } = snapshot;
   if (waiters.kind !== 'exact') return snapshot;
   return {

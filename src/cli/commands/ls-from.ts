@@ -2,7 +2,7 @@
 import { openCapture } from '../../captures/read-capture.ts';
 import { exitCodes, Interrupted, UsageError, type ExitCode } from '../../domain/errors.ts';
 import { globMatcher, isWholeName } from '../../domain/glob.ts';
-import { unrecognised, type LockSnapshot } from '../../domain/lock.ts';
+import { isOtherRecord, type LockSnapshot } from '../../domain/lock.ts';
 import {
   captureOrigin,
   captureSentence,
@@ -77,11 +77,11 @@ export function lockFilter(
   { all, convention, state }: ListOptions,
 ): (lock: LockSnapshot) => boolean {
   const named = pattern === undefined ? () => true : globMatcher([parseText(pattern)], 'exact');
-  return ({ ref, recognition, state: found }) =>
-    named(ref.name) &&
-    (all === true || recognition.convention !== unrecognised) &&
-    convention?.includes(recognition.convention) !== false &&
-    state?.includes(found) !== false;
+  return (lock) =>
+    named(lock.ref.name) &&
+    (all === true || !isOtherRecord(lock)) &&
+    convention?.includes(lock.recognition.convention) !== false &&
+    state?.includes(lock.state) !== false;
 }
 
 const liveOnly = {

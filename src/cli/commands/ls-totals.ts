@@ -1,6 +1,6 @@
 /** Counters of one listing over all its targets, and the summary made of them. */
 import type { ListTally, Perhaps } from '../../backends/backend.ts';
-import { unrecognised, type LockSnapshot, type LockState } from '../../domain/lock.ts';
+import { isOtherRecord, type LockSnapshot, type LockState } from '../../domain/lock.ts';
 import type { ListSummary } from '../../reports/locks-list.ts';
 import { needsAttention } from '../../reports/locks-words.ts';
 
@@ -40,7 +40,7 @@ export class Totals {
   /** With `--all` some are no locks: they are listed, and call for nobody. */
   count(lock: LockSnapshot): void {
     this.#listed += 1;
-    if (lock.recognition.convention === unrecognised) {
+    if (isOtherRecord(lock)) {
       this.#others += 1;
       return;
     }

@@ -24,8 +24,8 @@ export function formatRecognised({
       name,
       level: 'soft',
       state: 'refused',
-      text: `only guessed to be a ${recognition.title}${others === '' ? '' : ` (could also be ${others})`}`,
-      remedy: `name the layout: --convention ${recognition.convention}`,
+      text: `may be application data: only a low-confidence match for ${recognition.title}${others === '' ? '' : ` (could also be ${others})`}`,
+      remedy: `a release deletes this record; only if your application uses it as a lock, add --convention ${recognition.convention}`,
     };
   }
   return {

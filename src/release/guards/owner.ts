@@ -22,7 +22,7 @@ export function expiresSoon(input: LeaseInput): Guard {
     return {
       ...base,
       state: 'refused',
-      text: `frees itself in ${formatDuration(soon)}`,
+      text: `expires in ${formatDuration(soon)} unless it is renewed`,
       remedy: 'wait for it instead: the same command with --wait-expiry',
     };
   }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { defaultLockPatterns } from '../../../src/domain/glob.ts';
+import { isOtherRecord } from '../../../src/domain/lock.ts';
 import { parseText } from '../../../src/domain/text.ts';
 import { formatRecognised } from '../../../src/release/guards/lock.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
@@ -42,6 +43,8 @@ async function expectOnlyLocks(
   onTestFinished(() => backend.close());
   const listed = await collect(backend.list(everyLock, forever).locks);
   expect(listed.map(({ ref }) => ref.name).sort()).toEqual(locks.toSorted());
+  const all = await collect(backend.list({ ...everyLock, all: true }, forever).locks);
+  expect(all.filter((row) => !isOtherRecord(row))).toHaveLength(locks.length);
   for (const name of others) {
     const detail = await backend.inspect({ name: parseText(name) }, forever);
     const guard = detail && formatRecognised({ detail, preview: backend.preview(detail, {}) });

@@ -19,6 +19,7 @@ const start = useClients();
 const token = 'b005bbf745c0021cd4492fa2205a3c7e';
 const thread = '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:1';
 const undecided = { verdict: 'undecided', outcome: 'not-renewed', guard: 'unknown' };
+const expired = { verdict: 'undecided', outcome: 'gone', guard: 'refused' };
 const dead = { verdict: 'likely-dead', outcome: 'not-renewed', guard: 'ok' };
 const alive = { verdict: 'alive', outcome: 'renewed', guard: 'refused' };
 
@@ -33,7 +34,7 @@ test('no library is called dead while it holds a lock with its default renewal',
     await start(nodeClient('default-holder.mjs', [library, port, name])).says('holds');
     return observe(lab.target, name, options);
   });
-  expect(await Promise.all(observed)).toEqual([undecided, alive, alive]);
+  expect(await Promise.all(observed)).toEqual([alive, alive, alive]);
 });
 
 test('silence counts only where the renewal schedule is known', async () => {
@@ -56,7 +57,7 @@ test('silence counts only where the renewal schedule is known', async () => {
     observe(redis.target, 'watchdog'),
     observe(etcd.target, '/locks/queue'),
   ]);
-  expect(observed).toEqual([undecided, undecided, dead, dead]);
+  expect(observed).toEqual([expired, expired, dead, dead]);
 });
 
 describe('Redis', () => {
@@ -65,6 +66,14 @@ describe('Redis', () => {
     await redisDo(redis, ['SET', name, token, 'PX', '15000']);
     const afterInspect = () => redisDo(redis, ['PEXPIRE', name, '30000']);
     expect(await observe(redis.target, name, { afterInspect })).toEqual(alive);
+  });
+
+  test('a renewal at 80% of the TTL is seen', async () => {
+    const name = 'mutex:late';
+    await redisDo(redis, ['SET', name, token, 'PX', '6000']);
+    const renewed = elapsed(4800).then(() => redisDo(redis, ['PEXPIRE', name, '6000']));
+    const [observed] = await Promise.all([observe(redis.target, name), renewed]);
+    expect(observed).toEqual(alive);
   });
 
   test('a long idle time is no evidence', async () => {
@@ -101,7 +110,8 @@ test.each([redis, etcd])(
     child.stderr?.once('data', () => {
       way.shut();
     });
-    const { stdout, code } = await ended;
+    const { stdout, stderr, code } = await ended;
+    expect(stderr).toContain('watching the lease for a renewal, up to 20s; --observe off skips it');
     expect(code).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
       holders: { value: [{ owner: token }] },

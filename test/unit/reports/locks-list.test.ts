@@ -196,7 +196,7 @@ test('among many locks the summary says how to list those that need a person', (
   expect(summaryLines({ ...summary, locks: 9 })).toHaveLength(1);
 });
 
-test('the summary names what is held as a lock is, though nothing calls it one', () => {
+test('the summary names hidden records that may be locks', () => {
   const summary = {
     locks: 0,
     needAttention: 0,
@@ -212,6 +212,6 @@ test('the summary names what is held as a lock is, though nothing calls it one',
   };
   expect(summaryLines(summary)).toEqual([
     'no locks found · 9 records read in 0.1 s · 5 other records (--all)',
-    '4 other records are held as a lock is, under no lock’s name: nightly, import, a … (--all lists them)',
+    '4 other records may be locks or application data: nightly, import, a … (--all lists them)',
   ]);
 });
