@@ -90,7 +90,15 @@ export function postJson(
   body: unknown,
   tls: ClientCertificate | undefined,
 ): Promise<HttpAnswer> {
-  const options = { host: '127.0.0.1', port, path, method: 'POST', timeout: askTimeoutMs };
+  const options = {
+    // A pooled connection may belong to a server that has since been killed.
+    agent: false,
+    host: '127.0.0.1',
+    port,
+    path,
+    method: 'POST',
+    timeout: askTimeoutMs,
+  };
   const request =
     tls === undefined
       ? httpRequest(options)
