@@ -88,7 +88,11 @@ describe('what the profile declares', () => {
     ] as const) {
       const declared = (group: LockGroup) => states([id], url, { ...usual, groups: [group] });
       expect(await states([id], url)).toEqual({ [id]: 'unknown' });
-      expect(await declared(soundGroup)).toEqual({ [id]: 'pass' });
+      // The plain Redis lock has no counter, whereas every etcd key has a revision.
+      expect(await declared(soundGroup)).toEqual({ [id]: id === 'X01' ? 'fail' : 'pass' });
+      expect(await declared({ ...soundGroup, fenceSource: 'sql-column' })).toEqual({
+        [id]: 'pass',
+      });
       expect(await declared(undeclared)).toEqual({ [id]: 'fail' });
     }
   });

@@ -18,7 +18,7 @@ let folder = '';
 
 const inspector =
   'on >look ~* &* +@read +info +role +time +eval_ro +client|list +client|setname +pubsub|numsub +ping +command|info';
-const releaser = `on >break ~* &* +@read +info +role +time +eval +eval_ro +client|list +client|setname +pubsub|numsub +ping +command|info +del +publish +lpop +zrem`;
+const releaser = `on >break ~* &* +@read +info +role +time +eval +eval_ro +client|list +client|setname +pubsub|numsub +ping +command|info +del +set +publish +lpop +zrem`;
 
 beforeAll(async () => {
   raw = rawRedis(lab.target);
