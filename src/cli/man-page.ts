@@ -18,6 +18,7 @@ const environment: readonly (readonly [string, string])[] = [
   ['FENCEPOST_ADDRESS', 'Set for the same commands: its host and port.'],
   ['FENCEPOST_LOCK', 'Set for the command of an invariant of your own: the name of the lock.'],
   ['FENCEPOST_RESOURCE_ADDRESS', 'Set for it too: host and port of the business resource.'],
+  ['FENCEPOST_PROCESS_TAG', 'Set by test for your program, to identify its child processes.'],
   ['FENCEPOST_DEBUG', '1 shows where in the program an internal error arose.'],
   ['NO_COLOR, FORCE_COLOR', 'No colour, or colour also where stdout is no terminal.'],
   ['COLUMNS', 'Width of the terminal, where it does not tell it.'],
