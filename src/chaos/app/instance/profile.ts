@@ -8,7 +8,7 @@ export interface Profile {
   readonly startupMs: number;
   /** From the first grant to the end of the work under the lock. */
   readonly sectionMs: number;
-  /** From the first release to the last request. */
+  /** From the first release to the last request that may have an effect. */
   readonly tailMs: number;
   readonly leaseMs: number | undefined;
   /** Request signatures. `releases` is empty if the program keeps the lock. */
@@ -29,12 +29,15 @@ export function profileOf(instance: Instance, grants: readonly Grant[]): Profile
     (one) => isNovel(one) && one.sentMs !== undefined && one.lockEffect !== 'renew',
   );
   const lastMs = Math.max(acquiredMs, ...releasesMs, ...novel.map(({ arrivedMs }) => arrivedMs));
+  const effectsMs = novel
+    .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
+    .map(({ arrivedMs }) => arrivedMs);
   const leasesMs = grants.flatMap(({ leaseMs }) => leaseMs ?? []);
   const keepsLock = releasesMs.length === 0;
   return {
     startupMs: acquiredMs - instance.startedMs,
     sectionMs: lastMs - acquiredMs,
-    tailMs: lastMs - Math.min(lastMs, ...releasesMs),
+    tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - Math.min(...releasesMs)),
     // The TTL is read a moment after it was set.
     leaseMs: leasesMs.length === 0 ? undefined : Math.ceil(Math.max(...leasesMs) / 100) * 100,
     acquires: [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))],
