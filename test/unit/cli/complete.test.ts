@@ -7,7 +7,9 @@ import { buildProgram } from '../../../src/cli/program.ts';
 /** What people make up themselves, or only the server knows: no list has it. */
 const open = new Set(
   `duration n glob url owner token text command key user name username day variable seed
-  [host]:port guard=reason glob=key name=url name=value new-name pattern run words`.split(/\s+/),
+  [host]:port guard=reason glob=key name=url name=value new-name pattern run trial words`.split(
+    /\s+/,
+  ),
 );
 
 /** Each option with a value and each argument, by the words that stand before it. */

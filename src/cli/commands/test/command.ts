@@ -6,6 +6,8 @@ import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { defaultAppFile, type InitOptions, type TestOptions } from './options.ts';
 
+const faults = ['pause'];
+
 const details = `
 Examples:
   fencepost test init -- python3 close_orders.py
@@ -43,7 +45,12 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     )
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
     .option('--allow-writes <name>', 'allow writes to a dependency that has a url', wordsValue)
-    .option('--fault <list>', 'faults to inject (default: pause)', choiceListValue(['pause']))
+    .addOption(
+      new Option('--fault <list>', 'faults to inject')
+        .choices(faults)
+        .argParser(choiceListValue(faults))
+        .default(faults, 'pause'),
+    )
     .option('--max-points <n>', 'maximum number of pause points', countValue, 40)
     .option('--max-pairs <n>', 'maximum number of pairs of points', countValue, 100)
     .option('--fail-fast', 'stop at the first confirmed violation')
