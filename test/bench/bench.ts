@@ -118,7 +118,7 @@ function toRow(
     lowestRatio: Math.min(...ratios),
     highestRatio: Math.max(...ratios),
     cpuMs: cpu.length === 0 ? undefined : median(cpu),
-    cpuRatio: cpu.length === 0 ? undefined : median(cpuRatios),
+    cpuRatio: cpu.length === 0 || cpuRatios.includes(NaN) ? undefined : median(cpuRatios),
     peakMib: peaks.length === 0 ? undefined : Math.max(...peaks),
     goal: subject.goal ?? {},
   };
