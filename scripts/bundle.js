@@ -12,10 +12,10 @@ const programName = /(?:\bmain|\/reaper)\.ts$/;
 /** The programs in test/fixtures import these modules from dist/. */
 const importableModules = [
   'src/chaos/drivers/live.ts',
-  'src/chaos/run-folder.ts',
-  'src/chaos/runner.ts',
-  'src/chaos/scenario-schema.ts',
-  'src/checks/registry.ts',
+  'src/chaos/store/run-folder.ts',
+  'src/chaos/run/runner.ts',
+  'src/chaos/scenario/schema.ts',
+  'src/history/invariants/registry.ts',
   'src/domain/target.ts',
   'src/lab/kill.ts',
   'src/lab/start-lab.ts',

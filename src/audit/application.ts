@@ -1,6 +1,6 @@
 /** Checks of an application's account, for `audit --as USER`: it must be able to let go what it takes. */
-import type { CheckDescription, Judgement } from '../domain/audit-report.ts';
-import type { ApplicationRights } from '../domain/application-rights.ts';
+import type { CheckDescription, Judgement } from '../domain/audit/audit-report.ts';
+import type { ApplicationRights } from '../domain/audit/application-rights.ts';
 import { mapKnown, valueOf, type Known } from '../domain/known.ts';
 import type { EtcdCheck, LockSample, RedisCheck, ZooKeeperCheck } from './check.ts';
 import { nothingSeen } from './locks.ts';

@@ -1,14 +1,14 @@
 /** What a check is: a pure judgement over facts that were read before, with its remedy. */
-import type { CheckDescription, Judgement } from '../domain/audit-report.ts';
+import type { CheckDescription, Judgement } from '../domain/audit/audit-report.ts';
 import type { Known } from '../domain/known.ts';
-import type { LockSnapshot } from '../domain/lock.ts';
-import type { LockGroup, Threshold } from '../domain/profile.ts';
-import type { EtcdFacts } from '../domain/etcd-facts.ts';
-import type { RedisFacts } from '../domain/redis-facts.ts';
-import type { ClusterFacts, RedlockFacts, SentinelFacts } from '../domain/redis-group-facts.ts';
-import type { ServerFacts, SingleFacts } from '../domain/server-facts.ts';
+import type { LockSnapshot } from '../domain/lock/lock.ts';
+import type { LockGroup, Threshold } from '../domain/audit/profile.ts';
+import type { EtcdFacts } from '../systems/etcd/audit/facts.ts';
+import type { RedisFacts } from '../systems/redis/audit/facts.ts';
+import type { ClusterFacts, RedlockFacts, SentinelFacts } from '../systems/redis/audit/group-facts.ts';
+import type { ServerFacts, SingleFacts } from '../domain/audit/server-facts.ts';
 import type { Text } from '../domain/text.ts';
-import type { ZooKeeperFacts } from '../domain/zookeeper-facts.ts';
+import type { ZooKeeperFacts } from '../systems/zookeeper/audit/facts.ts';
 
 /** A bounded sample of the locks of the target. */
 export interface LockSample {

@@ -1,8 +1,8 @@
 /** Checks of what no server tells: whether the resources refuse a paused owner, as the profile declares. */
-import type { Judgement } from '../domain/audit-report.ts';
+import type { Judgement } from '../domain/audit/audit-report.ts';
 import { valueOf } from '../domain/known.ts';
-import type { LockSnapshot } from '../domain/lock.ts';
-import type { LockGroup } from '../domain/profile.ts';
+import type { LockSnapshot } from '../domain/lock/lock.ts';
+import type { LockGroup } from '../domain/audit/profile.ts';
 import type { AuditFacts, Check, Limits } from './check.ts';
 import { declaration, groupOf } from './lock-group.ts';
 import { nothingSeen } from './locks.ts';

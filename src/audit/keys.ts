@@ -1,8 +1,8 @@
 /** Checks of how live locks are named and scoped, for `audit --keys`: over the same bounded sample. */
 import { formatDuration } from '../domain/duration.ts';
 import { valueOf } from '../domain/known.ts';
-import type { LockSnapshot } from '../domain/lock.ts';
-import type { Threshold } from '../domain/profile.ts';
+import type { LockSnapshot } from '../domain/lock/lock.ts';
+import type { Threshold } from '../domain/audit/profile.ts';
 import { limit, type Check, type RedisCheck } from './check.ts';
 import { judgeLocks, nothingSeen, sampleReads } from './locks.ts';
 import { notApplicable } from './readings.ts';

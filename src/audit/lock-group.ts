@@ -1,7 +1,7 @@
 /** Which group of the profile a lock belongs to, and how to declare one. */
 import { globMatcher } from '../domain/glob.ts';
-import type { FenceSource, LockGroup } from '../domain/profile.ts';
-import type { ServerKind } from '../domain/server-facts.ts';
+import type { FenceSource, LockGroup } from '../domain/audit/profile.ts';
+import type { ServerKind } from '../domain/audit/server-facts.ts';
 import type { Text } from '../domain/text.ts';
 
 /** The group that a lock belongs to: the first whose names match. */

@@ -1,7 +1,7 @@
 /** Judging the locks themselves, over the bounded sample that was listed. */
-import type { Judgement } from '../domain/audit-report.ts';
+import type { Judgement } from '../domain/audit/audit-report.ts';
 import type { Known } from '../domain/known.ts';
-import type { LockSnapshot } from '../domain/lock.ts';
+import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { LockSample } from './check.ts';
 import { judgeBy, notApplicable, reading } from './readings.ts';
 

@@ -2,7 +2,7 @@
  * Facts with the command they came from, and the one rule all checks share: what is not known is
  * judged unknown, never passed.
  */
-import type { AuditEvidence, Judgement } from '../domain/audit-report.ts';
+import type { AuditEvidence, Judgement } from '../domain/audit/audit-report.ts';
 import { mapKnown, unknown, type Known } from '../domain/known.ts';
 
 /** One fact as text, and what was asked for it. */

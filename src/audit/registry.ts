@@ -1,9 +1,9 @@
 /** Every check, in the order of the output, and finding them by id. */
 import { UsageError } from '../domain/errors.ts';
 import { nearestName } from '../domain/nearest.ts';
-import type { CheckDescription, Judgement } from '../domain/audit-report.ts';
-import type { RedisGroupFacts } from '../domain/redis-group-facts.ts';
-import type { FactsOf, ServerKind, SingleFacts } from '../domain/server-facts.ts';
+import type { CheckDescription, Judgement } from '../domain/audit/audit-report.ts';
+import type { RedisGroupFacts } from '../systems/redis/audit/group-facts.ts';
+import type { FactsOf, ServerKind, SingleFacts } from '../domain/audit/server-facts.ts';
 import type {
   AuditFacts,
   Check,
@@ -18,27 +18,27 @@ import type {
 import { knownLayouts, readOnlyAccount } from './any.ts';
 import { etcdApplication, redisApplication, zooKeeperApplication } from './application.ts';
 import { checkedFences } from './declared.ts';
-import { fenceInUse, openCluster, wideRoles } from './etcd/access.ts';
-import { immortalKeys, leaseLength, sharedLeases } from './etcd/leases.ts';
+import { fenceInUse, openCluster, wideRoles } from '../systems/etcd/audit/access.ts';
+import { immortalKeys, leaseLength, sharedLeases } from '../systems/etcd/audit/leases.ts';
 import {
   clusterSize,
   leaderChanges,
   leaseLists,
   oneLeader,
   supportedVersions,
-} from './etcd/members.ts';
-import { alarms, applyLag, databaseSize, diskLatency, keptHistory } from './etcd/storage.ts';
-import { openAccess } from './redis/access.ts';
-import { persistence, replicasToWrite } from './redis/durability.ts';
-import { immortalLocks, longTtl } from './redis/locks.ts';
-import { evictedKeys, evictionPolicy, memoryHeadroom, sharedInstance } from './redis/memory.ts';
-import { fenced, leftovers, ownersNamed, tokens } from './redis/owners.ts';
-import { forkTime, idleConnections, slowCommands } from './redis/pauses.ts';
+} from '../systems/etcd/audit/members.ts';
+import { alarms, applyLag, databaseSize, diskLatency, keptHistory } from '../systems/etcd/audit/storage.ts';
+import { openAccess } from '../systems/redis/audit/access.ts';
+import { persistence, replicasToWrite } from '../systems/redis/audit/durability.ts';
+import { immortalLocks, longTtl } from '../systems/redis/audit/locks.ts';
+import { evictedKeys, evictionPolicy, memoryHeadroom, sharedInstance } from '../systems/redis/audit/memory.ts';
+import { fenced, leftovers, ownersNamed, tokens } from '../systems/redis/audit/owners.ts';
+import { forkTime, idleConnections, slowCommands } from '../systems/redis/audit/pauses.ts';
 import { boundedNames, fineLocks, holdsInLease, scoped, spreadTags, tagsTogether } from './keys.ts';
-import { allSlots, noReadsWhenDown, oneSlot, replicated, restingSlots } from './redis/cluster.ts';
-import { shortTtl, steadyClock } from './redis/clock.ts';
-import { lastingFences } from './redis/fence-keys.ts';
-import { judgeEveryNode } from './redis/group.ts';
+import { allSlots, noReadsWhenDown, oneSlot, replicated, restingSlots } from '../systems/redis/audit/cluster.ts';
+import { shortTtl, steadyClock } from '../systems/redis/audit/clock.ts';
+import { lastingFences } from '../systems/redis/audit/fence-keys.ts';
+import { judgeEveryNode } from '../systems/redis/audit/group.ts';
 import {
   clocksTogether,
   independent,
@@ -46,26 +46,26 @@ import {
   remembered,
   spread,
   wholeLocks,
-} from './redis/redlock.ts';
+} from '../systems/redis/audit/redlock.ts';
 import {
   failoverInLease,
   failoverPossible,
   onePrimary,
   quorumMajority,
   sentinelCount,
-} from './redis/sentinels.ts';
-import { dangerousRights } from './redis/users.ts';
-import { lockRole, supportedVersion } from './redis/server.ts';
-import { openParents, operatorAccess, securePort } from './zookeeper/access.ts';
+} from '../systems/redis/audit/sentinels.ts';
+import { dangerousRights } from '../systems/redis/audit/users.ts';
+import { lockRole, supportedVersion } from '../systems/redis/audit/server.ts';
+import { openParents, operatorAccess, securePort } from '../systems/zookeeper/audit/access.ts';
 import {
   emptyParents,
   ephemeralLocks,
   ownerInData,
   sequenceRoom,
   strandedWaiters,
-} from './zookeeper/locks.ts';
-import { ensembleSize, everyMemberServes, synced } from './zookeeper/members.ts';
-import { clampedTimeouts, connectionRoom, latency, sessionLength } from './zookeeper/sessions.ts';
+} from '../systems/zookeeper/audit/locks.ts';
+import { ensembleSize, everyMemberServes, synced } from '../systems/zookeeper/audit/members.ts';
+import { clampedTimeouts, connectionRoom, latency, sessionLength } from '../systems/zookeeper/audit/sessions.ts';
 
 /** A check with the kinds of service that it is about. */
 export interface RegisteredCheck extends CheckDescription {

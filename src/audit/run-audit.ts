@@ -1,22 +1,22 @@
 /** Reads the facts once, has every chosen check judge them, and says what follows. */
-import type { Backend, ListTally } from '../backends/backend.ts';
+import type { Backend, ListTally } from '../locks/backend.ts';
 import {
   countsFrom,
   stateOf,
   type AuditReport,
   type AuditResult,
   type Severity,
-} from '../domain/audit-report.ts';
+} from '../domain/audit/audit-report.ts';
 import { FencepostError, Interrupted, UsageError } from '../domain/errors.ts';
 import { known, unknown, valueOf, type Known } from '../domain/known.ts';
 import type { Text } from '../domain/text.ts';
-import type { Waiver } from '../domain/waiver.ts';
-import type { LockSnapshot } from '../domain/lock.ts';
+import type { Waiver } from '../domain/audit/waiver.ts';
+import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { AuditFacts, Limits, LockSample } from './check.ts';
 import type { RegisteredCheck } from './registry.ts';
 import { waive } from './waive.ts';
 import { weigh } from './weigh.ts';
-import { serverMode } from '../domain/redis-facts.ts';
+import { serverMode } from '../systems/redis/audit/facts.ts';
 
 /** Locks that are looked at, and how long keys are read to find them: an audit stays cheap. */
 const sampledLocks = 1000;

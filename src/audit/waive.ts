@@ -1,9 +1,9 @@
 /** Waivers over results: what somebody answers for is waived, what has expired fails again. */
-import type { AuditResult } from '../domain/audit-report.ts';
+import type { AuditResult } from '../domain/audit/audit-report.ts';
 import { isPast } from '../domain/day.ts';
 import { globMatcher } from '../domain/glob.ts';
 import { stringToText } from '../domain/text.ts';
-import type { Waiver } from '../domain/waiver.ts';
+import type { Waiver } from '../domain/audit/waiver.ts';
 
 export interface Waived {
   readonly results: readonly AuditResult[];

@@ -2,8 +2,8 @@
  * Which lock services a command asks: URLs or contexts of the command line, else FENCEPOST_TARGET,
  * else the current context.
  */
-import { contextNamed, type ContextsFile } from '../config/contexts-file.ts';
-import type { Context } from '../config/contexts-schema.ts';
+import { contextNamed, type ContextsFile } from './config/contexts-file.ts';
+import type { Context } from './config/contexts-schema.ts';
 import { UsageError, type FencepostError } from '../domain/errors.ts';
 import { displayEndpoint, parseTarget, type Target } from '../domain/target.ts';
 import { contextPassword, contextsOf, type ConfigOption } from './contexts.ts';

@@ -1,12 +1,12 @@
 /** The contexts of this user, with a word about a config file that is not only theirs. */
-import type { ContextsFile } from '../config/contexts-file.ts';
-import type { Context, PasswordPlace } from '../config/contexts-schema.ts';
+import type { ContextsFile } from './config/contexts-file.ts';
+import type { Context, PasswordPlace } from './config/contexts-schema.ts';
 import { UsageError } from '../domain/errors.ts';
 import { urlWithoutPassword } from '../domain/full-url.ts';
 import { redactSecrets } from '../domain/redact.ts';
 import type { Secret } from '../domain/target.ts';
 import type { ListedContext } from '../reports/contexts-list.ts';
-import { printable, shellQuote } from '../reports/escape.ts';
+import { printable, shellQuote } from '../platform/terminal/escape.ts';
 import type { Io } from './io.ts';
 import { passwordAt } from './passwords.ts';
 
@@ -31,7 +31,7 @@ export function contextsOf({ config }: ConfigOption, io: Io): Promise<ContextsFi
 }
 
 async function readContexts(config: string | undefined, io: Io): Promise<ContextsFile> {
-  const { loadContexts } = await import('../config/contexts-file.ts');
+  const { loadContexts } = await import('./config/contexts-file.ts');
   const contexts = await loadContexts(config, io.env);
   const { exposure, file } = contexts;
   if (exposure === 'private') return contexts;

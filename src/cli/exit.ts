@@ -8,7 +8,7 @@ import {
   type ExitCode,
 } from '../domain/errors.ts';
 import { redactSecrets } from '../domain/redact.ts';
-import { printable } from '../reports/escape.ts';
+import { printable } from '../platform/terminal/escape.ts';
 import { lossSentence, type Io } from './io.ts';
 
 /** For the help of the whole program. */

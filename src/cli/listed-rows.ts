@@ -1,6 +1,6 @@
 /** A list of rows in the form asked for: names, one JSON document, a JSON line for each, or a table. */
-import { schemaVersion, toJsonLine, toJsonText } from '../reports/json.ts';
-import { ColumnLayout, type Column } from '../reports/table.ts';
+import { schemaVersion, toJsonLine, toJsonText } from '../platform/terminal/json.ts';
+import { ColumnLayout, type Column } from '../platform/terminal/table.ts';
 import type { Io } from './io.ts';
 import { lineWriter } from './output.ts';
 

@@ -4,11 +4,11 @@
  * file has a context of that name. A context may also call the lock of a resource by another name than
  * people do.
  */
-import { contextNamed } from '../config/contexts-file.ts';
-import { lockOfResource } from '../config/lock-names.ts';
+import { contextNamed } from './config/contexts-file.ts';
+import { lockOfResource } from './config/lock-names.ts';
 import { urlsOfEnvironment, type ChoiceOptions } from './chosen-targets.ts';
 import { contextsOf } from './contexts.ts';
-import { printable } from '../reports/escape.ts';
+import { printable } from '../platform/terminal/escape.ts';
 import type { Io } from './io.ts';
 
 export interface NamedLock<Options extends ChoiceOptions> {

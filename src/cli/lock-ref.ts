@@ -1,7 +1,7 @@
 /** Which lock a command is about: its name, and the options that say how the name is meant. */
-import type { LockRef } from '../domain/lock.ts';
+import type { LockRef } from '../domain/lock/lock.ts';
 import { parseText } from '../domain/text.ts';
-import { shellQuote } from '../reports/escape.ts';
+import { shellQuote } from '../platform/terminal/escape.ts';
 
 export interface LockRefOptions {
   readonly convention?: string;

@@ -1,8 +1,8 @@
 /** For a name that nobody holds: what is there and was perhaps meant. */
-import type { Backend } from '../backends/backend.ts';
+import type { Backend } from '../locks/backend.ts';
 import { isWholeName } from '../domain/glob.ts';
 import type { Text } from '../domain/text.ts';
-import { shellQuote } from '../reports/escape.ts';
+import { shellQuote } from '../platform/terminal/escape.ts';
 
 /** An answer to a slip of the hand is not worth more of a server's time. */
 const mostNames = 5000;

@@ -1,6 +1,6 @@
 /** The exact next command to type, as `show` and the plans print it. */
-import type { LockDetail } from '../domain/lock.ts';
-import { shellQuote } from '../reports/escape.ts';
+import type { LockDetail } from '../domain/lock/lock.ts';
+import { shellQuote } from '../platform/terminal/escape.ts';
 import { refFlags, type LockRefOptions } from './lock-ref.ts';
 import { targetFlag, type TargetOptions } from './target-options.ts';
 

@@ -9,7 +9,7 @@ import {
   type FoundPassword,
 } from '../domain/find-passwords.ts';
 import { blot } from '../domain/redact.ts';
-import { escapeMarkdown, escapeXml, printable } from '../reports/escape.ts';
+import { escapeMarkdown, escapeXml, printable } from '../platform/terminal/escape.ts';
 
 export type Redactor = (text: string) => string;
 

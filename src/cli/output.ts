@@ -1,9 +1,9 @@
 /** Writing results: the `-o` option, lines in batches, colours, and progress that leaves no trace. */
 import { Option, type Command } from 'commander';
-import { plainPaint, type Paint } from '../reports/paint.ts';
+import { plainPaint, type Paint } from '../platform/terminal/paint.ts';
 import { countWord } from '../domain/amount.ts';
 import { formatDuration } from '../domain/duration.ts';
-import { fitCells } from '../reports/width.ts';
+import { fitCells } from '../platform/terminal/width.ts';
 import type { Io } from './io.ts';
 
 /** Forms in which `run` and `report` tell a run; `text` is another name of `table`. */
@@ -20,7 +20,7 @@ export function addOutputOption(command: Command, formats: readonly string[]): C
 /** Colours for stdout, loaded only when they are wanted. */
 export async function paintFor(io: Io): Promise<Paint> {
   if (!io.color) return plainPaint;
-  const { colorPaint } = await import('../reports/paint.ts');
+  const { colorPaint } = await import('../platform/terminal/paint.ts');
   return colorPaint();
 }
 

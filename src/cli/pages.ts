@@ -1,6 +1,6 @@
 /** Text that is longer than the terminal, a page at a time. */
 import { stripVTControlCharacters } from 'node:util';
-import { displayWidth } from '../reports/width.ts';
+import { displayWidth } from '../platform/terminal/width.ts';
 import { terminalSize, type Key, type ScreenSize } from './full-screen.ts';
 import type { Io } from './io.ts';
 import { askKey } from './prompts.ts';

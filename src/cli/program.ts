@@ -2,7 +2,7 @@
 import { Command, Option } from 'commander';
 import { InternalError, type ExitCode } from '../domain/errors.ts';
 import { blot, redactSecrets } from '../domain/redact.ts';
-import { printable } from '../reports/escape.ts';
+import { printable } from '../platform/terminal/escape.ts';
 import { commands, type CommandEntry } from './commands/index.ts';
 import { exitCodeHelp } from './exit.ts';
 import type { Io } from './io.ts';

@@ -1,14 +1,14 @@
 /** Who acts, on exactly which lock, and that a person meant it: shared by `release` and `clean`. */
 import { hostname, userInfo } from 'node:os';
-import type { Backend } from '../backends/backend.ts';
+import type { Backend } from '../locks/backend.ts';
 import { GuardRefused, PermissionError, UsageError } from '../domain/errors.ts';
-import { unrecognised, type LockDetail } from '../domain/lock.ts';
+import { unrecognised, type LockDetail } from '../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../domain/text.ts';
-import type { Operator } from '../release/act.ts';
-import { AuditLog, auditLogFile } from '../release/audit-log.ts';
-import { parseOverrides } from '../release/overrides.ts';
-import type { PlanRequest } from '../release/plan.ts';
-import { isReason } from '../release/reason.ts';
+import type { Operator } from '../locks/release/act.ts';
+import { AuditLog, auditLogFile } from '../locks/release/audit-log.ts';
+import { parseOverrides } from '../locks/release/overrides.ts';
+import type { PlanRequest } from '../locks/release/plan.ts';
+import { isReason } from '../locks/release/reason.ts';
 import { rulingContext, type ChosenTarget } from './chosen-targets.ts';
 import type { Io } from './io.ts';
 import { lockRef, type LockRefOptions } from './lock-ref.ts';

@@ -1,14 +1,14 @@
 /** The options that say which lock service to ask, shared by every command that asks one. */
 import { Option, type Command } from 'commander';
-import type { Backend } from '../backends/backend.ts';
-import { checkPatterns } from '../config/contexts-file.ts';
-import { loadConventions } from '../config/conventions-file.ts';
-import type { OwnConventions } from '../conventions/convention-set.ts';
+import type { Backend } from '../locks/backend.ts';
+import { checkPatterns } from './config/contexts-file.ts';
+import { loadConventions } from './config/conventions-file.ts';
+import type { OwnConventions } from '../locks/conventions/convention-set.ts';
 import { exactDuration } from '../domain/duration.ts';
 import { UsageError } from '../domain/errors.ts';
 import { redactSecrets } from '../domain/redact.ts';
-import { shellQuote } from '../reports/escape.ts';
-import type { Context } from '../config/contexts-schema.ts';
+import { shellQuote } from '../platform/terminal/escape.ts';
+import type { Context } from './config/contexts-schema.ts';
 import {
   chosenTargets,
   eachChosen,
@@ -203,7 +203,7 @@ async function open(
   const only = context?.conventions;
   if (only !== undefined) await checkPatterns(only, conventions);
   const lockPatterns = options.pattern ?? context?.patterns;
-  const { openBackend } = await import('../backends/registry.ts');
+  const { openBackend } = await import('../locks/registry.ts');
   return openBackend(target, {
     connectTimeoutMs: options.connectTimeout,
     requestTimeoutMs: options.timeout,

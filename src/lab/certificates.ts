@@ -1,8 +1,8 @@
 /** A certificate authority of one lab, with one certificate that servers and clients share. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { issueCertificate } from '../files/certificates.ts';
-import { makeFolder } from '../files/make-folder.ts';
+import { issueCertificate } from '../platform/files/certificates.ts';
+import { makeFolder } from '../platform/files/make-folder.ts';
 
 /** PEM files. */
 export interface LabCertificates {

@@ -7,7 +7,7 @@ import {
   signalGroup,
   type ProcessFacts,
   type ProcessIdentity,
-} from '../processes/process-evidence.ts';
+} from '../platform/processes/process-evidence.ts';
 import { InternalError } from '../domain/errors.ts';
 import { removeSharedMemory } from './shared-memory.ts';
 

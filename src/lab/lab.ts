@@ -1,5 +1,5 @@
 /** Throwaway servers: what can be started and what a running lab looks like. */
-import type { ProcessIdentity } from '../processes/process-evidence.ts';
+import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 
 /** Server programs that can be installed. */
 export type LabSystem = 'redis' | 'etcd' | 'zookeeper' | 'postgres';

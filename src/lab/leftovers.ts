@@ -23,7 +23,7 @@ import {
   removeAbandonedLabs,
   removeLab,
 } from './records.ts';
-import type { ProcessIdentity } from '../processes/process-evidence.ts';
+import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 
 const noteShape = z.object({ starter: identityShape, record: z.string(), pids: z.string() });
 

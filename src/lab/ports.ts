@@ -9,7 +9,7 @@ import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { TargetError } from '../domain/errors.ts';
 import { portsFolder } from './folders.ts';
-import { makeFolder } from '../files/make-folder.ts';
+import { makeFolder } from '../platform/files/make-folder.ts';
 
 const lowest = 12_000;
 const highest = 32_000;

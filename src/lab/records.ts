@@ -13,13 +13,13 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import type { ProcessIdentity } from '../processes/process-evidence.ts';
+import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import { recordsFolder, removeLabFolder, type Environment } from './folders.ts';
 import { isRunning, killLabProcesses } from './kill.ts';
 import type { LabInfo } from './lab.ts';
 import { labTopologies } from './lab-spec.ts';
 import { releasePorts } from './ports.ts';
-import { makeFolder } from '../files/make-folder.ts';
+import { makeFolder } from '../platform/files/make-folder.ts';
 
 export const identityShape = z.object({ pid: z.int().positive(), startTime: z.string() });
 

@@ -15,7 +15,7 @@ import { Interrupted, TargetError } from '../domain/errors.ts';
 import { bytesToText } from '../domain/text.ts';
 import type { Environment } from './folders.ts';
 import type { LabPlan, ServerPlan } from './plan.ts';
-import { makeFolder } from '../files/make-folder.ts';
+import { makeFolder } from '../platform/files/make-folder.ts';
 
 const readyDeadlineMs = 45_000;
 const pollMs = 25;

@@ -6,17 +6,17 @@ import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { InternalError, UsageError } from '../domain/errors.ts';
-import type { ProcessIdentity } from '../processes/process-evidence.ts';
+import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import type { LabCertificates } from './certificates.ts';
-import { planEtcd } from './etcd.ts';
-import { makeFolder } from '../files/make-folder.ts';
+import { planEtcd } from '../systems/etcd/lab/plan.ts';
+import { makeFolder } from '../platform/files/make-folder.ts';
 import { makeLabFolder, recordsFolder, type Environment } from './folders.ts';
 import { identify, killGroup, killLabProcesses } from './kill.ts';
 import { noteStarter } from './leftovers.ts';
 import type { Lab, LabServer, LabSpec } from './lab.ts';
 import type { LabPlan, LabSite, ServerPlan } from './plan.ts';
 import { reservePorts } from './ports.ts';
-import { mirrorsPostgres, planPostgres } from './postgres.ts';
+import { mirrorsPostgres, planPostgres } from '../systems/sql/postgres/lab/plan.ts';
 import {
   adoptProcess,
   describeRecord,
@@ -25,9 +25,9 @@ import {
   writeRecord,
   type LabRecord,
 } from './records.ts';
-import { planRedisCluster } from './redis-cluster.ts';
-import { planRedisSentinel } from './redis-sentinel.ts';
-import { planRedis, planRedlock } from './redis.ts';
+import { planRedisCluster } from '../systems/redis/lab/cluster.ts';
+import { planRedisSentinel } from '../systems/redis/lab/sentinel.ts';
+import { planRedis, planRedlock } from '../systems/redis/lab/plan.ts';
 import {
   hasEnded,
   PortTaken,
@@ -36,7 +36,7 @@ import {
   waitUntilReady,
   waitUntilTogether,
 } from './server-process.ts';
-import { planZooKeeper } from './zookeeper.ts';
+import { planZooKeeper } from '../systems/zookeeper/lab/plan.ts';
 
 export interface StartOptions {
   /**
@@ -272,7 +272,7 @@ function startReaper(file: string): ChildProcess {
   const here = fileURLToPath(import.meta.url);
   // Tests import the sources; the reaper is a program of its own and always the built one.
   const script = here.endsWith('.ts')
-    ? fileURLToPath(new URL('../../dist/lab/reaper.js', import.meta.url))
+    ? fileURLToPath(new URL('../../dist/lab/reaper-main.js', import.meta.url))
     : fileURLToPath(new URL('reaper.js', import.meta.url));
   if (!existsSync(script)) {
     throw new InternalError(`"${script}" is missing`, {

@@ -1,11 +1,11 @@
 /** Verdicts over histories: as a table with the shortest witnesses, as JSON and as JUnit XML. */
-import type { JudgedHistory, JudgedResult } from '../domain/check-report.ts';
-import type { Verdict } from '../domain/verdict.ts';
-import { escapeXml, printable } from './escape.ts';
-import { schemaVersion, toJsonText } from './json.ts';
-import type { Paint } from './paint.ts';
-import { verdictWords } from './run-words.ts';
-import { ColumnLayout, type Column } from './table.ts';
+import type { JudgedHistory, JudgedResult } from '../domain/run/check-report.ts';
+import type { Verdict } from '../domain/run/verdict.ts';
+import { escapeXml, printable } from '../platform/terminal/escape.ts';
+import { schemaVersion, toJsonText } from '../platform/terminal/json.ts';
+import type { Paint } from '../platform/terminal/paint.ts';
+import { verdictWords } from './run/words.ts';
+import { ColumnLayout, type Column } from '../platform/terminal/table.ts';
 
 /** Histories hold other programs' bytes: made harmless, on one line. */
 function clean(text: string): string {

@@ -1,6 +1,6 @@
 /** The table of contexts, and their JSON. No password is in either, only where each one is. */
-import type { OwnerLink } from '../domain/owner-link.ts';
-import type { Column } from './table.ts';
+import type { OwnerLink } from '../domain/lock/owner-link.ts';
+import type { Column } from '../platform/terminal/table.ts';
 
 /** One context as it is listed. */
 export interface ListedContext {

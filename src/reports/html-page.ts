@@ -3,8 +3,8 @@
  * its timelines work without script, in print, and in dark mode.
  */
 import { readFileSync } from 'node:fs';
-import type { RunPicture } from '../domain/run-picture.ts';
-import { escapeXml } from './escape.ts';
+import type { RunPicture } from '../domain/run/run-picture.ts';
+import { escapeXml } from '../platform/terminal/escape.ts';
 import { placeLabels } from './place-labels.ts';
 import { pictureDefinitions, renderPicture } from './picture-svg.ts';
 

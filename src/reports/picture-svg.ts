@@ -10,10 +10,10 @@ import type {
   PictureLink,
   PictureMark,
   RunPicture,
-} from '../domain/run-picture.ts';
-import { escapeXml } from './escape.ts';
+} from '../domain/run/run-picture.ts';
+import { escapeXml } from '../platform/terminal/escape.ts';
 import { placeLabels, type LabelSpot } from './place-labels.ts';
-import { displayWidth } from './width.ts';
+import { displayWidth } from '../platform/terminal/width.ts';
 
 const width = 1200;
 /** Left and right edge of the plot; page.js knows them too. */

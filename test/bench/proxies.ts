@@ -2,12 +2,12 @@
  * What a worker's proxy adds to each request to its lock service: the same question asked one after the
  * other, directly and through the proxy, by the client of the protocol.
  */
-import { openServiceProxies } from '../../src/chaos/open-proxy.ts';
+import { openServiceProxies } from '../../src/chaos/workers/open-proxy.ts';
 import type { LabSystem } from '../../src/lab/lab.ts';
 import { parseTarget } from '../../src/domain/target.ts';
 import { stringToText } from '../../src/domain/text.ts';
-import type { LockProtocol } from '../../src/protocols/protocol.ts';
-import { openProtocol } from '../../src/protocols/registry.ts';
+import type { LockProtocol } from '../../src/chaos/protocol/protocol.ts';
+import { openProtocol } from '../../src/chaos/protocol/registry.ts';
 import { compare, quantile, type Bench, type Contestant, type Row } from './bench.ts';
 import { withLab } from './lab.ts';
 

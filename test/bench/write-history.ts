@@ -5,8 +5,8 @@
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
-import { writeLine } from '../../src/checks/write-history.ts';
-import type { Action, CompleteEvent, HistoryEvent, InvokeEvent } from '../../src/domain/event.ts';
+import { writeLine } from '../../src/history/format/write-history.ts';
+import type { Action, CompleteEvent, HistoryEvent, InvokeEvent } from '../../src/domain/run/event.ts';
 
 const locks = 100;
 /** Nanoseconds between two events. */

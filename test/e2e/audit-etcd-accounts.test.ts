@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { addUser, enableUsers, grantLease, hex } from '../contract/etcd/etcd-seeder.ts';
+import { addUser, enableUsers, grantLease, hex } from '../contract/systems/etcd/etcd-seeder.ts';
 import { makeAuthority, makeCertificate } from '../helpers/certificates.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { parseTarget } from '../../src/domain/target.ts';
-import { openBackend } from '../../src/backends/registry.ts';
+import { openBackend } from '../../src/locks/registry.ts';
 import { parseText } from '../../src/domain/text.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { deadPort } from '../helpers/tcp.ts';
 import { until } from '../helpers/until.ts';
-import { rawRedis } from '../contract/redis/redis-seeder.ts';
+import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { useReleaseStage } from './release-stage.ts';
 
 const stage = useReleaseStage();

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { rawRedis } from '../contract/redis/redis-seeder.ts';
+import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onCommand } from '../helpers/terminal.ts';
 import { until } from '../helpers/until.ts';

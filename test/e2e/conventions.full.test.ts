@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { rawRedis } from '../contract/redis/redis-seeder.ts';
+import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 

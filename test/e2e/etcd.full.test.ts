@@ -6,7 +6,7 @@ import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { parseText } from '../../src/domain/text.ts';
-import { countingRelay, type CountingRelay } from '../contract/etcd/etcd-relay.ts';
+import { countingRelay, type CountingRelay } from '../contract/systems/etcd/etcd-relay.ts';
 import {
   addUser,
   bytes,
@@ -16,7 +16,7 @@ import {
   rawEtcd,
   valueAt,
   type EtcdGrant,
-} from '../contract/etcd/etcd-seeder.ts';
+} from '../contract/systems/etcd/etcd-seeder.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 

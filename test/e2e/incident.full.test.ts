@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseTarget } from '../../src/domain/target.ts';
 import { parseText } from '../../src/domain/text.ts';
-import { redisFenced } from '../../src/protocols/redis-fenced.ts';
+import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { fencepost, startFencepost } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { listRecords, type LabRecord } from '../../src/lab/records.ts';
 import { askRedis } from '../../src/lab/wire.ts';
-import { openProcessReader } from '../../src/processes/process-evidence.ts';
+import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
 import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { until } from '../helpers/until.ts';
 

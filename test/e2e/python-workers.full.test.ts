@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pythonWith } from '../contract/real-clients/python.ts';
+import { pythonWith } from '../contract/locks/real-clients/python.ts';
 import { baseScenario, cellOf, startScenario } from '../helpers/custom-scenario.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';

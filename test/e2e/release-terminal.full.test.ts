@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseTarget } from '../../src/domain/target.ts';
 import { until } from '../helpers/until.ts';
-import { rawRedis } from '../contract/redis/redis-seeder.ts';
+import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { useLab } from '../helpers/servers.ts';
 import { briefly, checked, nextToken, token, unwatched, useReleaseStage } from './release-stage.ts';
 

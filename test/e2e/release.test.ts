@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { fencedKeys } from '../../src/domain/fenced-layout.ts';
-import { acquire as acquireFenced } from '../../src/protocols/redis-fenced-scripts.ts';
-import { rawRedis } from '../contract/redis/redis-seeder.ts';
+import { fencedKeys } from '../../src/systems/redis/conventions/fenced-layout.ts';
+import { acquire as acquireFenced } from '../../src/systems/redis/protocols/fenced-scripts.ts';
+import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { until } from '../helpers/until.ts';
 import { briefly, checked, nextToken, token, unwatched, useReleaseStage } from './release-stage.ts';
 

@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { listRecords } from '../../src/lab/records.ts';
-import { openProcessReader } from '../../src/processes/process-evidence.ts';
+import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
 import { fencepost, inShell, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { RawZooKeeper } from '../contract/zookeeper/zookeeper-seeder.ts';
+import { RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 

@@ -2,14 +2,14 @@
 import { checksOf, type RegisteredCheck } from '../../src/audit/registry.ts';
 import type { AuditFacts, LockSample } from '../../src/audit/check.ts';
 import { known, unknown, type Known } from '../../src/domain/known.ts';
-import type { LockSnapshot } from '../../src/domain/lock.ts';
+import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
 import {
   auditedSettings,
   type AuditedSetting,
   type RedisFacts,
-} from '../../src/domain/redis-facts.ts';
-import type { LockGroup } from '../../src/domain/profile.ts';
-import type { ServerKind } from '../../src/domain/server-facts.ts';
+} from '../../src/systems/redis/audit/facts.ts';
+import type { LockGroup } from '../../src/domain/audit/profile.ts';
+import type { ServerKind } from '../../src/domain/audit/server-facts.ts';
 import { stringToText, type Text } from '../../src/domain/text.ts';
 
 const soundInfo = {

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { runReportShape } from '../../src/chaos/run-report-schema.ts';
-import type { CellReport } from '../../src/domain/run-report.ts';
+import { runReportShape } from '../../src/chaos/store/run-report-schema.ts';
+import type { CellReport } from '../../src/domain/run/run-report.ts';
 import { startFencepost, type Ran, type Running } from './fencepost.ts';
 
 /** Passes as it is: A's late write is rejected, and accepted in the control. */

@@ -1,6 +1,6 @@
 /** Facts of a sound etcd cluster for audit tests, in which a test changes what it is about. */
 import type { AuditFacts } from '../../src/audit/check.ts';
-import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from '../../src/domain/etcd-facts.ts';
+import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from '../../src/systems/etcd/audit/facts.ts';
 import { known } from '../../src/domain/known.ts';
 import { stringToText } from '../../src/domain/text.ts';
 import { lock, lockSample } from './audit-facts.ts';

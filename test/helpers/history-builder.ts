@@ -8,7 +8,7 @@ import type {
   InvokeEvent,
   ObservationEvent,
   Outcome,
-} from '../../src/domain/event.ts';
+} from '../../src/domain/run/event.ts';
 
 type Unnumbered<E> = E extends HistoryEvent ? Omit<E, 'seq'> : never;
 

@@ -1,5 +1,5 @@
 /** A report in which every text is an attack on whoever renders it. */
-import type { RunReport } from '../../src/domain/run-report.ts';
+import type { RunReport } from '../../src/domain/run/run-report.ts';
 
 /** What a server, a worker or a scenario might say to take over a report. */
 export const hostileText = `<script>alert(1)</script>&"'\u001b[31m | \u0000 ]]>`;

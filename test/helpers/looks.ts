@@ -1,10 +1,10 @@
 /** Locks and looks for tests of what is seen over time: plain values, written short. */
 import { known, unknown } from '../../src/domain/known.ts';
-import type { Waiters } from '../../src/domain/holder.ts';
-import type { Lease } from '../../src/domain/lease.ts';
-import type { LockSnapshot } from '../../src/domain/lock.ts';
+import type { Waiters } from '../../src/domain/lock/holder.ts';
+import type { Lease } from '../../src/domain/lock/lease.ts';
+import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
 import { stringToText } from '../../src/domain/text.ts';
-import type { Observation } from '../../src/watch/observation.ts';
+import type { Observation } from '../../src/locks/watch/observation.ts';
 
 export interface LockFacts {
   readonly name?: string;

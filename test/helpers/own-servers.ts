@@ -11,7 +11,7 @@ import { afterAll, beforeAll } from 'vitest';
 import { reservePorts } from '../../src/lab/ports.ts';
 import { findEtcd, findRedis, type Program } from '../../src/lab/programs.ts';
 import { askRedis } from '../../src/lab/wire.ts';
-import { shellQuote } from '../../src/reports/escape.ts';
+import { shellQuote } from '../../src/platform/terminal/escape.ts';
 import { until } from './until.ts';
 
 interface OwnServer {

@@ -1,9 +1,9 @@
 /** A parsed history as the plain objects it stands for, so that tests can compare them. */
-import { fieldNames, fields } from '../../src/checks/event-fields.ts';
-import { rowOf } from '../../src/checks/event-rows.ts';
-import type { EventTable } from '../../src/checks/event-table.ts';
-import type { TableHistory } from '../../src/checks/build-index.ts';
-import type { History, HistoryEvent } from '../../src/domain/event.ts';
+import { fieldNames, fields } from '../../src/history/model/event-fields.ts';
+import { rowOf } from '../../src/history/model/event-rows.ts';
+import type { EventTable } from '../../src/history/model/event-table.ts';
+import type { TableHistory } from '../../src/history/model/build-index.ts';
+import type { History, HistoryEvent } from '../../src/domain/run/event.ts';
 
 export function plainHistory({ header, table }: TableHistory): History {
   return { header, events: Array.from({ length: table.length }, (_, row) => plain(table, row)) };

@@ -1,9 +1,9 @@
 /** Facts of a sound ZooKeeper ensemble for audit tests, in which a test changes what it is about. */
 import type { AuditFacts } from '../../src/audit/check.ts';
 import { known, unknown, type Known } from '../../src/domain/known.ts';
-import type { LockSnapshot } from '../../src/domain/lock.ts';
+import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
 import { stringToText, type Text } from '../../src/domain/text.ts';
-import type { ZooKeeperFacts, ZooKeeperMemberFacts } from '../../src/domain/zookeeper-facts.ts';
+import type { ZooKeeperFacts, ZooKeeperMemberFacts } from '../../src/systems/zookeeper/audit/facts.ts';
 import { lock, lockSample } from './audit-facts.ts';
 
 const soundMonitor: Readonly<Record<string, number>> = {

@@ -1,8 +1,8 @@
 /** The release race at length on etcd: each layout on one member and on three. */
 import { describe } from 'vitest';
-import { openEtcdArena, queueLayout, singleKeyLayout } from '../contract/arenas/etcd-arenas.ts';
-import { describeReleaseRace } from '../contract/race.contract.ts';
-import { soakRace } from '../contract/race-rounds.ts';
+import { openEtcdArena, queueLayout, singleKeyLayout } from '../contract/locks/release/arenas/etcd-arenas.ts';
+import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
+import { soakRace } from '../contract/locks/release/race-rounds.ts';
 import { useLab } from '../helpers/servers.ts';
 
 describe.each([1, 3])('%i members', (members) => {

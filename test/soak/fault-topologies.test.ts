@@ -1,20 +1,20 @@
 /** The contract of every fault on each way of deploying Redis; test/contract/faults has the rest. */
-import { crashPrimary } from '../../src/chaos/faults/crash-primary.ts';
-import { evict } from '../../src/chaos/faults/evict.ts';
-import { failover } from '../../src/chaos/faults/failover.ts';
-import { fillMemory } from '../../src/chaos/faults/fill-memory.ts';
-import { keepDataFault } from '../../src/chaos/faults/keep-data.ts';
-import { pauseWrites } from '../../src/chaos/faults/pause-writes.ts';
+import { crashPrimary } from '../../src/systems/redis/faults/crash-primary.ts';
+import { evict } from '../../src/systems/redis/faults/evict.ts';
+import { failover } from '../../src/systems/redis/faults/failover.ts';
+import { fillMemory } from '../../src/systems/redis/faults/fill-memory.ts';
+import { keepDataFault } from '../../src/systems/redis/faults/keep-data.ts';
+import { pauseWrites } from '../../src/systems/redis/faults/pause-writes.ts';
 import { removingRecord } from '../../src/chaos/faults/remove-record.ts';
-import { restartEmpty } from '../../src/chaos/faults/restart-empty.ts';
-import { restartOlder } from '../../src/chaos/faults/restart-older.ts';
-import { redisFenced } from '../../src/protocols/redis-fenced.ts';
-import { redlockFenced } from '../../src/protocols/redlock.ts';
-import { describeIntervention } from '../contract/faults/interventions.ts';
-import { describeKillConnections } from '../contract/faults/kill-connections.ts';
-import { describeLostPrimary } from '../contract/faults/replication.ts';
-import { describeServerFault, type ServerFaultFacts } from '../contract/faults/server-faults.ts';
-import { describeWorkerFaults } from '../contract/faults/worker-faults.ts';
+import { restartEmpty } from '../../src/systems/redis/faults/restart-empty.ts';
+import { restartOlder } from '../../src/systems/redis/faults/restart-older.ts';
+import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
+import { redlockFenced } from '../../src/systems/redis/protocols/redlock.ts';
+import { describeIntervention } from '../contract/chaos/faults/interventions.ts';
+import { describeKillConnections } from '../contract/chaos/faults/kill-connections.ts';
+import { describeLostPrimary } from '../contract/chaos/faults/replication.ts';
+import { describeServerFault, type ServerFaultFacts } from '../contract/chaos/faults/server-faults.ts';
+import { describeWorkerFaults } from '../contract/chaos/faults/worker-faults.ts';
 import { useLab, type LabHandle } from '../helpers/servers.ts';
 
 const none = { mutants: {} };

@@ -1,8 +1,8 @@
 /** The judge against an exhaustive search at length. */
 import { expect, test } from 'vitest';
-import { compareWithSearch } from '../unit/checks/lock-histories.ts';
-import { compareWithWorlds } from '../unit/checks/lost-replies.ts';
-import { compareShared } from '../unit/checks/shared-search.ts';
+import { compareWithSearch } from '../unit/history/invariants/lock-histories.ts';
+import { compareWithWorlds } from '../unit/history/invariants/lost-replies.ts';
+import { compareShared } from '../unit/history/invariants/shared-search.ts';
 
 test('the judge and an exhaustive search agree on 20,000 random histories', () => {
   const seen = compareWithSearch(20_000);

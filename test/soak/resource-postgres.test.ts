@@ -9,8 +9,8 @@ import { fencepost, program } from '../helpers/fencepost.ts';
 import { rowsOf, startPostgres } from '../helpers/postgres.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
-import { describeResource } from '../contract/resource.contract.ts';
-import { describeSqlProtocols } from '../contract/sql-protocol.contract.ts';
+import { describeResource } from '../contract/chaos/resource/resource.contract.ts';
+import { describeSqlProtocols } from '../contract/systems/sql/protocol.contract.ts';
 
 const classic = fileURLToPath(
   new URL('../../scenarios/paused-holder-resumes.yaml', import.meta.url),

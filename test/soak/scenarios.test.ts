@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { fencepost } from '../helpers/fencepost.ts';
-import { pythonWith } from '../contract/real-clients/python.ts';
+import { pythonWith } from '../contract/locks/real-clients/python.ts';
 
 const repeat = 20;
 

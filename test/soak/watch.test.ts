@@ -7,9 +7,9 @@ import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { parseText } from '../../src/domain/text.ts';
-import { enter, rawEtcd } from '../contract/etcd/etcd-seeder.ts';
-import { rawRedis } from '../contract/redis/redis-seeder.ts';
-import { RawZooKeeper } from '../contract/zookeeper/zookeeper-seeder.ts';
+import { enter, rawEtcd } from '../contract/systems/etcd/etcd-seeder.ts';
+import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
+import { RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onTerminal } from '../helpers/terminal.ts';
 

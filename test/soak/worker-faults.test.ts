@@ -2,10 +2,10 @@
 import { cut } from '../../src/chaos/faults/cut.ts';
 import { exhaustPool } from '../../src/chaos/faults/exhaust-pool.ts';
 import { starve } from '../../src/chaos/faults/starve.ts';
-import { etcdLease } from '../../src/protocols/etcd-lease.ts';
-import { zooKeeperSequential } from '../../src/protocols/zookeeper-sequential.ts';
-import { describeFault } from '../contract/fault.contract.ts';
-import { oneWayMutants, poolMutants, starveMutants } from '../contract/faults/mutants.ts';
+import { etcdLease } from '../../src/systems/etcd/protocols/lease.ts';
+import { zooKeeperSequential } from '../../src/systems/zookeeper/protocols/sequential.ts';
+import { describeFault } from '../contract/chaos/faults/fault.contract.ts';
+import { oneWayMutants, poolMutants, starveMutants } from '../contract/chaos/faults/mutants.ts';
 import { useLab } from '../helpers/servers.ts';
 
 const etcd = useLab({ system: 'etcd' });

@@ -6,9 +6,9 @@ import {
   plainEphemeralLayout,
   sequentialLayout,
   writtenEphemeralLayout,
-} from '../contract/arenas/zookeeper-arenas.ts';
-import { describeReleaseRace } from '../contract/race.contract.ts';
-import { soakRace } from '../contract/race-rounds.ts';
+} from '../contract/locks/release/arenas/zookeeper-arenas.ts';
+import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
+import { soakRace } from '../contract/locks/release/race-rounds.ts';
 import { useLab } from '../helpers/servers.ts';
 
 describe.each([1, 3])('%i members', (members) => {

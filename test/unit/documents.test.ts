@@ -8,12 +8,12 @@ import { parse, stringify } from 'yaml';
 import { z } from 'zod';
 import { allChecks } from '../../src/audit/registry.ts';
 import { appShape } from '../../src/chaos/app/file/schema.ts';
-import { parseScenario } from '../../src/chaos/scenario-schema.ts';
-import { invariantLevels } from '../../src/checks/registry.ts';
-import { parseContexts } from '../../src/config/contexts-schema.ts';
-import { parseConventions } from '../../src/config/conventions-schema.ts';
-import { parseProfile } from '../../src/config/profile-schema.ts';
-import { parseWaivers } from '../../src/config/waivers-schema.ts';
+import { parseScenario } from '../../src/chaos/scenario/schema.ts';
+import { invariantLevels } from '../../src/history/invariants/registry.ts';
+import { parseContexts } from '../../src/cli/config/contexts-schema.ts';
+import { parseConventions } from '../../src/cli/config/conventions-schema.ts';
+import { parseProfile } from '../../src/cli/config/profile-schema.ts';
+import { parseWaivers } from '../../src/cli/config/waivers-schema.ts';
 import { blocksOf, pages, textOf } from '../helpers/documents.ts';
 
 const root = new URL('../../', import.meta.url);

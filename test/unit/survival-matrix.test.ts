@@ -1,10 +1,10 @@
 /** The tables of docs/which-lock-survives-what.md name every scenario, and say of each what its file says. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { onColumn } from '../../src/chaos/cells.ts';
-import type { Column } from '../../src/chaos/plan.ts';
-import { parseScenario } from '../../src/chaos/scenario-schema.ts';
-import { invariantLevels } from '../../src/checks/registry.ts';
+import { onColumn } from '../../src/chaos/run/cells.ts';
+import type { Column } from '../../src/chaos/run/plan.ts';
+import { parseScenario } from '../../src/chaos/scenario/schema.ts';
+import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { UsageError } from '../../src/domain/errors.ts';
 import { serviceKinds } from '../../src/domain/target.ts';
 import { textOf } from '../helpers/documents.ts';

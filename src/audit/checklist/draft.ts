@@ -1,8 +1,8 @@
 /** The first text of a checklist, with comments: what usually answers each point, and what was given. */
 import { stringify } from 'yaml';
-import type { Answer, PointId } from '../../domain/checklist.ts';
-import type { LockSnapshot } from '../../domain/lock.ts';
-import type { ServerKind } from '../../domain/server-facts.ts';
+import type { Answer, PointId } from '../../domain/audit/checklist.ts';
+import type { LockSnapshot } from '../../domain/lock/lock.ts';
+import type { ServerKind } from '../../domain/audit/server-facts.ts';
 import { points, type Point } from './points.ts';
 
 export interface Draft {

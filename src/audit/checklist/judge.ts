@@ -5,7 +5,7 @@ import {
   type PointResult,
   type PointSources,
   type SourceResult,
-} from '../../domain/checklist.ts';
+} from '../../domain/audit/checklist.ts';
 import { decisionSeeds, points, type Point } from './points.ts';
 import {
   answerResult,

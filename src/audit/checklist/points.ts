@@ -1,5 +1,5 @@
 /** The twelve points: what each asks, who can answer it, and what usually does. */
-import type { DecisionSeed, PointId } from '../../domain/checklist.ts';
+import type { DecisionSeed, PointId } from '../../domain/audit/checklist.ts';
 
 export interface Point {
   readonly id: PointId;

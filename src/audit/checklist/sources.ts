@@ -1,9 +1,9 @@
 /** What each source of a point says: checks of kept audits, verdicts of kept runs, and people. */
-import { severities } from '../../domain/audit-report.ts';
-import type { Answer, KeptAudit, PointSources, SourceResult } from '../../domain/checklist.ts';
+import { severities } from '../../domain/audit/audit-report.ts';
+import type { Answer, KeptAudit, PointSources, SourceResult } from '../../domain/audit/checklist.ts';
 import { isPast } from '../../domain/day.ts';
 import { formatDuration } from '../../domain/duration.ts';
-import type { CellReport, RunReport } from '../../domain/run-report.ts';
+import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 
 export interface SavedRun extends RunReport {
   /** Names of the scenarios that ran the team's own program. */

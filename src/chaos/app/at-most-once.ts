@@ -1,6 +1,6 @@
 /** The `at-most-once` invariant: a fault must not repeat an HTTP request. */
 import { amount } from '../../domain/amount.ts';
-import type { Violation } from '../../domain/app-report.ts';
+import type { Violation } from '../../domain/run/app-report.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { Invariant } from './file/schema.ts';

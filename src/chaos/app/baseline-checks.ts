@@ -1,5 +1,5 @@
 /** Evidence that fault-free runs must provide before a trial can mean anything. */
-import { lockChannel, type AppProblem } from '../../domain/app-report.ts';
+import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
 import type { AppFile } from './file/read.ts';
 import { Inconclusive } from './inconclusive.ts';
 import type { Instance } from './instance/instance.ts';

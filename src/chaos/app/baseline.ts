@@ -1,6 +1,6 @@
 /** Runs the program without a fault, to find its lock and its pause points. */
 import { amount } from '../../domain/amount.ts';
-import type { AppProblem, InstanceName, Violation } from '../../domain/app-report.ts';
+import type { AppProblem, InstanceName, Violation } from '../../domain/run/app-report.ts';
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { requireDetectable } from './at-most-once.ts';
 import {

@@ -1,5 +1,5 @@
 /** What the baselines and trials of one test share. */
-import type { UndoJournal } from '../undo-journal.ts';
+import type { UndoJournal } from '../recovery/undo-journal.ts';
 import type { AppEnvironment } from './environment.ts';
 import type { AppFile } from './file/read.ts';
 import type { Variables } from './file/templates.ts';

@@ -1,11 +1,11 @@
 /** Starts or connects to the lock service and the dependencies of an application. */
-import { lockChannel } from '../../domain/app-report.ts';
+import { lockChannel } from '../../domain/run/app-report.ts';
 import { InternalError } from '../../domain/errors.ts';
 import { parseTarget, type Target } from '../../domain/target.ts';
 import { installServers } from '../../lab/install/install.ts';
 import { parseLabSpec, parseLabSystem } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
-import type { Undoing } from '../undoing.ts';
+import type { Undoing } from '../recovery/undoing.ts';
 import type { AppFile } from './file/read.ts';
 import type { Dependency } from './file/schema.ts';
 import {

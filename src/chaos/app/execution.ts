@@ -1,5 +1,5 @@
 /** One run of the program, as a baseline or a trial: setup, instances, waiting and cleanup. */
-import type { InstanceName, InstanceReport } from '../../domain/app-report.ts';
+import type { InstanceName, InstanceReport } from '../../domain/run/app-report.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import { untilAborted } from '../../domain/waiting.ts';

@@ -5,7 +5,7 @@ import {
   type TrialEvent,
   type TrialReport,
   type Violation,
-} from '../../domain/app-report.ts';
+} from '../../domain/run/app-report.ts';
 import { violatedInvariants, violates } from './sweep.ts';
 
 const lockFixes: Readonly<Record<string, string>> = {

@@ -1,10 +1,10 @@
 /** Checks the invariants of an application file. */
 import { amount } from '../../domain/amount.ts';
-import type { Violation } from '../../domain/app-report.ts';
+import type { Violation } from '../../domain/run/app-report.ts';
 import { FencepostError } from '../../domain/errors.ts';
-import type { ProbeTime } from '../../domain/scenario.ts';
+import type { ProbeTime } from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
-import { askHttp } from '../probes.ts';
+import { askHttp } from '../run/custom-checks.ts';
 import { checkAtMostOnce } from './at-most-once.ts';
 import type { TestContext } from './context.ts';
 import type { Execution } from './execution.ts';

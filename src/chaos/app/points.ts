@@ -1,5 +1,5 @@
 /** Chooses pause points from the requests that fault-free runs sent while they held the lock. */
-import type { PausePoint } from '../../domain/app-report.ts';
+import type { PausePoint } from '../../domain/run/app-report.ts';
 import { pointOf, type Exchange } from './instance/trace.ts';
 
 export interface PointSelection {

@@ -7,13 +7,13 @@ import {
   type AppReport,
   type Finding,
   type TrialReport,
-} from '../../domain/app-report.ts';
+} from '../../domain/run/app-report.ts';
 import { exitCodes, PermissionError, TargetError } from '../../domain/errors.ts';
-import { signalTagged } from '../../processes/tagged-processes.ts';
-import { EarlyEnd } from '../early-end.ts';
-import { UndoJournal } from '../undo-journal.ts';
-import { Undoing } from '../undoing.ts';
-import { startWatchdog } from '../watchdog.ts';
+import { signalTagged } from '../../platform/processes/tagged-processes.ts';
+import { EarlyEnd } from '../run/early-end.ts';
+import { UndoJournal } from '../recovery/undo-journal.ts';
+import { Undoing } from '../recovery/undoing.ts';
+import { startWatchdog } from '../recovery/watchdog.ts';
 import { findBaseline, type Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import { openEnvironment, type EnvironmentRequest } from './environment.ts';

@@ -4,8 +4,8 @@ import type { Endpoint, Target } from '../../domain/target.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import { Tap } from '../../proxy/tap.ts';
 import type { LockSession, RequestGate, WireCodec } from '../../proxy/wire.ts';
-import { rawFraming } from '../framing.ts';
-import { startTcpProxy } from '../tcp-proxy.ts';
+import { rawFraming } from '../../proxy/framing.ts';
+import { startTcpProxy } from '../../proxy/tcp-proxy.ts';
 
 /** The timeout of fencepost's own requests to a service. */
 export const serviceTimeoutMs = 10_000;

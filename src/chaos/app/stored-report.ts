@@ -1,8 +1,8 @@
 /** `run.json` of an application test. Its digest detects damage and accidental edits. */
 import { join } from 'node:path';
-import type { AppReport } from '../../domain/app-report.ts';
+import type { AppReport } from '../../domain/run/app-report.ts';
 import { EvidenceLost } from '../../domain/errors.ts';
-import { sha256 } from '../run-seal.ts';
+import { sha256 } from '../store/run-seal.ts';
 
 type SealedAppReport = AppReport & { readonly seal?: { readonly report: string } };
 

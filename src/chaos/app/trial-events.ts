@@ -1,5 +1,5 @@
 /** Merges the requests, grants and steps of a trial into one bounded list of events. */
-import type { TrialEvent } from '../../domain/app-report.ts';
+import type { TrialEvent } from '../../domain/run/app-report.ts';
 import type { Execution } from './execution.ts';
 import { isNovel } from './instance/trace.ts';
 import type { LockStore } from './services.ts';

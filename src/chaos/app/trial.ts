@@ -9,8 +9,8 @@ import {
   type TrialEvent,
   type TrialReport,
   type Violation,
-} from '../../domain/app-report.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+} from '../../domain/run/app-report.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import { Execution } from './execution.ts';

@@ -1,7 +1,7 @@
 /** Where the lock service of a run comes from: throwaway servers, or a live target. */
 import type { BackendKind, Endpoint, Target } from '../../domain/target.ts';
-import type { ProcessIdentity } from '../../processes/process-evidence.ts';
-import type { UndoJournal } from '../undo-journal.ts';
+import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
+import type { UndoJournal } from '../recovery/undo-journal.ts';
 
 /** Servers that a fault may act on. */
 export interface SiteServers {

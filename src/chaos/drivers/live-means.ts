@@ -2,7 +2,7 @@
  * What the user allowed to be done to servers that are not ours: which faults, and by which commands
  * of their own. Decided from command line and config file alone, before the target is asked.
  */
-import { commandFor, type HookedServer, type HookName } from '../../domain/server-command.ts';
+import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
 
 export interface LiveMeans {
   /** Faults named by `--allow`; `all`: whatever a permission could allow, for lists. */

@@ -5,11 +5,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { FaultNotApplied, UndoFailed, UsageError } from '../../domain/errors.ts';
 import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../domain/target.ts';
-import { commandFor, type HookedServer, type HookName } from '../../domain/server-command.ts';
-import { openProtocol } from '../../protocols/registry.ts';
-import { factsOf, linkTo } from '../faults/redis-servers.ts';
-import { requestTimeoutMs } from '../timing.ts';
-import type { UndoJournal } from '../undo-journal.ts';
+import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
+import { openProtocol } from '../protocol/registry.ts';
+import { factsOf, linkTo } from '../../systems/redis/faults/redis-servers.ts';
+import { requestTimeoutMs } from '../run/timing.ts';
+import type { UndoJournal } from '../recovery/undo-journal.ts';
 import type { Driver, SiteServers } from './driver.ts';
 import { workersOnly, type LiveMeans } from './live-means.ts';
 import { endServer, runServerCommand, settledWithinMs, startServer } from './server-command.ts';

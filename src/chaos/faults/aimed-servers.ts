@@ -1,6 +1,6 @@
 /** Faults of a worker's ways that may be aimed at some of the independent servers: `servers: [4, 5]`. */
 import { z } from 'zod';
-import type { ServiceProxy } from '../proxy.ts';
+import type { ServiceProxy } from '../../proxy/proxy.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
 
 /** Servers by their number in the target. Options are plain values: it travels as `4,5`. */

@@ -5,9 +5,9 @@
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import { moveEtcdLeader } from '../../protocols/etcd-members.ts';
-import { requestTimeoutMs } from '../timing.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import { moveEtcdLeader } from '../../systems/etcd/protocols/members.ts';
+import { requestTimeoutMs } from '../run/timing.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import { leaderIn, leastMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from './until-true.ts';

@@ -6,9 +6,9 @@
 import { z } from 'zod';
 import { formatDuration, parseDuration } from '../../domain/duration.ts';
 import { FencepostError } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import { durationShape } from '../../files/shapes.ts';
-import type { ClockCheck, Received, WorkerHandle } from '../worker.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import { durationShape } from '../../platform/files/shapes.ts';
+import type { ClockCheck, Received, WorkerHandle } from '../workers/worker.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { untilTrue } from './until-true.ts';
 

@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { FaultNotApplied } from '../../domain/errors.ts';
-import { openProcessReader } from '../../processes/process-evidence.ts';
-import type { WorkerHandle } from '../worker.ts';
+import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+import type { WorkerHandle } from '../workers/worker.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 
 /** How it is killed; tests break it to see that the evidence notices. @returns whether it was there */

@@ -5,12 +5,12 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { Evidence } from '../../domain/evidence.ts';
-import type { Direction, WorkerProxy } from '../proxy.ts';
-import { workerBytes } from '../worker-proxies.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Direction, WorkerProxy } from '../../proxy/proxy.ts';
+import { workerBytes } from '../workers/worker-proxies.ts';
 import { aimedProxies, cannotAim, serversOption } from './aimed-servers.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
-import { openProbe, type Probe } from './probe.ts';
+import { openProbe, type Probe } from './canary-client.ts';
 import { untilTrue } from './until-true.ts';
 
 /** How it is done to each proxy; tests break these to see that the evidence notices. */

@@ -3,9 +3,9 @@
  * renewal or a release waits in its process until a connection is free. The service hears nothing of it.
  */
 import { z } from 'zod';
-import type { Evidence } from '../../domain/evidence.ts';
-import { heartbeatEveryMs } from '../timing.ts';
-import type { Received, WorkerHandle } from '../worker.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import { heartbeatEveryMs } from '../run/timing.ts';
+import type { Received, WorkerHandle } from '../workers/worker.ts';
 import {
   endOnce,
   type ActiveFault,
@@ -13,7 +13,7 @@ import {
   type FaultContext,
   type FaultPlace,
 } from './fault.ts';
-import { workerBytes } from '../worker-proxies.ts';
+import { workerBytes } from '../workers/worker-proxies.ts';
 import { untilTrue } from './until-true.ts';
 
 /** How the worker is told; tests break it to see that the evidence notices. */

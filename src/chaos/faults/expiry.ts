@@ -2,9 +2,9 @@
  * Expiry of a lease: nothing is injected, time does it. What must be proven is that the record
  * really was there, and that it went by the server's own clock and not because somebody deleted it.
  */
-import type { Evidence } from '../../domain/evidence.ts';
-import type { ObservedEnd } from '../../protocols/protocol.ts';
-import type { SeenHold } from '../lock-watch.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { ObservedEnd } from '../protocol/protocol.ts';
+import type { SeenHold } from '../run/lock-watch.ts';
 
 /** @param holder worker whose hold was waited out */
 export function expiryEvidence(

@@ -3,17 +3,17 @@
  * it acts, and its evidence comes from somebody else than the injector.
  */
 import type { z } from 'zod';
-import type { Evidence } from '../../domain/evidence.ts';
-import type { OwnerToken } from '../../domain/holder.ts';
-import type { HookName } from '../../domain/server-command.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { OwnerToken } from '../../domain/lock/holder.ts';
+import type { HookName } from '../../domain/run/server-command.ts';
 import type { ServiceKind, Target } from '../../domain/target.ts';
-import type { LockObserver, LockProtocol } from '../../protocols/protocol.ts';
+import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
 import type { SiteServers } from '../drivers/driver.ts';
 import type { LiveMeans } from '../drivers/live-means.ts';
-import type { NewEvent } from '../recorder.ts';
-import type { Undo } from '../undo-journal.ts';
-import type { WorkerProxies } from '../worker-proxies.ts';
-import type { WorkerHandle } from '../worker.ts';
+import type { NewEvent } from '../../history/recorder.ts';
+import type { Undo } from '../recovery/undo-journal.ts';
+import type { WorkerProxies } from '../workers/worker-proxies.ts';
+import type { WorkerHandle } from '../workers/worker.ts';
 
 /** What the faults of one arm act upon, besides its workers. */
 export interface FaultScene {

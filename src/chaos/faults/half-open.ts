@@ -5,8 +5,8 @@
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import type { WorkerProxy } from '../proxy.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { WorkerProxy } from '../../proxy/proxy.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { untilTrue } from './until-true.ts';
 

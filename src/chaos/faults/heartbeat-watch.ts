@@ -1,7 +1,7 @@
 /** The silence of a worker, told by the worker's own sequence: its heartbeats must have a hole. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Evidence } from '../../domain/evidence.ts';
-import type { Received, WorkerHandle } from '../worker.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Received, WorkerHandle } from '../workers/worker.ts';
 
 const deadlineMs = 2000;
 const lookEveryMs = 5;

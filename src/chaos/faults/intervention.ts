@@ -4,8 +4,8 @@
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import type { Intervention, InterventionName, ObservedEnd } from '../../protocols/protocol.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Intervention, InterventionName, ObservedEnd } from '../protocol/protocol.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 
 /** What is named, and how the observer sees a hold end by it. */

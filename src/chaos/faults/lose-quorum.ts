@@ -5,8 +5,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { parseDuration } from '../../domain/duration.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import { waitShape } from '../../files/shapes.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import { waitShape } from '../../platform/files/shapes.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import { leaderIn, leastMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from './until-true.ts';

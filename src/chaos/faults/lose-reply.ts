@@ -1,6 +1,6 @@
 /** One request of a worker arrives and is carried out; only its reply is lost on the way back. */
 import type { Fault } from './fault.ts';
-import { createSwallow, type Swallower } from './swallow.ts';
+import { createSwallow, type Swallower } from './drop.ts';
 
 /** @param broken what of the shipped injector is swapped out */
 export function createLoseReply(broken: Partial<Swallower> = {}): Fault {

@@ -1,6 +1,6 @@
 /** One request of a worker is lost on its way: the server never hears of it. */
 import type { Fault } from './fault.ts';
-import { createSwallow, type Swallower } from './swallow.ts';
+import { createSwallow, type Swallower } from './drop.ts';
 
 /** @param broken what of the shipped injector is swapped out */
 export function createLoseRequest(broken: Partial<Swallower> = {}): Fault {

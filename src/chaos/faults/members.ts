@@ -2,9 +2,9 @@
 import { connect } from 'node:net';
 import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
-import { etcdRole } from '../../protocols/etcd-members.ts';
+import { etcdRole } from '../../systems/etcd/protocols/members.ts';
 import type { SiteServers } from '../drivers/driver.ts';
-import { requestTimeoutMs } from '../timing.ts';
+import { requestTimeoutMs } from '../run/timing.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
 
 /** What one member says: it leads, it follows, or nothing (it is gone, or knows no leader). */

@@ -4,16 +4,16 @@
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
 import {
   idleEvidence,
   readProcesses,
   stoppedEvidence,
   waitUntilRunning,
   waitUntilStopped,
-} from '../../processes/pause-evidence.ts';
-import { openProcessReader } from '../../processes/process-evidence.ts';
-import type { WorkerHandle } from '../worker.ts';
+} from '../../platform/processes/pause-evidence.ts';
+import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+import type { WorkerHandle } from '../workers/worker.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 

@@ -1,7 +1,7 @@
 /** What the faults of a scenario need: refused, before anything is touched, where it cannot be had. */
 import { UsageError } from '../../domain/errors.ts';
-import type { Scenario, Step } from '../../domain/scenario.ts';
-import type { LockProtocol } from '../../protocols/protocol.ts';
+import type { Scenario, Step } from '../../domain/run/scenario.ts';
+import type { LockProtocol } from '../protocol/protocol.ts';
 import { missingPermission } from '../drivers/live-means.ts';
 import type { Fault, FaultContext, FaultPlace } from './fault.ts';
 import { findFault as shippedFault } from './registry.ts';

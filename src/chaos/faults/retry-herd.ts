@@ -7,13 +7,13 @@ import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
 import { parseDuration } from '../../domain/duration.ts';
 import { stringToText } from '../../domain/text.ts';
-import { durationShape } from '../../files/shapes.ts';
-import type { AcquireRequest, LockClient } from '../../protocols/protocol.ts';
-import { requestTimeoutMs } from '../timing.ts';
-import { workerMutationOf } from '../worker-mutations.ts';
+import { durationShape } from '../../platform/files/shapes.ts';
+import type { AcquireRequest, LockClient } from '../protocol/protocol.ts';
+import { requestTimeoutMs } from '../run/timing.ts';
+import { workerMutationOf } from '../workers/worker-mutations.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { untilTrue } from './until-true.ts';
 

@@ -6,10 +6,10 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { Evidence } from '../../domain/evidence.ts';
-import { openProcessReader, type ProcessFacts } from '../../processes/process-evidence.ts';
-import type { WorkerHandle } from '../worker.ts';
-import { workerBytes } from '../worker-proxies.ts';
+import type { Evidence } from '../../domain/lock/evidence.ts';
+import { openProcessReader, type ProcessFacts } from '../../platform/processes/process-evidence.ts';
+import type { WorkerHandle } from '../workers/worker.ts';
+import { workerBytes } from '../workers/worker-proxies.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 

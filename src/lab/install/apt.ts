@@ -6,7 +6,7 @@ import { existsSync, lstatSync, readdirSync, readlinkSync, rmSync, symlinkSync }
 import { dirname, join, relative } from 'node:path';
 import { TargetError } from '../../domain/errors.ts';
 import { runProgram } from './run-program.ts';
-import { makeFolder } from '../../files/make-folder.ts';
+import { makeFolder } from '../../platform/files/make-folder.ts';
 
 /** What to unpack for one tree. */
 export interface PackageSet {

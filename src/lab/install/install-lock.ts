@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../domain/errors.ts';
 import { identify, isRunning } from '../kill.ts';
-import { makeFolder } from '../../files/make-folder.ts';
+import { makeFolder } from '../../platform/files/make-folder.ts';
 
 const waitDeadlineMs = 15 * 60_000;
 const pollMs = 200;

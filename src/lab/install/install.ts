@@ -13,7 +13,7 @@ import { openApt, type Apt, type PackageSet } from './apt.ts';
 import { checkLibraries } from './check-libraries.ts';
 import { withInstallLock } from './install-lock.ts';
 import { findServer, isForeign, type FoundServer } from './server-version.ts';
-import { makeFolder } from '../../files/make-folder.ts';
+import { makeFolder } from '../../platform/files/make-folder.ts';
 
 export interface InstallOptions {
   readonly env: Environment;

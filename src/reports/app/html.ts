@@ -1,5 +1,5 @@
 /** An application report as one HTML page: the violations first, then every trial. */
-import type { AppReport, Finding, TrialReport } from '../../domain/app-report.ts';
+import type { AppReport, Finding, TrialReport } from '../../domain/run/app-report.ts';
 import { element, htmlPage, table, timelineHtml } from '../html-page.ts';
 import { trialPicture } from './picture.ts';
 import {

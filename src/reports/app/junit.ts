@@ -1,6 +1,6 @@
 /** An application report as JUnit XML: one case per trial, and one for the evidence as a whole. */
-import type { AppReport, TrialReport } from '../../domain/app-report.ts';
-import { junitDocument, type Case } from '../junit.ts';
+import type { AppReport, TrialReport } from '../../domain/run/app-report.ts';
+import { junitDocument, type Case } from '../run/junit.ts';
 import { problemText, resultOf, rowLines, trialTitle, violationTitle } from './text.ts';
 
 export function renderAppJunit(report: AppReport): string {

@@ -1,6 +1,6 @@
 /** An application report as Markdown, for the summary of a CI job. */
-import type { AppReport, Finding } from '../../domain/app-report.ts';
-import { escapeMarkdown, printable } from '../escape.ts';
+import type { AppReport, Finding } from '../../domain/run/app-report.ts';
+import { escapeMarkdown, printable } from '../../platform/terminal/escape.ts';
 import {
   coverageLines,
   expiryNote,

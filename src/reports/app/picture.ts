@@ -1,5 +1,5 @@
 /** Draws the timeline of a trial: a lane for each instance and for each service. */
-import { lockChannel, type TrialEvent, type TrialReport } from '../../domain/app-report.ts';
+import { lockChannel, type TrialEvent, type TrialReport } from '../../domain/run/app-report.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type {
   PictureBand,
@@ -8,7 +8,7 @@ import type {
   PictureLink,
   PictureMark,
   RunPicture,
-} from '../../domain/run-picture.ts';
+} from '../../domain/run/run-picture.ts';
 
 /** Requests are milliseconds apart and a lease lasts seconds, so events are evenly spaced. */
 export function trialPicture({ events }: TrialReport): RunPicture {

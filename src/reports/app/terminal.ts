@@ -1,8 +1,8 @@
 /** An application report for a terminal. */
-import type { AppReport, Finding } from '../../domain/app-report.ts';
-import { printable } from '../escape.ts';
-import type { Paint } from '../paint.ts';
-import { displayWidth, fitCells, hang, padCells } from '../width.ts';
+import type { AppReport, Finding } from '../../domain/run/app-report.ts';
+import { printable } from '../../platform/terminal/escape.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
 import {
   coverageLines,
   expiryNote,

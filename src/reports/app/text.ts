@@ -8,7 +8,7 @@ import {
   type Finding,
   type TrialReport,
   type Violation,
-} from '../../domain/app-report.ts';
+} from '../../domain/run/app-report.ts';
 import { formatDuration } from '../../domain/duration.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'faint';

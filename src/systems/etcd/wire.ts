@@ -3,7 +3,7 @@
  * queue with its trailing slash.
  * @see https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto
  */
-import { MessageReader } from '../../clients/etcd/protobuf.ts';
+import { MessageReader } from './client/protobuf.ts';
 import { bytesToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {

@@ -1,7 +1,7 @@
 /** Decodes a client's RESP2 or RESP3 connection. A record is `DATABASE:KEY`. */
 import { createHash } from 'node:crypto';
 import { exists, getKeyIndexes, hasFlag } from '@ioredis/commands';
-import { respFraming } from '../../chaos/framing.ts';
+import { respFraming } from '../../proxy/framing.ts';
 import { bytesToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {

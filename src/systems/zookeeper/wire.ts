@@ -3,7 +3,7 @@
  * parent with a trailing slash. Paths include the client's chroot.
  * @see apache/zookeeper zookeeper-jute/src/main/resources/zookeeper.jute
  */
-import { JuteFrames, JuteReader } from '../../clients/zookeeper/jute.ts';
+import { JuteFrames, JuteReader } from './client/jute.ts';
 import { stringToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {

@@ -1,6 +1,6 @@
 /** Parses a history as `fencepost check` does, and judges nothing: the difference is the judging. */
 import { createReadStream } from 'node:fs';
-import { HistoryParser } from '../../../src/checks/parse-history.ts';
+import { HistoryParser } from '../../../src/history/format/parse-history.ts';
 
 const [file = ''] = process.argv.slice(2);
 const parser = new HistoryParser(file);

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Fault } from '../../../src/chaos/faults/fault.ts';
 import { createPause } from '../../../src/chaos/faults/pause.ts';
 import { findFault } from '../../../src/chaos/faults/registry.ts';
-import type { CellReport } from '../../../src/domain/run-report.ts';
+import type { CellReport } from '../../../src/domain/run/run-report.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { runClassic } from './run-classic.ts';
 

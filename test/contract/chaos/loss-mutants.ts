@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { labDriver } from '../../../src/chaos/drivers/lab.ts';
 import { createCrash } from '../../../src/chaos/faults/crash.ts';
-import { createFailover } from '../../../src/chaos/faults/failover.ts';
+import { createFailover } from '../../../src/systems/redis/faults/failover.ts';
 import type { Fault } from '../../../src/chaos/faults/fault.ts';
-import { createHoldReplication } from '../../../src/chaos/faults/hold-replication.ts';
-import { createLosePrimary } from '../../../src/chaos/faults/lose-primary.ts';
-import { createMigrateSlot } from '../../../src/chaos/faults/migrate-slot.ts';
+import { createHoldReplication } from '../../../src/systems/redis/faults/hold-replication.ts';
+import { createLosePrimary } from '../../../src/systems/redis/faults/lose-primary.ts';
+import { createMigrateSlot } from '../../../src/systems/redis/faults/migrate-slot.ts';
 import { findFault } from '../../../src/chaos/faults/registry.ts';
-import { createRestartOlder } from '../../../src/chaos/faults/restart-older.ts';
+import { createRestartOlder } from '../../../src/systems/redis/faults/restart-older.ts';
 import type { BackendKind } from '../../../src/domain/target.ts';
 import { runShipped } from './run-classic.ts';
 

@@ -5,11 +5,11 @@ import type { Driver } from '../../../src/chaos/drivers/driver.ts';
 import { liveDriver } from '../../../src/chaos/drivers/live.ts';
 import type { Fault } from '../../../src/chaos/faults/fault.ts';
 import { findFault } from '../../../src/chaos/faults/registry.ts';
-import { newRunId } from '../../../src/chaos/run-folder.ts';
-import { planScenarios, runScenarios } from '../../../src/chaos/runner.ts';
-import { parseScenario } from '../../../src/chaos/scenario-schema.ts';
-import { checkers } from '../../../src/checks/registry.ts';
-import type { CellReport } from '../../../src/domain/run-report.ts';
+import { newRunId } from '../../../src/chaos/store/run-folder.ts';
+import { planScenarios, runScenarios } from '../../../src/chaos/run/runner.ts';
+import { parseScenario } from '../../../src/chaos/scenario/schema.ts';
+import { checkers } from '../../../src/history/invariants/registry.ts';
+import type { CellReport } from '../../../src/domain/run/run-report.ts';
 import { parseTarget, type ServiceKind } from '../../../src/domain/target.ts';
 
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));

@@ -10,7 +10,7 @@ import { askRedis, askSocket, askZooKeeper, postJson } from '../../../src/lab/wi
 import {
   openProcessReader,
   type ProcessIdentity,
-} from '../../../src/processes/process-evidence.ts';
+} from '../../../src/platform/processes/process-evidence.ts';
 import { labSpec, useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 

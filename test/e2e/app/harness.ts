@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
-import type { AppReport } from '../../../src/domain/app-report.ts';
+import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
 
 export const fixture = (name: string) =>

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { findCheck } from '../../../src/audit/registry.ts';
-import type { Fence } from '../../../src/domain/fence.ts';
-import type { LockGroup } from '../../../src/domain/profile.ts';
+import type { Fence } from '../../../src/domain/lock/fence.ts';
+import type { LockGroup } from '../../../src/domain/audit/profile.ts';
 import { facts, lock, lockSample, soundGroup } from '../../helpers/audit-facts.ts';
 
 const counter: Fence = { kind: 'token', token: 1n, source: 'counter' };

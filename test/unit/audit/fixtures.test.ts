@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { allChecks } from '../../../src/audit/registry.ts';
-import { fixtures } from '../../contract/audit-fixtures.ts';
+import { fixtures } from '../../contract/audit/fixtures.ts';
 
 test.each(['pass', 'fail'] as const)('every check is made to %s by some real server', (state) => {
   const shown = new Set(Object.values(fixtures).flatMap((row) => row[state].split(' ')));

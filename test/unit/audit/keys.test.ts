@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { allChecks, findCheck, selectChecks } from '../../../src/audit/registry.ts';
-import type { Judgement } from '../../../src/domain/audit-report.ts';
+import type { Judgement } from '../../../src/domain/audit/audit-report.ts';
 import { known, unknown } from '../../../src/domain/known.ts';
-import type { LockSnapshot } from '../../../src/domain/lock.ts';
+import type { LockSnapshot } from '../../../src/domain/lock/lock.ts';
 import { stringToText } from '../../../src/domain/text.ts';
 import { facts, lock, lockSample } from '../../helpers/audit-facts.ts';
 

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { findCheck } from '../../../src/audit/registry.ts';
 import { judgeAll, verdictOf } from '../../../src/audit/run-audit.ts';
 import { waive } from '../../../src/audit/waive.ts';
-import { stateOf } from '../../../src/domain/audit-report.ts';
-import type { Waiver } from '../../../src/domain/waiver.ts';
+import { stateOf } from '../../../src/domain/audit/audit-report.ts';
+import type { Waiver } from '../../../src/domain/audit/waiver.ts';
 import { facts, refusedFacts } from '../../helpers/audit-facts.ts';
 
 const target = 'redis://10.0.0.4:6379';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { findCheck } from '../../../src/audit/registry.ts';
 import { judgeAll, verdictOf } from '../../../src/audit/run-audit.ts';
-import type { LockGroup, Purpose } from '../../../src/domain/profile.ts';
+import type { LockGroup, Purpose } from '../../../src/domain/audit/profile.ts';
 import { facts, lock, lockSample } from '../../helpers/audit-facts.ts';
 
 const noReplicas = { settings: { 'min-replicas-to-write': '0' } };

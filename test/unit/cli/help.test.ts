@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { displayWidth } from '../../../src/reports/width.ts';
+import { displayWidth } from '../../../src/platform/terminal/width.ts';
 import { fullName, helpText, visibleCommands, wholeProgram } from './program-tree.ts';
 
 const names = visibleCommands(await wholeProgram()).map(fullName);

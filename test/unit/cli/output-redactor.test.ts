@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { outputRedactor } from '../../../src/cli/output-redactor.ts';
 import { redactUrl } from '../../../src/domain/redact.ts';
 import { parseTarget } from '../../../src/domain/target.ts';
-import { escapeMarkdown, escapeXml, printable, shellQuote } from '../../../src/reports/escape.ts';
+import { escapeMarkdown, escapeXml, printable, shellQuote } from '../../../src/platform/terminal/escape.ts';
 
 test.each([
   'redis://app:s3c/"<\'\\ @ret@h:6379',

@@ -5,7 +5,7 @@ import {
   parseDuration,
   parseWait,
 } from '../../../src/domain/duration.ts';
-import { parseSpan } from '../../../src/domain/span.ts';
+import { parseSpan } from '../../../src/domain/run/span.ts';
 import { UsageError } from '../../../src/domain/errors.ts';
 
 test('a duration is read in every unit, and may be longer than a timer', () => {

@@ -3,7 +3,7 @@ import { serialize } from 'pg-protocol';
 import { describe, expect, it } from 'vitest';
 import { maskName } from '../../../src/proxy/mask.ts';
 import { RedisCodec } from '../../../src/systems/redis/wire.ts';
-import { PostgresCodec } from '../../../src/systems/sql/postgres-wire.ts';
+import { PostgresCodec } from '../../../src/systems/sql/postgres/wire.ts';
 import { isReadOnly, normalizeStatement } from '../../../src/systems/sql/statement.ts';
 
 describe('PostgreSQL', () => {

@@ -1,14 +1,14 @@
 /** Reads an application file and the SQL files that it names. */
 import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../../domain/errors.ts';
-import { readTextSync, writtenByHand } from '../../../files/bounded-text.ts';
-import { checkShape } from '../../../files/shapes.ts';
+import { readTextSync, writtenByHand } from '../../../platform/files/bounded-text.ts';
+import { checkShape } from '../../../platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
   type FileKind,
   type Problem,
-} from '../../../files/yaml-source.ts';
+} from '../../../platform/files/yaml-source.ts';
 import { appShape, type AppSpec } from './schema.ts';
 import { validate, type FileContext } from './validate.ts';
 

@@ -1,7 +1,7 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
 import { z } from 'zod';
 import { stringToText } from '../../../domain/text.ts';
-import { waitShape } from '../../../files/shapes.ts';
+import { waitShape } from '../../../platform/files/shapes.ts';
 
 const name = z
   .string()

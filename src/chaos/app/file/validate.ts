@@ -1,7 +1,7 @@
 /** Checks the references within an application file: dependencies, templates and URLs. */
-import { builtInInvariants, lockChannel } from '../../../domain/app-report.ts';
-import { unknownWord } from '../../../files/shapes.ts';
-import type { Path, Problem } from '../../../files/yaml-source.ts';
+import { builtInInvariants, lockChannel } from '../../../domain/run/app-report.ts';
+import { unknownWord } from '../../../platform/files/shapes.ts';
+import type { Path, Problem } from '../../../platform/files/yaml-source.ts';
 import { invariantName, type AppSpec, type Dependency } from './schema.ts';
 import {
   addressFields,

@@ -1,7 +1,7 @@
 /** Finds the connections of an instance that do not go through its proxies. Requires /proc. */
 import { lookup } from 'node:dns/promises';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../../domain/target.ts';
-import { outgoingConnections } from '../../../processes/connections.ts';
+import { outgoingConnections } from '../../../platform/processes/connections.ts';
 import type { AppEnvironment } from '../environment.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import type { Instance } from './instance.ts';

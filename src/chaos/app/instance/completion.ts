@@ -1,5 +1,5 @@
 /** Decides whether an instance has finished its work, or is waiting for the other instance. */
-import type { InstanceName } from '../../../domain/app-report.ts';
+import type { InstanceName } from '../../../domain/run/app-report.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import type { TestContext } from '../context.ts';
 import type { LockTracker } from '../lock/tracker.ts';

@@ -1,6 +1,6 @@
 /** Records the requests of one instance on all its proxies, and holds them when a trial requires it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lockChannel, type InstanceName } from '../../../domain/app-report.ts';
+import { lockChannel, type InstanceName } from '../../../domain/run/app-report.ts';
 import type { CompleteRequest, RequestGate, WireReply, WireRequest } from '../../../proxy/wire.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import type { LockTracker } from '../lock/tracker.ts';

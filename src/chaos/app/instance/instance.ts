@@ -1,9 +1,9 @@
 /** One instance of the user's program, with its own proxy to every service. */
 import { createServer } from 'node:net';
-import type { InstanceName, InstanceReport } from '../../../domain/app-report.ts';
+import type { InstanceName, InstanceReport } from '../../../domain/run/app-report.ts';
 import { listenOnLoopback, type Listener } from '../../../proxy/listen.ts';
 import { untilTrue } from '../../faults/until-true.ts';
-import { writeRunFile } from '../../run-folder.ts';
+import { writeRunFile } from '../../store/run-folder.ts';
 import type { TestContext } from '../context.ts';
 import { addressVariables, type Variables } from '../file/templates.ts';
 import { runAction, type ActionResult } from './actions.ts';

@@ -3,21 +3,21 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import { systemReason } from '../../../domain/errors.ts';
-import type { Evidence } from '../../../domain/evidence.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { stringToText } from '../../../domain/text.ts';
 import {
   idleEvidence,
   readProcesses,
   stoppedEvidence,
   waitUntilStopped,
-} from '../../../processes/pause-evidence.ts';
-import { openProcessReader } from '../../../processes/process-evidence.ts';
+} from '../../../platform/processes/pause-evidence.ts';
+import { openProcessReader } from '../../../platform/processes/process-evidence.ts';
 import {
   sendSignal,
   signalTagged,
   taggedProcesses,
   tagVariable,
-} from '../../../processes/tagged-processes.ts';
+} from '../../../platform/processes/tagged-processes.ts';
 import type { TestContext } from '../context.ts';
 import type { CommandLine } from '../file/schema.ts';
 import { expandCommand, expandValues, type Variables } from '../file/templates.ts';

@@ -1,6 +1,6 @@
 /** The requests of one instance. All times are from `performance.now()`. */
 import { createHash } from 'node:crypto';
-import type { InstanceName, LockEffect, PausePoint } from '../../../domain/app-report.ts';
+import type { InstanceName, LockEffect, PausePoint } from '../../../domain/run/app-report.ts';
 import type { WireReply, WireRequest } from '../../../proxy/wire.ts';
 
 /** A request and its reply. */

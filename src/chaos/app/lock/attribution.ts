@@ -1,5 +1,5 @@
 /** Compares two reads of a lock record: who owns each entry, and whether a request harmed another's. */
-import type { InstanceName } from '../../../domain/app-report.ts';
+import type { InstanceName } from '../../../domain/run/app-report.ts';
 import type { LockSession } from '../../../proxy/wire.ts';
 import type { Exchange } from '../instance/trace.ts';
 import type { LockEntry } from '../services.ts';

@@ -3,7 +3,7 @@
  * request through and again before the reply is delivered, for one request at a time.
  */
 import pLimit from 'p-limit';
-import type { InstanceName, Violation } from '../../../domain/app-report.ts';
+import type { InstanceName, Violation } from '../../../domain/run/app-report.ts';
 import { GuardRefused, TargetError } from '../../../domain/errors.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import type { Exchange } from '../instance/trace.ts';

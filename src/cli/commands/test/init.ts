@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { systemCode, systemReason, UsageError } from '../../../domain/errors.ts';
-import { printable, shellQuote } from '../../../reports/escape.ts';
+import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
 import { defaultAppFile, type InitOptions } from './options.ts';
 

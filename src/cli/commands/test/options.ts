@@ -1,6 +1,6 @@
 /** The options of `test`, as commander gives them. */
 import type { TargetOptions } from '../../target-options.ts';
-import type { RunOptions } from '../run-options.ts';
+import type { RunOptions } from '../run/options.ts';
 
 export const defaultAppFile = 'fencepost.app.yaml';
 

@@ -1,15 +1,15 @@
 /** Prints and stores an application report. `test` and `report` print the same bytes. */
 import { join } from 'node:path';
 import { sealAppReport } from '../../../chaos/app/stored-report.ts';
-import type { AppReport } from '../../../domain/app-report.ts';
+import type { AppReport } from '../../../domain/run/app-report.ts';
 import { renderAppHtml } from '../../../reports/app/html.ts';
 import { renderAppJunit } from '../../../reports/app/junit.ts';
 import { renderAppMarkdown } from '../../../reports/app/markdown.ts';
 import { renderAppTerminal } from '../../../reports/app/terminal.ts';
-import { toJsonText } from '../../../reports/json.ts';
+import { toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
 import { paintFor, type RunFormat } from '../../output.ts';
-import { writeReportFile } from '../run-places.ts';
+import { writeReportFile } from '../run/places.ts';
 import type { TestOptions } from './options.ts';
 
 const renderers = {

@@ -7,8 +7,8 @@ import type {
   PointId,
   PointResult,
   PointSources,
-} from '../../../../src/domain/checklist.ts';
-import type { CellReport, RunOutcome } from '../../../../src/domain/run-report.ts';
+} from '../../../../src/domain/audit/checklist.ts';
+import type { CellReport, RunOutcome } from '../../../../src/domain/run/run-report.ts';
 
 const nowMs = Date.parse('2026-12-10T12:00:00Z');
 const dayMs = 86_400_000;

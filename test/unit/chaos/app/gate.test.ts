@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { InstanceGate } from '../../../../src/chaos/app/instance/gate.ts';
 import { LockTracker } from '../../../../src/chaos/app/lock/tracker.ts';
-import { RedisLockStore } from '../../../../src/systems/redis/lock-store.ts';
+import { RedisLockStore } from '../../../../src/systems/redis/app/lock-store.ts';
 
 it('counts a lost request as delivered once the client has retried it', async () => {
   const store = new RedisLockStore(() => Promise.resolve([]), 0);

@@ -1,0 +1,275 @@
+/** Undoes what interrupted runs left behind, from their journals: latest deed first. */
+import { rmSync } from 'node:fs';
+import { basename } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { TargetError, UndoFailed } from '../../domain/errors.ts';
+import { parseTarget, Secret, type Target } from '../../domain/target.ts';
+import { stringToText } from '../../domain/text.ts';
+import {
+  openProcessReader,
+  signalGroup,
+  type ProcessIdentity,
+} from '../../platform/processes/process-evidence.ts';
+import { signalTagged } from '../../platform/processes/tagged-processes.ts';
+import { openProtocol } from '../protocol/registry.ts';
+import { withoutPassword } from '../resource/resource-url.ts';
+import { settledWithinMs, startServer, untilDown } from '../drivers/server-command.ts';
+import { removeMarker } from '../run/run-marker.ts';
+import {
+  listJournals,
+  markDone,
+  ownerOf,
+  readJournal,
+  unknownJournals,
+  type Environment,
+  type JournalState,
+  type Undo,
+} from './undo-journal.ts';
+
+/** What the journal leaves out. */
+export interface HealSecrets {
+  /** Of the lock service. */
+  readonly password: Secret | undefined;
+  /** Of the resource's database; the URL with its password. */
+  readonly resourceUrl: Secret | undefined;
+}
+
+/** @param env where `FENCEPOST_PASSWORD` and `FENCEPOST_RESOURCE` may be */
+export function secretsFrom(env: Environment): HealSecrets {
+  const secret = (name: string): Secret | undefined => {
+    const value = env[name];
+    return value === undefined || value === '' ? undefined : new Secret(value);
+  };
+  return { password: secret('FENCEPOST_PASSWORD'), resourceUrl: secret('FENCEPOST_RESOURCE') };
+}
+
+export interface HealResult {
+  readonly runId: string;
+  /** What was undone, for people. */
+  readonly undone: readonly string[];
+  /** What could not be undone, with the reason. */
+  readonly left: readonly string[];
+}
+
+/**
+ * Heals every run that is over and left something, also one that is stopped (SIGSTOP, Ctrl-Z): it
+ * is ended first, or it would go on with what is undone. Runs that still go on are not touched.
+ */
+export async function heal(env: Environment, secrets: HealSecrets): Promise<readonly HealResult[]> {
+  const results: HealResult[] = [];
+  for (const journal of listJournals(env)) {
+    const owner = await ownerOf(journal);
+    if (owner === 'runs') continue;
+    const ended = owner === 'stopped' ? [await endStopped(journal)] : [];
+    // What it wrote last is on disk by now.
+    const { undone, left } = await healJournal(readJournal(journal.file) ?? journal, secrets);
+    results.push({ runId: journal.runId, undone: [...ended, ...undone], left });
+  }
+  return [...results, ...unknownJournals(env).map(notRead)];
+}
+
+function notRead(file: string): HealResult {
+  const what = `what ${file} says: it is damaged, or of another version of fencepost`;
+  return { runId: basename(file, '.jsonl'), undone: [], left: [what] };
+}
+
+const endsWithinMs = 5000;
+
+/** Kills a stopped run. @returns what was done @throws {UndoFailed} it is there after all */
+export async function endStopped(journal: JournalState): Promise<string> {
+  const { pid } = journal.owner;
+  if ((await ownerOf(journal)) === 'stopped') process.kill(pid, 'SIGKILL');
+  const deadline = performance.now() + endsWithinMs;
+  while ((await ownerOf(journal)) !== 'gone') {
+    if (performance.now() > deadline) {
+      throw new UndoFailed(`run ${journal.runId} (pid ${pid}) is stopped and cannot be ended`, {
+        code: 'run-not-ended',
+        hint: `end it: kill -KILL ${pid}`,
+      });
+    }
+    await delay(lookEveryMs);
+  }
+  return `the run itself, which was stopped (pid ${pid})`;
+}
+
+/** Undoes one journal. Idempotent; what fails stays in the journal. */
+export async function healJournal(
+  journal: JournalState,
+  secrets: HealSecrets,
+): Promise<HealResult> {
+  const undone: string[] = [];
+  const left: string[] = [];
+  let deadline = performance.now();
+  for (const { id, what, undo } of journal.pending) {
+    try {
+      await applyUntil(deadline, undo, secrets);
+      markDone(journal.file, id);
+      undone.push(what);
+    } catch (error) {
+      left.push(`${what}: ${error instanceof Error ? error.message : String(error)}`);
+    }
+    // What was started again needs a while until it serves: an ensemble elects a leader first.
+    if (undo.type === 'start-server') deadline = performance.now() + readyWithinMs;
+  }
+  if (left.length === 0) rmSync(journal.file, { force: true });
+  return { runId: journal.runId, undone, left };
+}
+
+/**
+ * Refuses to go on while an earlier run has left something.
+ * @throws {UndoFailed} `dirty-journal`
+ */
+export async function requireCleanJournals(env: Environment): Promise<void> {
+  requireKnownJournals(env);
+  for (const journal of listJournals(env)) {
+    const owner = await ownerOf(journal);
+    if (owner === 'runs') continue;
+    if (owner === 'stopped') throw stoppedRun(journal);
+    if (journal.pending.length === 0) {
+      rmSync(journal.file, { force: true });
+      continue;
+    }
+    throw new UndoFailed(
+      `run ${journal.runId} was cut short and left ${journal.pending.length} things to undo`,
+      { code: 'dirty-journal', hint: 'undo them first: fencepost heal', definite: true },
+    );
+  }
+}
+
+/** What an unknown journal left may still act. @throws {UndoFailed} `dirty-journal` */
+function requireKnownJournals(env: Environment): void {
+  const [file] = unknownJournals(env);
+  if (file === undefined) return;
+  throw new UndoFailed(`what an earlier run left is not known: ${file} cannot be read`, {
+    code: 'dirty-journal',
+    hint: 'heal with the version of fencepost that wrote it; if it is damaged, look for stopped workers and\nkeys that begin with fencepost-run, and remove the file',
+    definite: true,
+  });
+}
+
+function stoppedRun({ runId, owner: { pid } }: JournalState): UndoFailed {
+  return new UndoFailed(`run ${runId} (pid ${pid}) is stopped, and so are its undos`, {
+    code: 'dirty-journal',
+    hint: `let it go on (fg, or kill -CONT ${pid}), or end and undo it: fencepost heal`,
+    definite: true,
+  });
+}
+
+/** Reads a journal again and heals it, once its run is over. For the watchdog. */
+export async function healFile(
+  file: string,
+  secrets: HealSecrets,
+): Promise<HealResult | undefined> {
+  const journal = readJournal(file);
+  return journal === undefined ? undefined : healJournal(journal, secrets);
+}
+
+const readyWithinMs = 60_000;
+
+/** Again and again while the target does not answer and the deadline is not over. */
+async function applyUntil(deadline: number, undo: Undo, secrets: HealSecrets): Promise<void> {
+  for (;;) {
+    try {
+      await apply(undo, secrets);
+      return;
+    } catch (error) {
+      if (!(error instanceof TargetError) || performance.now() > deadline) throw error;
+      await delay(lookEveryMs);
+    }
+  }
+}
+
+async function apply(undo: Undo, secrets: HealSecrets): Promise<void> {
+  switch (undo.type) {
+    case 'kill-group':
+      await signalGroup(undo.group, 'SIGKILL', openProcessReader());
+      return;
+    case 'kill-tagged':
+      signalTagged(undo.tag, 'SIGKILL');
+      return;
+    case 'end-resource':
+      return endResource(undo.group);
+    case 'remove-keys':
+      return removeKeys(undo, secrets.password);
+    case 'release-marker':
+      return removeMarker(fullTarget(undo.target, secrets.password), stringToText(undo.owner));
+    case 'drop-schema': {
+      // Loads a client that most heals do without.
+      const { dropPostgresRun } = await import('../resource/postgres-database.ts');
+      return dropPostgresRun(fullUrl(undo.url, secrets.resourceUrl), undo.run);
+    }
+    case 'start-server': {
+      const { command, folder, name, host, port } = undo;
+      return startServer(command, { name, endpoint: { host, port } }, folder);
+    }
+    case 'await-command':
+      return awaitCommand(undo);
+    case 'unpause-writes': {
+      const { host, port } = undo;
+      // As above.
+      const { unpauseWrites } = await import('../../systems/redis/faults/pause-writes.ts');
+      return unpauseWrites(fullTarget(undo.target, secrets.password), { host, port });
+    }
+    case 'ends-with-run':
+      return;
+    case 'not-known':
+      throw new UndoFailed('another version of fencepost did it: heal with that one', {
+        code: 'undo-not-known',
+      });
+  }
+}
+
+async function awaitCommand({ endsMs, down }: Undo & { type: 'await-command' }): Promise<void> {
+  // The clock may have been set since.
+  const leftMs = Math.max(0, Math.min(endsMs - Date.now(), settledWithinMs));
+  await (down === undefined ? delay(leftMs) : untilDown(down, leftMs));
+}
+
+const resourceEndsWithinMs = 5000;
+const lookEveryMs = 25;
+
+/** Left to itself for a while: what it drops from its database needs no password of ours. */
+async function endResource(group: ProcessIdentity): Promise<void> {
+  const reader = openProcessReader();
+  const deadline = performance.now() + resourceEndsWithinMs;
+  for (;;) {
+    const facts = await reader.read(group.pid);
+    if (facts?.startTime !== group.startTime || facts.state === 'Z') return;
+    if (facts.state === 'T' || performance.now() > deadline) break;
+    await delay(lookEveryMs);
+  }
+  await signalGroup(group, 'SIGKILL', reader);
+}
+
+/** The given URL with its password when it is the journal's; else PGPASSWORD or ~/.pgpass must do. */
+function fullUrl(url: string, given: Secret | undefined): string {
+  const full = given?.reveal();
+  return full !== undefined && URL.canParse(full) && withoutPassword(full) === url ? full : url;
+}
+
+const requestTimeoutMs = 5000;
+
+function fullTarget(url: string, password: Secret | undefined): Target {
+  const parsed = parseTarget(url);
+  return { ...parsed, password: parsed.password ?? password };
+}
+
+async function removeKeys(
+  undo: Extract<Undo, { type: 'remove-keys' }>,
+  password: Secret | undefined,
+): Promise<void> {
+  const target = fullTarget(undo.target, password);
+  const protocol = await openProtocol(undo.protocol, target.kind);
+  try {
+    const clientName = 'fencepost-heal';
+    const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+    try {
+      await observer.cleanUp(undo.prefix);
+    } finally {
+      await observer.close();
+    }
+  } catch (error) {
+    if (undo.throwaway && error instanceof TargetError) return;
+    throw error;
+  }
+}

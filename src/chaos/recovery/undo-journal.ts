@@ -1,0 +1,282 @@
+/**
+ * The undo journal: what a run is about to do to processes, keys and databases, and how to undo it.
+ * Each line is written before its action. One copy lies in the user's state folder, where `heal` and
+ * the next run find it; it is removed when nothing is left to undo.
+ */
+import {
+  closeSync,
+  fstatSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, isAbsolute, join } from 'node:path';
+import { z } from 'zod';
+import { openProcessReader, type ProcessIdentity } from '../../platform/processes/process-evidence.ts';
+import { makeFolder } from '../../platform/files/make-folder.ts';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+const identity = z.object({ pid: z.int().positive(), startTime: z.string() });
+
+const undoShape = z.discriminatedUnion('type', [
+  /** A worker's group: killed, never resumed, because a resumed orphan would write. */
+  z.object({ type: z.literal('kill-group'), group: identity }),
+  /** Every process whose environment has this tag: the user's program and its descendants. */
+  z.object({ type: z.literal('kill-tagged'), tag: z.string().min(1) }),
+  /** The resource: it ends by itself with its run, and by force if it is stopped or stuck. */
+  z.object({ type: z.literal('end-resource'), group: identity }),
+  z.object({
+    type: z.literal('remove-keys'),
+    protocol: z.string(),
+    /** Without password. */
+    target: z.string(),
+    prefix: z.string(),
+    /** The server itself ends with the run: when it cannot be reached, nothing is left. */
+    throwaway: z.boolean(),
+  }),
+  /** The mark of the run on a target without password: taken away only from this owner. */
+  z.object({ type: z.literal('release-marker'), target: z.string(), owner: z.string() }),
+  /** Without password; the run names the schema. */
+  z.object({ type: z.literal('drop-schema'), url: z.string(), run: z.string() }),
+  /** A server of the user that was ended by their own command: started again by another. */
+  z.object({
+    type: z.literal('start-server'),
+    name: z.string(),
+    command: z.string(),
+    /** Where it is run. */
+    folder: z.string(),
+    host: z.string(),
+    port: z.int(),
+  }),
+  /** A command of the user that may still run: what it does is undone afterwards. */
+  z.object({
+    type: z.literal('await-command'),
+    /** By the wall clock: it has ended by then. */
+    endsMs: z.number(),
+    /** It has done its work once this server lets nobody in. */
+    down: z.object({ host: z.string(), port: z.int() }).optional(),
+  }),
+  /** Writes held up on one server of a target without password: let go before their time. */
+  z.object({
+    type: z.literal('unpause-writes'),
+    target: z.string(),
+    host: z.string(),
+    port: z.int(),
+  }),
+  /** A deed of the run's own proxies, or on its throwaway servers: gone when they are. */
+  z.object({ type: z.literal('ends-with-run') }),
+  /** As another version of this program wrote it. */
+  z.object({ type: z.literal('not-known') }),
+]);
+export type Undo = z.infer<typeof undoShape>;
+
+const lineShape = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('run'),
+    schemaVersion: z.literal(1),
+    runId: z.string(),
+    owner: identity,
+    startedAt: z.string(),
+  }),
+  z.object({
+    kind: z.literal('will'),
+    id: z.int(),
+    what: z.string(),
+    // Not to be read is no reason to be forgotten.
+    undo: undoShape.catch({ type: 'not-known' }),
+  }),
+  z.object({ kind: z.literal('done'), id: z.int() }),
+]);
+type Line = z.infer<typeof lineShape>;
+
+/** One deed that has not been undone. */
+export interface Pending {
+  readonly id: number;
+  readonly what: string;
+  readonly undo: Undo;
+}
+
+export interface JournalState {
+  readonly file: string;
+  readonly runId: string;
+  readonly owner: ProcessIdentity;
+  /** Latest deed first: the order of undoing. */
+  readonly pending: readonly Pending[];
+}
+
+export class UndoJournal {
+  /** The copy that `heal` reads. */
+  readonly file: string;
+  readonly #copy: string;
+  readonly #pending = new Set<number>();
+  readonly #durable = new Set<number>();
+  #next = 0;
+
+  /** @param file in the state folder @param copy in the folder of the run */
+  private constructor(file: string, copy: string) {
+    this.file = file;
+    this.#copy = copy;
+  }
+
+  /** Begins the journal of a run that this process carries out. */
+  static async open(env: Environment, runId: string, folder: string): Promise<UndoJournal> {
+    const facts = await openProcessReader().read(process.pid);
+    const owner = { pid: process.pid, startTime: facts?.startTime ?? '' };
+    const journal = new UndoJournal(journalFile(env, runId), join(folder, 'undo.jsonl'));
+    const startedAt = new Date().toISOString();
+    journal.#write({ kind: 'run', schemaVersion: 1, runId, owner, startedAt });
+    return journal;
+  }
+
+  /** Records an action before it is taken. */
+  will(what: string, undo: Undo): number {
+    const id = this.#next;
+    this.#next += 1;
+    if (survivesReboot(undo)) this.#durable.add(id);
+    this.#write({ kind: 'will', id, what, undo });
+    // What is gone with the run is never left over, however a fault was cut short.
+    if (undo.type !== 'ends-with-run') this.#pending.add(id);
+    return id;
+  }
+
+  /** The deed is undone. */
+  done(id: number): void {
+    this.#write({ kind: 'done', id });
+    this.#pending.delete(id);
+  }
+
+  /** Removes the copy in the state folder if nothing is left. @returns whether it was clean */
+  close(): boolean {
+    if (this.#pending.size > 0) return false;
+    rmSync(this.file, { force: true });
+    return true;
+  }
+
+  #write(line: Line): void {
+    appendLine(this.file, line, line.kind === 'run' || this.#durable.has(line.id));
+    appendLine(this.#copy, withoutCommand(line), false);
+  }
+}
+
+/**
+ * Only these entries need fsync, which blocks every proxy while the disk is busy. A plain write
+ * already survives the death of this process.
+ */
+function survivesReboot(undo: Undo): boolean {
+  if (undo.type === 'remove-keys') return !undo.throwaway;
+  return !['kill-group', 'kill-tagged', 'end-resource', 'ends-with-run'].includes(undo.type);
+}
+
+/** The folder of a run is shown to others, and a command of the user may hold a secret. */
+function withoutCommand(line: Line): Line {
+  if (line.kind !== 'will' || line.undo.type !== 'start-server') return line;
+  return { ...line, undo: { ...line.undo, command: '' } };
+}
+
+function appendLine(file: string, line: Line, durable: boolean): void {
+  makeFolder(dirname(file), 0o700);
+  const descriptor = openSync(file, 'a+', 0o600);
+  try {
+    writeSync(descriptor, `${startOfLine(descriptor)}${JSON.stringify(line)}\n`);
+    if (durable) fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** A crash may have cut the last line: what is written after it must not become part of it. */
+function startOfLine(descriptor: number): string {
+  const { size } = fstatSync(descriptor);
+  if (size === 0) return '';
+  const last = Buffer.alloc(1);
+  readSync(descriptor, last, 0, 1, size - 1);
+  return last.toString() === '\n' ? '' : '\n';
+}
+
+/** Marks a deed as undone from outside the run that did it. */
+export function markDone(file: string, id: number): void {
+  appendLine(file, { kind: 'done', id }, true);
+}
+
+function journalsFolder(env: Environment): string {
+  const given = env['XDG_STATE_HOME'];
+  const state =
+    given !== undefined && isAbsolute(given) ? given : join(homedir(), '.local', 'state');
+  return join(state, 'fencepost', 'journals');
+}
+
+function journalFile(env: Environment, runId: string): string {
+  return join(journalsFolder(env), `${runId}.jsonl`);
+}
+
+/** Every journal of this user that still is there. */
+export function listJournals(env: Environment): readonly JournalState[] {
+  return journalFiles(env).flatMap((file) => readJournal(file) ?? []);
+}
+
+/** Files of journals of which nobody knows what they say: damaged, or of another version. */
+export function unknownJournals(env: Environment): readonly string[] {
+  // Without a whole line nothing was done yet.
+  return journalFiles(env).filter(
+    (file) => readJournal(file) === undefined && textOf(file)?.includes('\n') === true,
+  );
+}
+
+function journalFiles(env: Environment): readonly string[] {
+  const folder = journalsFolder(env);
+  try {
+    const names = readdirSync(folder).filter((name) => name.endsWith('.jsonl'));
+    return names.map((name) => join(folder, name));
+  } catch {
+    // No folder yet: no run was ever interrupted.
+    return [];
+  }
+}
+
+function textOf(file: string): string | undefined {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    // Closed in between.
+    return undefined;
+  }
+}
+
+/** Reads one journal; undefined when it is gone or has no head. A last line cut by a crash is left out. */
+export function readJournal(file: string): JournalState | undefined {
+  const text = textOf(file);
+  if (text === undefined) return undefined;
+  const pending = new Map<number, Pending>();
+  let head: Extract<Line, { kind: 'run' }> | undefined;
+  for (const line of text.split('\n').flatMap(parseLine)) {
+    if (line.kind === 'run') head = line;
+    else if (line.kind === 'will') pending.set(line.id, line);
+    else pending.delete(line.id);
+  }
+  if (head === undefined) return undefined;
+  const { runId, owner } = head;
+  return { file, runId, owner, pending: [...pending.values()].reverse() };
+}
+
+function parseLine(text: string): readonly Line[] {
+  try {
+    const parsed = lineShape.safeParse(JSON.parse(text));
+    return parsed.success ? [parsed.data] : [];
+  } catch {
+    // The line that a crash cut, or the empty rest after the last one: its deed was not done.
+    return [];
+  }
+}
+
+/** What became of the run that writes this journal. A stopped one ends no fault in its time. */
+export async function ownerOf({ owner }: JournalState): Promise<'runs' | 'stopped' | 'gone'> {
+  const facts = await openProcessReader().read(owner.pid);
+  if (facts?.startTime !== owner.startTime || facts.state === 'Z') return 'gone';
+  return facts.state === 'T' ? 'stopped' : 'runs';
+}

@@ -1,0 +1,175 @@
+/**
+ * What a resource of the user's own wrote down of the attempts that reached it: a table or view
+ * `lock_attempts` in its PostgreSQL. It is only read.
+ */
+import pg from 'pg';
+import { Interrupted, TargetError, UsageError } from '../../domain/errors.ts';
+import { redactUrl } from '../../domain/redact.ts';
+import { checkResourceUrl } from './resource-url.ts';
+
+/** One attempt, accepted or refused. */
+export interface LoggedAttempt {
+  /** By the wall clock of the database, ms since 1970. */
+  readonly atMs: number;
+  readonly accepted: boolean;
+  readonly fence: bigint | undefined;
+  readonly owner: string | undefined;
+  readonly worker: string | undefined;
+  readonly action: string | undefined;
+  readonly subject: string | undefined;
+  readonly operationId: string | undefined;
+  /** Why it was refused. */
+  readonly code: string | undefined;
+}
+
+/** The newest so many of one lock are read. */
+const mostAttempts = 100_000;
+
+export interface ReadOptions {
+  readonly connectTimeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The attempts under a lock, oldest first.
+ * @param names what the rows may call it
+ * @throws {UsageError} `bad-resource`, `no-attempt-log` @throws {TargetError} `resource-unreachable`
+ */
+export async function readAttemptLog(
+  url: string,
+  names: readonly string[],
+  options: ReadOptions,
+): Promise<readonly LoggedAttempt[]> {
+  const rows = await reading(url, options, async (client) => {
+    const found = await client.query<Row>(
+      `SELECT *, extract(epoch FROM at)::text AS at_epoch_s
+        FROM lock_attempts WHERE lock = ANY($1) ORDER BY at DESC LIMIT $2`,
+      [names, mostAttempts],
+    );
+    return found.rows;
+  });
+  return rows.map(attemptOf).reverse();
+}
+
+/** A row may come after later ones: it has the time at which its transaction began. */
+const settledAfter = '1 minute';
+
+/**
+ * Counts, at each call, the attempts refused as stale since the first one, by lock. What is long past
+ * is not read again.
+ * @throws as `readAttemptLog`, at each call
+ */
+export function countStaleRefusals(
+  url: string,
+  options: ReadOptions,
+): () => Promise<ReadonlyMap<string, number>> {
+  const settled = new Map<string, number>();
+  let since: string | undefined;
+  const refused = "NOT accepted AND code LIKE 'stale%'";
+  return () =>
+    reading(url, options, async (client) => {
+      const { rows: times } = await client.query<Record<'now' | 'past', string>>(
+        `SELECT now()::text AS now, greatest($1::timestamptz, now() - interval '${settledAfter}')::text AS past`,
+        [since ?? null],
+      );
+      const [time] = times;
+      if (time === undefined) throw badLog('it tells no time');
+      const first = since === undefined;
+      const { rows } = await client.query<Record<'lock' | 'count' | 'old', string>>(
+        `SELECT lock, count(*) AS count, count(*) FILTER (WHERE at < $2) AS old
+          FROM lock_attempts WHERE at >= $1 AND ${refused} GROUP BY lock`,
+        [since ?? time.now, time.past],
+      );
+      const counts = new Map(settled);
+      for (const { lock, count, old } of rows) {
+        const before = settled.get(lock) ?? 0;
+        counts.set(lock, before + Number(count));
+        settled.set(lock, before + Number(old));
+      }
+      since = first ? time.now : time.past;
+      return counts;
+    });
+}
+
+type Row = Readonly<Record<string, unknown>>;
+
+async function reading<T>(
+  url: string,
+  { connectTimeoutMs, signal }: ReadOptions,
+  use: (client: pg.Client) => Promise<T>,
+): Promise<T> {
+  checkResourceUrl(url);
+  const client = new pg.Client({
+    connectionString: url,
+    application_name: 'fencepost reader',
+    connectionTimeoutMillis: connectTimeoutMs,
+    statement_timeout: 30_000,
+    // Values arrive as the server's own text.
+    types: { getTypeParser: () => asText },
+  });
+  // A connection that breaks rejects the query under way; without a listener it would end the program.
+  client.on('error', () => undefined);
+  const stop = (): void => void client.end();
+  signal.addEventListener('abort', stop);
+  try {
+    await client.connect();
+    await client.query('BEGIN READ ONLY');
+    return await use(client);
+  } catch (error) {
+    if (signal.aborted) throw new Interrupted({ definite: true, cause: error });
+    throw failure(url, error);
+  } finally {
+    signal.removeEventListener('abort', stop);
+    await client.end().catch(() => undefined);
+  }
+}
+
+function asText(value: string): string {
+  return value;
+}
+
+function attemptOf(row: Row): LoggedAttempt {
+  const { at_epoch_s: atS, accepted, fence } = row;
+  if (typeof atS !== 'string') throw badLog('"at" is empty in a row');
+  if (!['t', 'f'].includes(String(accepted))) throw badLog('"accepted" is no boolean');
+  const text = (value: unknown): string | undefined =>
+    typeof value === 'string' ? value : undefined;
+  const number = text(fence);
+  if (number !== undefined && !/^\d{1,20}$/.test(number))
+    throw badLog('"fence" is no whole number');
+  return {
+    atMs: Number(atS) * 1000,
+    accepted: accepted === 't',
+    fence: number === undefined ? undefined : BigInt(number),
+    owner: text(row['owner']),
+    worker: text(row['worker']),
+    action: text(row['action']),
+    subject: text(row['subject']),
+    operationId: text(row['operation_id']),
+    code: text(row['code']),
+  };
+}
+
+/** No such table, column, or a column of another type. */
+const missing: ReadonlySet<string | undefined> = new Set(['42P01', '42703', '42883']);
+
+function failure(url: string, error: unknown): Error {
+  if (error instanceof UsageError) return error;
+  const reason = error instanceof Error ? error.message : String(error);
+  if (error instanceof pg.DatabaseError && missing.has(error.code)) return badLog(reason, error);
+  return new TargetError(`the resource ${redactUrl(url)} cannot be read: ${reason}`, {
+    code: 'resource-unreachable',
+    hint: 'it is a PostgreSQL URL; the password may be in PGPASSWORD or ~/.pgpass',
+    cause: error,
+    definite: true,
+  });
+}
+
+function badLog(reason: string, cause?: Error): UsageError {
+  return new UsageError(`the resource has no log of attempts that can be read: ${reason}`, {
+    code: 'no-attempt-log',
+    hint: 'make a table or view lock_attempts (lock text, at timestamptz, accepted boolean, and what there is of fence, owner, worker, action, subject, operation_id, code)',
+    cause,
+    definite: true,
+  });
+}

@@ -1,0 +1,384 @@
+/** Runs each cell with its controls and retries, at most three executions at a time. */
+import { setTimeout as delay } from 'node:timers/promises';
+import pLimit, { type LimitFunction } from 'p-limit';
+import {
+  failedPath,
+  FencepostError,
+  Interrupted,
+  PermissionError,
+  systemReason,
+  TargetError,
+  UsageError,
+} from '../../domain/errors.ts';
+import type {
+  ArmReport,
+  CellReport,
+  ControlReport,
+  RunOutcome,
+  StepReport,
+} from '../../domain/run/run-report.ts';
+import type { ControlSpec } from '../../domain/run/scenario.ts';
+import { redactUrl } from '../../domain/redact.ts';
+import { displayTarget } from '../../domain/target.ts';
+import type { Cell } from './cells.ts';
+import type { ArmRequest } from './execution-request.ts';
+import { runArm } from './execution.ts';
+import type { Site } from '../drivers/driver.ts';
+import { ownDatabaseSite } from '../drivers/own-database.ts';
+import { findFault as shippedFault } from '../faults/registry.ts';
+import { actsOnServers, serverFaults, serversNeeded } from '../faults/require-faults.ts';
+import { planControl, seedOfRound } from './plan.ts';
+import { type EarlyEnd, interrupted } from './early-end.ts';
+import { archiveArm, keepArm, prepareArmFolder } from '../store/save-execution.ts';
+import { keepLogs } from '../store/run-folder.ts';
+import type { RunContext, RunRequest } from './run-request.ts';
+import { coded, withProblems } from './problems.ts';
+import {
+  checksUserState,
+  hasUnexpectedViolation,
+  retryReasons,
+  sharesUserState,
+} from './scheduling.ts';
+import { SetUpGate } from './set-up-gate.ts';
+import type { UndoJournal } from '../recovery/undo-journal.ts';
+import { cellReasons, judgeCell, judgeControl } from './verdicts.ts';
+
+const executionsAtOnce = 3;
+/** For clients of a live service to recover between two faults. */
+const restMs = 5000;
+
+/** All values, or the first failure once everything has ended: nothing goes on behind the undo. */
+async function allEnded<T extends readonly unknown[]>(promises: {
+  readonly [Key in keyof T]: Promise<T[Key]>;
+}): Promise<T> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
+}
+
+export class CellRunner {
+  readonly undoFailures: string[] = [];
+  /** Of cells that could not be run through a fault of their input or of this machine's files. */
+  readonly refusals: Error[] = [];
+  readonly #request: RunRequest;
+  readonly #context: RunContext;
+  readonly #journal: UndoJournal;
+  /** Servers that every execution acts upon: one at a time, and in peace for a while after each. */
+  readonly #shared: boolean;
+  readonly #executions: LimitFunction;
+  readonly #userState = pLimit(1);
+  #restUntilMs = 0;
+  readonly #gate = new SetUpGate();
+  readonly #end: EarlyEnd;
+  #failed = false;
+
+  constructor(request: RunRequest, context: RunContext, journal: UndoJournal, end: EarlyEnd) {
+    this.#request = request;
+    this.#context = context;
+    this.#journal = journal;
+    this.#shared =
+      request.live !== undefined && request.scenarios.some((one) => serverFaults(one).length > 0);
+    this.#executions = pLimit(this.#shared ? 1 : executionsAtOnce);
+    this.#end = end;
+  }
+
+  runAll(cells: readonly Cell[]): Promise<readonly CellReport[]> {
+    const limit = pLimit(executionsAtOnce);
+    return allEnded(cells.map((cell) => limit(() => this.#cell(cell))));
+  }
+
+  async #cell(cell: Cell): Promise<CellReport> {
+    const { signal } = this.#end;
+    let site: Site | undefined;
+    try {
+      signal.throwIfAborted();
+      if (this.#failed && this.#request.failFast === true) {
+        return this.#without(cell, site, 'inconclusive', 'not begun: another run failed before it');
+      }
+      site = await this.#open(cell);
+      const report = await this.#onSite(cell, site);
+      if (report.outcome !== 'passed') keepLogs(this.#context.folder, cell.folderName, site.logs);
+      return report;
+    } catch (error) {
+      if (site !== undefined) keepLogs(this.#context.folder, cell.folderName, site.logs);
+      const report = this.#notRun(cell, site, error);
+      if (isRefusal(error) && report.outcome === 'inconclusive') this.refusals.push(error);
+      return report;
+    } finally {
+      await site?.close();
+    }
+  }
+
+  #open({ column, protocol, scenario }: Cell): Promise<Site> {
+    const { driver } = this.#context;
+    const { signal } = this.#end;
+    const { kind } = column;
+    if (kind === 'sql') return Promise.resolve(ownDatabaseSite);
+    const open = (): Promise<Site> =>
+      driver.open(kind, serversNeeded(scenario, protocol), signal, this.#journal);
+    // Not while a fault of another cell has them down.
+    return this.#shared ? this.#inTurn(open) : open();
+  }
+
+  async #onSite(cell: Cell, site: Site): Promise<CellReport> {
+    const [first, ...firstControls] = await this.#firstAttempts(cell, site);
+    // Retries wait for the first attempts, so that the machine is less busy.
+    const main = first && (await this.#retry(cell, site, first, undefined));
+    const retries = main !== undefined && !hasUnexpectedViolation(main);
+    const controls: ControlReport[] = [];
+    for (const [index, report] of firstControls.entries()) {
+      const control = cell.scenario.controls[index];
+      controls.push(
+        retries && control !== undefined && report.arm !== undefined
+          ? judgeControl(control, await this.#retry(cell, site, report.arm, control))
+          : report,
+      );
+    }
+    const { told } = this.#end;
+    const judged = judgeCell(main, controls, told);
+    const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, told) : [];
+    this.#failed ||= judged.outcome === 'failed';
+    return { ...this.#head(cell, site), ...judged, reasons, main, controls };
+  }
+
+  async #firstAttempts(
+    cell: Cell,
+    site: Site,
+  ): Promise<readonly [ArmReport | undefined, ...ControlReport[]]> {
+    const main = this.#unlessEnded(this.#arm(cell, site, undefined));
+    // Controls damage data on purpose, so they come last.
+    if (sharesUserState(cell.scenario, this.#request.resourceUrl)) await main;
+    return allEnded([
+      main,
+      ...cell.scenario.controls.map((control) => this.#control(cell, site, control)),
+    ]);
+  }
+
+  /** Repeats an execution once if the machine disturbed it; otherwise returns `first`. */
+  async #retry(
+    cell: Cell,
+    site: Site,
+    first: ArmReport,
+    control: ControlSpec | undefined,
+  ): Promise<ArmReport> {
+    const reasons = retryReasons(first, control);
+    if (reasons.length === 0 || !this.#mayRetry(cell)) return first;
+    const { folder, onNote } = this.#context;
+    onNote?.(
+      `retrying ${cell.scenario.name} on ${cell.column.name} (${first.arm}) once: ${reasons.join(', ')}`,
+    );
+    try {
+      const firstAttempt = { folder: archiveArm(folder, first), reasons, problems: first.problems };
+      return { ...(await this.#laterArm(cell, site, control)), firstAttempt };
+    } catch (error) {
+      return withProblems(first, coded('not-started', this.#notRun(cell, site, error).problems));
+    }
+  }
+
+  #mayRetry({ scenario }: Cell): boolean {
+    const { live, resourceUrl, failFast } = this.#request;
+    if (this.#end.signal.aborted || (this.#failed && failFast === true)) return false;
+    // The user's servers get only the planned faults.
+    if (live !== undefined && serverFaults(scenario).length > 0) return false;
+    // What the first attempt left in the user's data could look like a violation.
+    return !checksUserState(scenario, resourceUrl);
+  }
+
+  /** Undefined: the run was ended before this could begin. What others have seen counts without it. */
+  async #unlessEnded(arm: Promise<ArmReport>): Promise<ArmReport | undefined> {
+    try {
+      return await arm;
+    } catch (error) {
+      if (this.#end.told === undefined) throw error;
+      return undefined;
+    }
+  }
+
+  async #control(cell: Cell, site: Site, control: ControlSpec): Promise<ControlReport> {
+    const { mutate } = control;
+    const { how, reason } = planControl(control, cell.protocol);
+    if (how === 'prevented') {
+      return { mutate, result: 'prevented', note: reason ?? '', arm: undefined };
+    }
+    if (!this.#request.controls) {
+      return { mutate, result: 'not-run', note: '--no-controls', arm: undefined };
+    }
+    try {
+      return judgeControl(control, await this.#laterArm(cell, site, control));
+    } catch (error) {
+      // What the scenario itself has shown counts without it.
+      const { problems } = this.#notRun(cell, site, error);
+      return { mutate, result: 'inconclusive', note: problems.join('; ') };
+    }
+  }
+
+  /** A control or a retry. It gets new servers if the scenario's faults act on servers. */
+  async #laterArm(cell: Cell, site: Site, control: ControlSpec | undefined): Promise<ArmReport> {
+    if (!actsOnServers(cell.scenario)) return this.#arm(cell, site, control?.mutate);
+    const own = await this.#open(cell);
+    try {
+      const report = await this.#arm(cell, own, control?.mutate);
+      if (control === undefined)
+        keepLogs(this.#context.folder, `${report.folder}/attempt-2`, own.logs);
+      else if (judgeControl(control, report).result !== 'went-red')
+        keepLogs(this.#context.folder, report.folder, own.logs);
+      return report;
+    } finally {
+      await own.close();
+    }
+  }
+
+  #arm(cell: Cell, site: Site, mutation: string | undefined): Promise<ArmReport> {
+    const execute = (): Promise<ArmReport> => this.#execute(cell, site, mutation);
+    return sharesUserState(cell.scenario, this.#request.resourceUrl)
+      ? this.#userState(execute)
+      : execute();
+  }
+
+  #execute(cell: Cell, site: Site, mutation: string | undefined): Promise<ArmReport> {
+    return this.#inTurn(async () => {
+      this.#end.signal.throwIfAborted();
+      await this.#requireLeave();
+      const { folder } = this.#context;
+      const request = this.#armRequest(cell, site, mutation);
+      prepareArmFolder(request.folder);
+      const result = await this.#afterSetUp((onReady) =>
+        runArm(request, {
+          journal: this.#journal,
+          signal: this.#end.signal,
+          whyEnded: () => this.#end.told?.problem,
+          findFault: this.#context.findFault ?? shippedFault,
+          adopt: (group) => {
+            site.adopt(group);
+          },
+          onReady,
+          onStep: this.#progressOf(cell, request.arm),
+        }),
+      );
+      this.undoFailures.push(...result.undoFailures);
+      const left = result.undoFailures.map((failure) => `not undone: ${failure}`);
+      return keepArm(
+        folder,
+        withProblems(result.report, coded('undo-failed', left)),
+        result.history,
+      );
+    });
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    return this.#executions(async () => {
+      const leftMs = this.#restUntilMs - performance.now();
+      if (leftMs > 0) await delay(leftMs, undefined, { signal: this.#end.signal });
+      return work();
+    });
+  }
+
+  async #requireLeave(): Promise<void> {
+    const leftMs = await this.#context.permittedMs?.();
+    if (leftMs === undefined) return;
+    this.#end.permitFor(leftMs);
+    this.#end.signal.throwIfAborted();
+  }
+
+  /** Lets `work` through the gate: it calls `onReady` when it has set up, or fails before. */
+  async #afterSetUp<T>(work: (onReady: () => Promise<void>) => Promise<T>): Promise<T> {
+    let inside = true;
+    const leave = (): void => {
+      if (inside) this.#gate.leave();
+      inside = false;
+    };
+    this.#gate.enter();
+    try {
+      return await work(() => {
+        leave();
+        return this.#gate.quiet();
+      });
+    } finally {
+      leave();
+      if (this.#shared) this.#restUntilMs = performance.now() + restMs;
+    }
+  }
+
+  #progressOf(cell: Cell, arm: string): (step: StepReport) => void {
+    const total = cell.scenario.steps.length;
+    let done = 0;
+    return (step) => {
+      done += 1;
+      const { scenario, column } = cell;
+      const where = { scenario: scenario.name, column: column.name, arm };
+      this.#context.onProgress({ ...where, done, total, step });
+    };
+  }
+
+  #armRequest(cell: Cell, site: Site, mutation: string | undefined): ArmRequest {
+    const { folder, runId } = this.#context;
+    const { tool, resourceUrl, controls } = this.#request;
+    const { scenario, protocol } = cell;
+    const seed = seedOfRound(this.#request, cell.round);
+    const { target, throwaway, servers } = site;
+    const folderName =
+      mutation === undefined ? cell.folderName : `${cell.folderName}/control-${mutation}`;
+    return {
+      scenario,
+      arm: mutation ?? 'main',
+      mutation,
+      protocol,
+      target,
+      throwaway,
+      controls,
+      servers,
+      resourceUrl,
+      seed,
+      runId,
+      tool,
+      folder: `${folder}/${folderName}`,
+      folderName,
+    };
+  }
+
+  #head(
+    cell: Cell,
+    site: Site | undefined,
+  ): Pick<CellReport, 'scenario' | 'title' | 'column' | 'protocol' | 'target' | 'round' | 'seed'> {
+    const { scenario, column, protocol, round } = cell;
+    return {
+      scenario: scenario.name,
+      title: scenario.title,
+      column: column.name,
+      protocol: protocol.id,
+      target: site === undefined ? '' : this.#shown(site),
+      round,
+      ...(this.#request.varySeed === true ? { seed: seedOfRound(this.#request, round) } : {}),
+    };
+  }
+
+  #shown({ target }: Site): string {
+    if (target.kind !== 'sql') return displayTarget(target);
+    const { resourceUrl } = this.#request;
+    return resourceUrl === undefined ? 'the embedded database' : redactUrl(resourceUrl);
+  }
+
+  /** @throws what is a fault of ours */
+  #notRun(cell: Cell, site: Site | undefined, error: unknown): CellReport {
+    const told = this.#end.told ?? (error instanceof Interrupted ? interrupted : undefined);
+    if (told !== undefined) return this.#without(cell, site, told.outcome, told.problem);
+    const unreachable = error instanceof TargetError || error instanceof PermissionError;
+    if (!unreachable && !isRefusal(error)) throw error;
+    return this.#without(cell, site, unreachable ? 'unreachable' : 'inconclusive', whyNot(error));
+  }
+
+  #without(cell: Cell, site: Site | undefined, outcome: RunOutcome, problem: string): CellReport {
+    const head = this.#head(cell, site);
+    const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.told) : [];
+    return { ...head, outcome, problems: [problem], reasons, main: undefined, controls: [] };
+  }
+}
+
+/** A fault of one scenario's input, or of a file: it says nothing of the other scenarios. */
+function isRefusal(error: unknown): error is Error {
+  return error instanceof UsageError || failedPath(error) !== undefined;
+}
+
+function whyNot(error: Error): string {
+  if (!(error instanceof FencepostError)) return `a file cannot be used: ${systemReason(error)}`;
+  return error.hint === undefined ? error.message : `${error.message}; ${error.hint}`;
+}

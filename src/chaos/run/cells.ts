@@ -1,0 +1,112 @@
+/** Which scenario runs on which column, decided before anything is touched. */
+import { UsageError } from '../../domain/errors.ts';
+import type { NotApplicable } from '../../domain/run/run-report.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import type { ServiceKind } from '../../domain/target.ts';
+import type { LockProtocol } from '../protocol/protocol.ts';
+import { openProtocol } from '../protocol/registry.ts';
+import type { LiveMeans } from '../drivers/live-means.ts';
+import { findFault } from '../faults/registry.ts';
+import { requireFaults } from '../faults/require-faults.ts';
+import type { Column } from './plan.ts';
+import { withoutExclusion } from '../scenario/without-exclusion.ts';
+
+/** One scenario on one column, once. */
+export interface Cell {
+  readonly scenario: Scenario;
+  readonly column: Column;
+  readonly protocol: LockProtocol;
+  readonly round: number;
+  readonly folderName: string;
+}
+
+export interface CellRequest {
+  readonly scenarios: readonly Scenario[];
+  readonly columns: readonly Column[];
+  readonly repeat: number;
+  /** What may be done to servers that are not ours; undefined: each cell has its own. */
+  readonly live?: LiveMeans | undefined;
+}
+
+export interface ChosenCells {
+  readonly cells: readonly Cell[];
+  /** Columns on which a scenario cannot be had, with the reason; they prove nothing. */
+  readonly notApplicable: readonly NotApplicable[];
+}
+
+/** What makes a scenario not applicable to a column, and is no mistake of who wrote it. */
+const notThere: readonly string[] = ['protocol-target', 'fault-unavailable'];
+
+/**
+ * A scenario that cannot be had on a column is left out there, as long as there is one that can.
+ * @throws {UsageError} a protocol that does not exist; or nothing can be had, with the first reason
+ */
+export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
+  const { scenarios, columns, repeat } = request;
+  const single = scenarios.length * columns.length * repeat === 1;
+  const cells: Cell[] = [];
+  const refused: { readonly left: NotApplicable; readonly error: UsageError }[] = [];
+  for (const scenario of scenarios) {
+    for (const column of columns) {
+      const chosen = await onColumn(scenario, column, request.live);
+      if (chosen instanceof UsageError) {
+        const { name, title } = scenario;
+        const left = { scenario: name, title, column: column.name, reason: chosen.message };
+        refused.push({ left, error: chosen });
+        continue;
+      }
+      for (let round = 1; round <= repeat; round += 1) {
+        const inFolder = column.name.replaceAll('/', '-');
+        const name = `${scenario.name}-${inFolder}${repeat > 1 ? `-${round}` : ''}`;
+        cells.push({ ...chosen, column, round, folderName: single ? '.' : name });
+      }
+    }
+  }
+  const [first] = refused;
+  if (first !== undefined && cells.length === 0) throw first.error;
+  return { cells, notApplicable: refused.map(({ left }) => left) };
+}
+
+/**
+ * The scenario as it is run there, with its protocol; or why it cannot be had.
+ * @throws {UsageError} any other mistake
+ */
+export async function onColumn(
+  scenario: Scenario,
+  column: Column,
+  live: LiveMeans | undefined,
+): Promise<Pick<Cell, 'scenario' | 'protocol'> | UsageError> {
+  const { kind } = column;
+  try {
+    const protocol = await openProtocol(column.protocol ?? scenario.protocol, kind);
+    requireSpoken(scenario, kind);
+    if (kind === 'sql') requireOwnDatabase(scenario, live !== undefined);
+    requireFaults(scenario, { protocol, kind, live }, findFault);
+    return {
+      scenario: protocol.excludes === false ? withoutExclusion(scenario) : scenario,
+      protocol,
+    };
+  } catch (error) {
+    if (error instanceof UsageError && notThere.includes(error.code)) return error;
+    throw error;
+  }
+}
+
+function requireSpoken({ name, worker }: Scenario, kind: ServiceKind): void {
+  if (worker?.targets?.includes(kind) !== false) return;
+  throw new UsageError(`the worker of ${name} does not speak to ${kind}`, {
+    code: 'protocol-target',
+    hint: `its scenario names ${worker.targets.join(', ')}`,
+    definite: true,
+  });
+}
+
+function requireOwnDatabase({ name, worker }: Scenario, live: boolean): void {
+  if (worker === undefined && !live) return;
+  const why = live ? 'only --lab has it' : 'its worker cannot reach it';
+  throw new UsageError(`scenario ${name} cannot use the run's own database: ${why}`, {
+    code: 'protocol-target',
+    hint: 'run it on a lock server',
+    definite: true,
+  });
+}

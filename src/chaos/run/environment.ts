@@ -1,0 +1,344 @@
+/** Sets up what an arm needs: observer, resource, workers behind their proxies; each with its undo. */
+import { randomBytes } from 'node:crypto';
+import { resolve } from 'node:path';
+import { TargetError, UndoFailed } from '../../domain/errors.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import { urlWithoutPassword } from '../../domain/full-url.ts';
+import { redactUrl } from '../../domain/redact.ts';
+import { displayTarget, ownDatabaseAt } from '../../domain/target.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { LockObserver } from '../protocol/protocol.ts';
+import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+import { startResourceServer } from '../resource/resource-server.ts';
+import { withoutPassword } from '../resource/resource-url.ts';
+import { stockRun, type LedgerRow, type ResourceServer } from '../resource/resource.ts';
+import type { Actor } from '../workers/actor.ts';
+import type { ArmContext, ArmRequest } from './execution-request.ts';
+import { BypassCheck } from '../workers/bypass-check.ts';
+import type { SiteServers } from '../drivers/driver.ts';
+import { FaultLog, type FaultLogOptions } from './fault-log.ts';
+import { untilTrue } from '../faults/until-true.ts';
+import { LockWatch } from './lock-watch.ts';
+import { withGranularity } from './granularity.ts';
+import { isProbe, Probes } from './custom-checks.ts';
+import { coded, type Problem } from './problems.ts';
+import { Recorder } from '../../history/recorder.ts';
+import { brokenRule } from '../scenario/schema.ts';
+import type { Undoing } from '../recovery/undoing.ts';
+import { requestTimeoutMs } from './timing.ts';
+import { WayCheck } from '../workers/route-check.ts';
+import { usesLock } from '../workers/worker-demands.ts';
+import { createWorkerPool } from '../workers/worker-pool.ts';
+import { askWorker, checkClocks, findWay, startActor, type WorkersOfArm } from '../workers/start-workers.ts';
+
+export interface Stage {
+  readonly recorder: Recorder;
+  readonly actors: ReadonlyMap<string, Actor>;
+  readonly watch: LockWatch;
+  /** Of the other locks that steps name, by these names. */
+  readonly others: ReadonlyMap<string, LockWatch>;
+  readonly faults: FaultLog;
+  /** Whether workers go through their proxies, as the servers see it. */
+  readonly ways: WayCheck;
+  readonly bypass: BypassCheck;
+  /** What went wrong in the set-up without stopping it. */
+  readonly notes: readonly Problem[];
+  endWorkers(): Promise<void>;
+  /** Reads every attempt that reached the resource into the history. */
+  recordLedger(): Promise<readonly LedgerRow[]>;
+  /** The user's own invariants. */
+  readonly probes: Probes;
+}
+
+const readyWithinMs = 30_000;
+/** The steady-state check does not test expiry, so its lease must not end on a slow machine. */
+const minSteadyStateLeaseMs = 10_000;
+const watchEvery = { share: 80, leastMs: 10, mostMs: 100 } as const;
+
+/**
+ * @throws {TargetError} when service or resource cannot be reached, or a worker does not start
+ * @throws {UsageError} the user's worker cannot do what a step needs
+ */
+export async function setUpStage(
+  asked: ArmRequest,
+  context: ArmContext,
+  undoing: Undoing,
+): Promise<Stage> {
+  const own = asked.target.kind === 'sql' ? await openResource(asked, undoing) : undefined;
+  const request = own === undefined ? asked : { ...asked, target: ownDatabaseAt(own.endpoint) };
+  const { scenario, protocol } = request;
+  // Random: runs never share a key, also with what an earlier one left.
+  const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
+  const lock = `${prefix}/${scenario.lock.name}`;
+  const way = await findWay(request, prefix);
+  const arm = { request, context, undoing, lock, prefix, way };
+  await askWorker(arm);
+  const observer = await openObserver(request, prefix, undoing);
+  const notes = await steadyState(request, observer, `${prefix}/steady-state`);
+  const resource = own ?? (await openResource(request, undoing));
+  const originNs = process.hrtime.bigint();
+  const recorder = new Recorder(headerOf(request), originNs);
+  const watch = watchOf(request, { observer, lock, recorder });
+  const others = watchOthers(request, { observer, prefix, recorder });
+  // Workers take longest to start: nobody waits for them after Ctrl-C.
+  context.signal.throwIfAborted();
+  const pool = createWorkerPool();
+  undoing.push('worker pool', () => pool.close());
+  let attempts = 0;
+  const nextAttempt = (): number => (attempts += 1);
+  const world = { ...arm, pool, resource, recorder, originNs, nextAttempt };
+  const started = await Promise.all(scenario.workers.map((id) => startActor(id, world)));
+  const bypass = new BypassCheck(started, [watch, ...others.values()], protocol);
+  const clocks = await checkClocks(started);
+  startWatching([watch, ...others.values()], undoing);
+  const scene = {
+    protocol,
+    target: request.target,
+    prefix,
+    lock,
+    observer,
+    folder: resolve(request.folder),
+    renewEveryMs: scenario.lock.renewEveryMs,
+    mutation: request.mutation,
+    servers: request.servers,
+    lookAway: <T>(work: () => Promise<T>) => watch.lookAway(work),
+  };
+  const faults = openFaults({ ...context, recorder, scene, bypass }, undoing);
+  // Before the rest: without its servers nothing else can be undone.
+  undoing.push('servers', () => restoreServers(request.servers, observer, lock));
+  return {
+    recorder,
+    actors: new Map(started.map((actor) => [actor.id, actor])),
+    bypass,
+    watch,
+    others,
+    ways: waysOf(scenario, observer, started),
+    faults,
+    notes: [...coded('no-steady-state', notes), ...coded('worker-error', clocks)],
+    endWorkers: () => pool.close(),
+    recordLedger: () => recordLedger(resource, recorder, lock, scenario.resource.kind),
+    probes: ownInvariants(arm, resource),
+  };
+}
+
+/** Started is not yet ready: an ensemble elects a leader first. */
+async function restoreServers(
+  servers: SiteServers | undefined,
+  observer: LockObserver,
+  lock: string,
+): Promise<void> {
+  if (servers?.restore === undefined) return;
+  await servers.restore();
+  const answers = (): Promise<boolean> =>
+    observer.state(lock).then(
+      () => true,
+      () => false,
+    );
+  await untilTrue(answers, readyWithinMs, new AbortController().signal);
+}
+
+function waysOf(scenario: Scenario, observer: LockObserver, started: readonly Actor[]): WayCheck {
+  const actors = started.filter(({ id }) => usesLock(scenario, id));
+  return new WayCheck({ observer, actors, ownProgram: scenario.worker !== undefined });
+}
+
+/** One for each other lock that a step names, by that name. */
+function watchOthers(
+  request: ArmRequest,
+  {
+    prefix,
+    ...seen
+  }: { readonly observer: LockObserver; readonly prefix: string; readonly recorder: Recorder },
+): ReadonlyMap<string, LockWatch> {
+  const names = request.scenario.steps.flatMap((step) => ('lock' in step ? [step.lock] : []));
+  return new Map(
+    names.map((name) => [name, watchOf(request, { ...seen, lock: `${prefix}/${name}` })]),
+  );
+}
+
+function startWatching(watches: readonly LockWatch[], undoing: Undoing): void {
+  for (const watch of watches) {
+    watch.start();
+    undoing.push('observer loop', () => watch.stop());
+  }
+}
+
+function watchOf(
+  { scenario, protocol }: ArmRequest,
+  what: { readonly observer: LockObserver; readonly lock: string; readonly recorder: Recorder },
+): LockWatch {
+  return new LockWatch({
+    ...what,
+    witness: protocol.fenceSource ?? `${protocol.family} record`,
+    everyMs: watchInterval(scenario.lock.leaseMs),
+  });
+}
+
+function ownInvariants(
+  { request, context, lock }: Pick<WorkersOfArm, 'request' | 'context' | 'lock'>,
+  resource: ResourceServer,
+): Probes {
+  const { host, port } = resource.endpoint;
+  return new Probes(request.scenario, {
+    query: (sql) => resource.query(sql),
+    env: {
+      FENCEPOST_TARGET: urlWithoutPassword(request.target),
+      FENCEPOST_LOCK: lock,
+      FENCEPOST_RESOURCE_ADDRESS: `${host}:${port}`,
+    },
+    signal: context.signal,
+  });
+}
+
+/** Whatever becomes of the script, its faults end before what they act upon. */
+function openFaults(options: FaultLogOptions, undoing: Undoing): FaultLog {
+  const faults = new FaultLog(options);
+  undoing.push('faults', async () => {
+    const failed = await faults.endAll();
+    if (failed.length > 0) throw new UndoFailed(failed.join('; '), { code: 'fault-not-ended' });
+  });
+  return faults;
+}
+
+function headerOf(request: ArmRequest): ConstructorParameters<typeof Recorder>[0] {
+  const { scenario, runId, tool, seed, mutation, protocol } = request;
+  return {
+    runId,
+    scenario: scenario.name,
+    tool,
+    seed,
+    clock: 'host-monotonic',
+    accept: brokenRule(mutation) ?? scenario.resource.accept,
+    invariants: withGranularity(
+      scenario.invariants.filter((spec) => !isProbe(spec)),
+      protocol,
+    ),
+  };
+}
+
+function watchInterval(leaseMs: number): number {
+  const { share, leastMs, mostMs } = watchEvery;
+  return Math.min(mostMs, Math.max(leastMs, Math.round(leaseMs / share)));
+}
+
+async function openObserver(
+  request: ArmRequest,
+  prefix: string,
+  undoing: Undoing,
+): Promise<LockObserver> {
+  const { protocol, target, throwaway } = request;
+  const clientName = 'fencepost-observer';
+  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+  undoing.push('observer', () => observer.close());
+  undoing.announce(
+    `keys under ${prefix} on ${displayTarget(target)}`,
+    {
+      type: 'remove-keys',
+      protocol: protocol.id,
+      target: urlWithoutPassword(target),
+      prefix,
+      throwaway,
+    },
+    async () => {
+      try {
+        await observer.cleanUp(prefix);
+      } catch (error) {
+        // Its keys went with it.
+        if (!throwaway || !(error instanceof TargetError)) throw error;
+      }
+    },
+  );
+  return observer;
+}
+
+/** The target must work before we blame anything on a fault: one grant, seen and given back. */
+async function steadyState(
+  request: ArmRequest,
+  observer: LockObserver,
+  lock: string,
+): Promise<string[]> {
+  const { protocol, target, scenario } = request;
+  const context = { target, requestTimeoutMs, clientName: 'fencepost-probe', mutation: undefined };
+  const client = await protocol.connect(context);
+  try {
+    const owner = stringToText(`probe.${randomBytes(6).toString('hex')}`);
+    const leaseMs = Math.max(scenario.lock.leaseMs, minSteadyStateLeaseMs);
+    const taken = await client.acquire({ lock, owner, leaseMs, waitMs: 0 });
+    if (taken.outcome !== 'ok') return [`no steady state: acquire ended ${taken.code}`];
+    const held = await observer.state(lock);
+    const released = await client.release(lock, taken.grant);
+    const after = await observer.state(lock);
+    if (held.kind !== 'held' || held.owner !== owner) {
+      return ['no steady state: the observer did not see a lock that was granted'];
+    }
+    if (released.outcome !== 'ok') return [`no steady state: release ended ${released.code}`];
+    return after.kind === 'absent' ? [] : ['no steady state: a lock that was released stayed'];
+  } finally {
+    await client.close();
+  }
+}
+
+async function openResource(request: ArmRequest, undoing: Undoing): Promise<ResourceServer> {
+  const { resourceUrl, folder, mutation, scenario } = request;
+  const { accept, stockApart } = scenario.resource;
+  const run = `r${randomBytes(6).toString('hex')}`;
+  const started: { server?: ResourceServer } = {};
+  const stop = async (): Promise<void> => {
+    await started.server?.stop();
+  };
+  if (resourceUrl !== undefined) {
+    const url = withoutPassword(resourceUrl);
+    for (const name of stockApart === true ? [run, stockRun(run)] : [run]) {
+      const what = `schema fencepost_${name} on ${redactUrl(resourceUrl)}`;
+      undoing.announce(what, { type: 'drop-schema', url, run: name }, stop);
+    }
+  }
+  const reader = openProcessReader();
+  const server = await startResourceServer({
+    accept: brokenRule(mutation) ?? accept,
+    stockApart,
+    url: resourceUrl,
+    folder,
+    run,
+    onSpawn: async (pid) => {
+      const facts = await reader.read(pid);
+      if (facts === undefined) return;
+      const group = { pid, startTime: facts.startTime };
+      undoing.announce(`resource (pid ${pid})`, { type: 'end-resource', group }, stop);
+    },
+  });
+  started.server = server;
+  return server;
+}
+
+async function recordLedger(
+  server: ResourceServer,
+  recorder: Recorder,
+  lock: string,
+  resource: string,
+): Promise<readonly LedgerRow[]> {
+  const about = {
+    kind: 'observation',
+    process: 'observer',
+    source: 'resource',
+    lock,
+    resource,
+    witness: 'ledger',
+  } as const;
+  const rows = await server.ledger();
+  for (const row of rows) {
+    recorder.record({
+      ...about,
+      fact: 'effect-row',
+      owner: row.owner,
+      ...(row.fence === undefined ? {} : { fence: row.fence }),
+      order: row.seq,
+      business: row.action,
+      subject: row.subject,
+      effectId: row.operationId,
+      accepted: row.accepted && !row.replayed,
+    });
+  }
+  recorder.record({ ...about, fact: 'read-to-end' });
+  return rows;
+}

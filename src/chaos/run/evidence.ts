@@ -1,0 +1,133 @@
+/**
+ * What must be there before a green verdict means anything: faults proven, operations that really
+ * happened, dangerous ones that really arrived, readers that really read. Pure.
+ */
+import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import type { LedgerRow } from '../resource/resource.ts';
+import { coded, type Problem } from './problems.ts';
+import type { Performed } from './script.ts';
+
+export interface ArmFacts {
+  readonly scenario: Scenario;
+  readonly steps: readonly StepReport[];
+  readonly faults: readonly FaultReport[];
+  readonly performed: readonly Performed[];
+  /** Undefined when the ledger could not be read after quiescence. */
+  readonly ledger: readonly LedgerRow[] | undefined;
+  /** Grants by the service's own record; undefined when they could not be read. */
+  readonly grantOwners: readonly string[] | undefined;
+  /** Owners whose lease ran out by the service's own clock. */
+  readonly expiredOwners: readonly string[];
+  readonly schedulerLagMs: number;
+  /** The largest sum of the runner's delays within one lease. */
+  readonly totalLagMs: number;
+  readonly clockStepMs: number | undefined;
+  readonly leaseMs: number;
+  readonly machine: string;
+  /** Other things that went wrong on the way. */
+  readonly notes: readonly Problem[];
+}
+
+/** Why a run proves less than it should; empty when nothing is missing. */
+export function missingEvidence(facts: ArmFacts): readonly Problem[] {
+  return [
+    ...facts.notes,
+    ...coded('step-failed', stepProblems(facts.steps)),
+    ...coded('fault-not-proven', faultProblems(facts)),
+    ...coded('not-exercised', operationProblems(facts)),
+    ...coded('not-exercised', ownerProblems(facts)),
+    ...coded('lease-expired', expiryProblems(facts)),
+    ...coded('scheduler-lag', lagProblems(facts)),
+    ...coded('clock-step', clockProblems(facts)),
+  ];
+}
+
+function stepProblems(steps: readonly StepReport[]): readonly string[] {
+  const wrong = steps
+    .filter(({ status }) => status === 'failed' || status === 'mismatch')
+    .map(({ id, line, note }) => `step ${id} (line ${line}): ${note}`);
+  const missed = steps.filter(({ status }) => status === 'not-reached').length;
+  if (missed === 0) return wrong;
+  return [...wrong, missed === 1 ? 'one step was not reached' : `${missed} steps were not reached`];
+}
+
+function faultProblems({ faults }: ArmFacts): readonly string[] {
+  return faults.flatMap(({ id, fault, proven, endedAtMs, evidence }) => {
+    if (proven) return [];
+    const wrong = evidence.find(({ holds }) => !holds);
+    const why = wrong?.fact ?? (endedAtMs === undefined ? 'it did not end' : 'no evidence');
+    return [`fault ${fault} (${id}) is not proven: ${why}`];
+  });
+}
+
+/** Codes of a worker that sent nothing, and says so. */
+const keptBack: readonly string[] = ['self-check', 'no-grant', 'nothing-to-send'];
+
+/** Each kind of operation answered ok once; each refusal that the script names, seen. */
+function operationProblems({ scenario, performed, ledger, steps }: ArmFacts): readonly string[] {
+  if (steps.some(({ status }) => status === 'not-reached')) return [];
+  const problems: string[] = [];
+  const refusedOnly = new Set<string>(
+    scenario.steps.flatMap((step) =>
+      'expect' in step && step.expect.outcome !== 'ok' && step.kind !== 'go' ? [step.kind] : [],
+    ),
+  );
+  const kinds = new Set(performed.map(({ step }) => step.kind));
+  for (const kind of kinds) {
+    const some = performed.some(
+      ({ step, result }) => step.kind === kind && result.outcome === 'ok',
+    );
+    if (!some && !refusedOnly.has(kind)) problems.push(`no ${kind} was ever answered ok`);
+  }
+  if (ledger === undefined) return problems;
+  for (const { step, result } of performed) {
+    if (step.kind !== 'business' || keptBack.includes(result.code ?? '')) continue;
+    if (result.outcome === 'unknown') continue;
+    const arrived = ledger.some(({ requestId }) => requestId.startsWith(`${step.id}/`));
+    if (!arrived) problems.push(`step ${step.id}: its request never reached the resource`);
+  }
+  return problems;
+}
+
+function ownerProblems({ scenario, grantOwners, steps }: ArmFacts): readonly string[] {
+  if (grantOwners === undefined) return [];
+  const wanted = new Set(
+    scenario.steps.flatMap((step) => (step.kind === 'acquire' ? [step.worker] : [])),
+  ).size;
+  const seen = new Set(grantOwners).size;
+  const complete = steps.every(({ status }) => status !== 'not-reached');
+  if (!complete || seen >= Math.min(2, wanted)) return [];
+  return [`the service granted the lock to ${seen} owners only`];
+}
+
+/** On a slow machine a healthy holder's lease runs out, and everything after it means nothing. */
+function expiryProblems(facts: ArmFacts): readonly string[] {
+  const { leaseMs, performed, faults, expiredOwners } = facts;
+  const struck = new Set(faults.map(({ target }) => target));
+  const unforeseen = performed.flatMap(({ step, op }) => {
+    const expired = op.action === 'acquire' && expiredOwners.includes(op.owner);
+    return expired && 'worker' in step && !struck.has(step.worker) ? [step.worker] : [];
+  });
+  return unforeseen.map(
+    (worker) => `the ${leaseMs} ms lease of ${worker} expired although no fault targeted it`,
+  );
+}
+
+function lagProblems(facts: ArmFacts): readonly string[] {
+  const { schedulerLagMs, totalLagMs, leaseMs, machine } = facts;
+  // Many short delays matter only if the script did not go as planned.
+  const disturbed = [...stepProblems(facts.steps), ...expiryProblems(facts)].length > 0;
+  const lagMs = Math.max(schedulerLagMs, disturbed ? totalLagMs : 0);
+  if (lagMs <= leaseMs / 4) return [];
+  return [
+    `scheduler lag on ${machine} was ${lagMs} ms, more than a quarter of the lease (${leaseMs} ms)`,
+  ];
+}
+
+function clockProblems({ clockStepMs, machine }: ArmFacts): readonly string[] {
+  if (clockStepMs === undefined) return [];
+  return [
+    `the clock of ${machine} stepped by ${clockStepMs} ms, so lease expiry times are unreliable`,
+  ];
+}

@@ -1,0 +1,96 @@
+/**
+ * Measures how late this machine runs things: our own event loop, and the heartbeats of workers
+ * that no fault silences. A verdict about leases means nothing on a machine that stands still
+ * for a good part of one.
+ */
+import type { Actor } from '../workers/actor.ts';
+
+export interface SilentTime {
+  readonly worker: string;
+  readonly fromNs: bigint;
+  readonly toNs: bigint;
+}
+
+interface Gap {
+  readonly worker: string;
+  readonly fromNs: bigint;
+  readonly toNs: bigint;
+}
+
+interface Stall {
+  readonly atMs: number;
+  readonly lateMs: number;
+}
+
+const resolutionMs = 10;
+const gapsKept = 50;
+
+export class LagMeter {
+  readonly #timer = setInterval(() => {
+    this.#tick();
+  }, resolutionMs).unref();
+  #lastTickMs = performance.now();
+  #maxMs = 0;
+  readonly #stalls: Stall[] = [];
+  readonly #heartbeatEveryMs: number;
+  readonly #gaps: Gap[] = [];
+
+  constructor(actors: Iterable<Actor>, heartbeatEveryMs: number) {
+    this.#heartbeatEveryMs = heartbeatEveryMs;
+    for (const actor of actors) this.#listen(actor);
+  }
+
+  /** The longest delay in ms; gaps that overlap a silencing fault do not count. */
+  stop(silent: readonly SilentTime[]): number {
+    clearInterval(this.#timer);
+    this.#tick();
+    const late = this.#gaps
+      .filter((gap) => !silent.some((time) => overlaps(gap, time)))
+      .map(({ fromNs, toNs }) => Number(toNs - fromNs) / 1e6 - this.#heartbeatEveryMs);
+    return Math.round(Math.max(this.#maxMs, ...late));
+  }
+
+  /** The largest sum of our own delays in any period of `windowMs`, without ordinary timer jitter. */
+  totalWithin(windowMs: number): number {
+    const window: Stall[] = [];
+    let [sumMs, maxMs] = [0, 0];
+    for (const stall of this.#stalls) {
+      window.push(stall);
+      sumMs += stall.lateMs;
+      while ((window[0] ?? stall).atMs < stall.atMs - windowMs)
+        sumMs -= window.shift()?.lateMs ?? 0;
+      maxMs = Math.max(maxMs, sumMs);
+    }
+    return Math.round(maxMs);
+  }
+
+  #tick(): void {
+    const nowMs = performance.now();
+    const lateMs = nowMs - this.#lastTickMs - resolutionMs;
+    this.#lastTickMs = nowMs;
+    this.#maxMs = Math.max(this.#maxMs, lateMs);
+    if (lateMs > resolutionMs) this.#stalls.push({ atMs: nowMs, lateMs });
+  }
+
+  #listen(actor: Actor): void {
+    let lastNs: bigint | undefined;
+    actor.handle.onMessage(({ message }) => {
+      if (message.type !== 'heartbeat') return;
+      const atNs = BigInt(message.atNs);
+      if (lastNs !== undefined) this.#keep({ worker: actor.id, fromNs: lastNs, toNs: atNs });
+      lastNs = atNs;
+    });
+  }
+
+  /** Keeps the longest gaps only. */
+  #keep(gap: Gap): void {
+    this.#gaps.push(gap);
+    if (this.#gaps.length <= 2 * gapsKept) return;
+    this.#gaps.sort((a, b) => Number(b.toNs - b.fromNs - (a.toNs - a.fromNs)));
+    this.#gaps.length = gapsKept;
+  }
+}
+
+function overlaps(gap: Gap, time: SilentTime): boolean {
+  return gap.worker === time.worker && gap.fromNs < time.toNs && gap.toNs > time.fromNs;
+}

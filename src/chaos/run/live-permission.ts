@@ -1,0 +1,182 @@
+/**
+ * What a target itself must say before a run does anything to its servers: the key by which one of its
+ * operators allows it, and until when; and what looks like a service that others rely on. Only reads.
+ */
+import { FencepostError } from '../../domain/errors.ts';
+import { displayEndpoint, type Target } from '../../domain/target.ts';
+import type { LockObserver, Surroundings } from '../protocol/protocol.ts';
+import { openProtocol } from '../protocol/registry.ts';
+import { requestTimeoutMs } from './timing.ts';
+
+/** Its value is the time until which faults may act on the servers. */
+const permissionKey = 'fencepost-chaos-until';
+
+/** What stands in the way and may be overridden, with a reason that is kept. */
+export const liveGuards = ['other-clients', 'many-records', 'production-name'] as const;
+type LiveGuard = (typeof liveGuards)[number];
+
+export interface LiveFinding {
+  readonly guard: LiveGuard | 'permission-key';
+  readonly state: 'ok' | 'refused' | 'unknown' | 'overridden';
+  /** What was seen. */
+  readonly text: string;
+  /** Why it does not count, in the user's words. */
+  readonly reason?: string;
+  readonly remedy?: string;
+}
+
+interface LivePermission {
+  readonly findings: readonly LiveFinding[];
+  /** When the permission ends; undefined: there is none. */
+  readonly until: Date | undefined;
+}
+
+const longestMs = 24 * 3_600_000;
+/** A throwaway service for tests has fewer records. */
+const manyRecords = 1000;
+
+/**
+ * Asks the target.
+ * @param context name of the context that allows chaos
+ * @throws {TargetError | PermissionError} it cannot be read
+ */
+export async function askPermission(
+  target: Target,
+  context: string,
+  overrides: ReadonlyMap<string, string>,
+): Promise<LivePermission> {
+  return observed(target, async (observer, family) => {
+    const key = await readKey(observer);
+    const around = await observer.surroundings().catch(nothingTold);
+    return {
+      findings: [
+        keyFinding(key, family),
+        ...[clientsOf(around), recordsOf(around), nameOf(target, context)].map((one) =>
+          overridden(one, overrides),
+        ),
+      ],
+      until: key.until,
+    };
+  });
+}
+
+/** For how long the key still allows it; 0: no more. @throws {TargetError | PermissionError} */
+export function permittedMs(target: Target): Promise<number> {
+  return observed(target, async (observer, family) => {
+    const key = await readKey(observer);
+    return keyFinding(key, family).state === 'ok' ? leftMsOf(key) : 0;
+  });
+}
+
+async function observed<T>(
+  target: Target,
+  ask: (observer: LockObserver, family: string) => Promise<T>,
+): Promise<T> {
+  const protocol = await openProtocol('unfenced', target.kind);
+  const clientName = 'fencepost-permission';
+  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+  try {
+    return await ask(observer, protocol.family);
+  } finally {
+    await observer.close();
+  }
+}
+
+interface PermissionKey {
+  readonly value: string | undefined;
+  readonly until: Date | undefined;
+  /** By the clock of the service, if it tells it: ours may be wrong. */
+  readonly nowMs: number;
+}
+
+async function readKey(observer: LockObserver): Promise<PermissionKey> {
+  const state = await observer.state(permissionKey);
+  const value = state.kind === 'held' ? state.owner.trim() : undefined;
+  const until = value === undefined ? undefined : timeOf(value);
+  return { value, until, nowMs: (await observer.serverTimeMs()) ?? Date.now() };
+}
+
+function leftMsOf({ until, nowMs }: PermissionKey): number {
+  return (until?.getTime() ?? 0) - nowMs;
+}
+
+/** What a service does not tell counts as a refusal that may be overridden. */
+function nothingTold(error: unknown): Surroundings {
+  if (error instanceof FencepostError) return { clients: undefined, records: undefined };
+  throw error;
+}
+
+/** A time with its zone, as `date -u +%FT%TZ` writes it. */
+function timeOf(text: string): Date | undefined {
+  const shape = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)$/;
+  const time = new Date(text);
+  return shape.test(text) && !Number.isNaN(time.getTime()) ? time : undefined;
+}
+
+/** How an operator writes the key, with the tools that come with the service. */
+const writers: Readonly<Record<string, (until: string) => string>> = {
+  redis: (until) => `redis-cli SET ${permissionKey} ${until} EX 3600`,
+  etcd: (until) => `etcdctl put ${permissionKey} ${until}`,
+  zookeeper: (until) => `zkCli.sh create /${permissionKey} ${until}`,
+};
+
+function keyFinding(key: PermissionKey, family: string): LiveFinding {
+  const { value, until, nowMs } = key;
+  const guard = 'permission-key';
+  const inAnHour = `${new Date(nowMs + 3_600_000).toISOString().slice(0, 19)}Z`;
+  const write = writers[family]?.(inAnHour) ?? `write ${inAnHour} to ${permissionKey}`;
+  const remedy = `who answers for the target allows it for an hour: ${write}`;
+  if (value === undefined) {
+    return { guard, state: 'refused', text: `there is no key ${permissionKey}`, remedy };
+  }
+  if (until === undefined) {
+    return { guard, state: 'refused', text: `${permissionKey} has no time: "${value}"`, remedy };
+  }
+  const leftMs = leftMsOf(key);
+  if (leftMs <= 0) {
+    return { guard, state: 'refused', text: `${permissionKey} ended at ${value}`, remedy };
+  }
+  if (leftMs > longestMs) {
+    const text = `${permissionKey} allows it until ${value}: more than a day is a key forgotten`;
+    return { guard, state: 'refused', text, remedy };
+  }
+  return { guard, state: 'ok', text: `allowed until ${value}` };
+}
+
+type Seen = LiveFinding & { readonly guard: LiveGuard };
+
+function clientsOf({ clients }: Surroundings): Seen {
+  const guard = 'other-clients';
+  if (clients === undefined) {
+    return { guard, state: 'unknown', text: 'the service does not tell who else uses it' };
+  }
+  const { count, as } = clients;
+  if (count === 0) return { guard, state: 'ok', text: `no ${as} of others` };
+  return { guard, state: 'refused', text: `${count} ${as} of others` };
+}
+
+function recordsOf({ records }: Surroundings): Seen {
+  const guard = 'many-records';
+  if (records === undefined) {
+    return { guard, state: 'unknown', text: 'the service does not tell how much it holds' };
+  }
+  const state = records > manyRecords ? 'refused' : 'ok';
+  return { guard, state, text: `${records} records are there` };
+}
+
+const ofProduction = /(?:^|[^a-z])(?:prod|production|prd|live)(?:[^a-z]|$)/i;
+
+function nameOf({ endpoints, path }: Target, context: string): Seen {
+  const guard = 'production-name';
+  const names = [context, path, ...endpoints.map(displayEndpoint)];
+  const found = names.find((name) => ofProduction.test(name));
+  if (found === undefined) return { guard, state: 'ok', text: 'no name says production' };
+  return { guard, state: 'refused', text: `"${found}" reads like production` };
+}
+
+function overridden(seen: Seen, overrides: ReadonlyMap<string, string>): LiveFinding {
+  if (seen.state === 'ok') return seen;
+  const reason = overrides.get(seen.guard);
+  if (reason !== undefined) return { ...seen, state: 'overridden', reason };
+  return { ...seen, remedy: `if that is all right: --override ${seen.guard}="why"` };
+}

@@ -1,0 +1,47 @@
+/** Decides which executions may overlap, and which are retried. Pure. */
+import type { ArmReport, ReasonCode } from '../../domain/run/run-report.ts';
+import type { ControlSpec, Scenario } from '../../domain/run/scenario.ts';
+import { judgeControl } from './verdicts.ts';
+
+/** Whether an invariant can read state that fencepost does not reset between executions. */
+export function checksUserState(
+  { invariants, reportOnly }: Scenario,
+  resourceUrl: string | undefined,
+): boolean {
+  return [...invariants, ...reportOnly].some(
+    ({ probe }) => probe !== undefined && (probe.kind !== 'sql' || resourceUrl !== undefined),
+  );
+}
+
+/** Whether executions can affect each other. A custom worker may write anywhere. */
+export function sharesUserState(scenario: Scenario, resourceUrl: string | undefined): boolean {
+  return (
+    resourceUrl !== undefined ||
+    scenario.worker !== undefined ||
+    checksUserState(scenario, resourceUrl)
+  );
+}
+
+/**
+ * Why the execution should be retried; empty if it should not.
+ * @param control undefined for the main execution
+ */
+export function retryReasons(
+  arm: ArmReport,
+  control: ControlSpec | undefined,
+): readonly ReasonCode[] {
+  const { reasons = [] } = arm;
+  const final =
+    control === undefined
+      ? hasUnexpectedViolation(arm)
+      : judgeControl(control, arm).result === 'went-red';
+  if (final || reasons.includes('undo-failed') || reasons.includes('proxy-bypassed')) return [];
+  return reasons.filter((reason) => reason === 'scheduler-lag' || reason === 'clock-step');
+}
+
+export function hasUnexpectedViolation({ invariants }: ArmReport): boolean {
+  return invariants.some(
+    ({ verdict, expected, reportOnly }) =>
+      !reportOnly && verdict === 'violated' && expected !== 'violated',
+  );
+}

@@ -1,0 +1,111 @@
+/** Runs a failing scenario with ever fewer steps, to find those that its failure needs. */
+import { join } from 'node:path';
+import { FencepostError } from '../../domain/errors.ts';
+import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import { seedOfRound, type Column } from './plan.ts';
+import type { ScenarioSource } from '../store/plan-file.ts';
+import { newRunId } from '../store/run-folder.ts';
+import type { RunContext, RunRequest } from './run-request.ts';
+import { planScenarios, runScenarios } from './runner.ts';
+import { fewestSteps, withSteps } from './shrink.ts';
+
+export interface Shrinking {
+  readonly request: RunRequest;
+  readonly context: RunContext;
+  readonly sources: readonly ScenarioSource[];
+  readonly parse: (text: string, file: string) => Scenario;
+  /** After each try. */
+  readonly onTry: (steps: number, fails: boolean) => void;
+}
+
+export interface Shrunk {
+  readonly scenario: string;
+  readonly column: string;
+  readonly seed: string;
+  /** What is violated with these steps as with all. */
+  readonly violated: readonly string[];
+  readonly stepsBefore: number;
+  readonly steps: number;
+  /** The scenario file that is left. */
+  readonly text: string;
+}
+
+/** @returns undefined when no invariant was violated against expectation */
+export async function shrinkFailing(
+  report: RunReport,
+  shrinking: Shrinking,
+): Promise<Shrunk | undefined> {
+  const { request, sources, context } = shrinking;
+  const cell = report.cells.find((one) => violatedIn(one).length > 0);
+  const source = sources.find(({ scenario }) => scenario.name === cell?.scenario);
+  const column = request.columns.find(({ name }) => name === cell?.column);
+  if (cell === undefined || source === undefined || column === undefined) return undefined;
+  const violated = violatedIn(cell);
+  const seed = seedOfRound(request, cell.round);
+  const file = join(source.scenario.worker?.folder ?? '.', `${cell.scenario}.yaml`);
+  let tries = 0;
+  const fails = async (kept: readonly number[]): Promise<boolean> => {
+    if (context.signal.aborted || (await context.permittedMs?.()) === 0) return false;
+    tries += 1;
+    const scenario = parsedOrNone(() => shrinking.parse(withSteps(source.text, kept), file));
+    if (scenario === undefined) return false;
+    const folder = join(context.folder, 'shrink', String(tries));
+    const again = await runOnce(
+      { ...shrinking, context: { ...context, folder } },
+      scenario,
+      column,
+      seed,
+    );
+    const failed = violated.some((one) => again.includes(one));
+    shrinking.onTry(kept.length, failed);
+    return failed;
+  };
+  const stepsBefore = source.scenario.steps.length;
+  const kept = await fewestSteps(stepsBefore, fails);
+  const text = withSteps(source.text, kept);
+  return {
+    scenario: cell.scenario,
+    column: column.name,
+    seed,
+    violated,
+    stepsBefore,
+    steps: kept.length,
+    text,
+  };
+}
+
+function violatedIn({ main }: CellReport): readonly string[] {
+  return (main?.invariants ?? [])
+    .filter(({ verdict, expected, reportOnly }) => {
+      return verdict === 'violated' && expected !== 'violated' && !reportOnly;
+    })
+    .map(({ invariant }) => invariant);
+}
+
+/** What is left may be no scenario: it ends what nothing has begun. */
+function parsedOrNone(parse: () => Scenario): Scenario | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof FencepostError) return undefined;
+    throw error;
+  }
+}
+
+/** What one run without controls violates. */
+async function runOnce(
+  { request, context }: Pick<Shrinking, 'request' | 'context'>,
+  scenario: Scenario,
+  column: Column,
+  seed: string,
+): Promise<readonly string[]> {
+  const alone = { ...request, scenarios: [{ ...scenario, controls: [] }], columns: [column] };
+  const once = { ...alone, repeat: 1, varySeed: false, seed };
+  const { cells } = await runScenarios(once, await planScenarios(once), {
+    ...context,
+    runId: newRunId(new Date()),
+    onProgress: () => undefined,
+  });
+  return cells.flatMap(violatedIn);
+}

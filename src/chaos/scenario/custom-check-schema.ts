@@ -1,0 +1,70 @@
+/** The user's own invariants in a scenario file: `- sql: { … }`, `- command: { … }`, `- http: { … }`. */
+import { z } from 'zod';
+import type { Probe, ProbeTime } from '../../domain/run/scenario.ts';
+import { checkShape } from '../../platform/files/shapes.ts';
+import type { Path, Problem } from '../../platform/files/yaml-source.ts';
+
+const times = ['before', 'during', 'after'] as const satisfies readonly ProbeTime[];
+
+const common = {
+  name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'lower-case letters, digits and "-"'),
+  when: z.array(z.enum(times)).min(1).default(['before', 'after']),
+};
+const text = z.string().min(1).max(20_000);
+
+const shapes = {
+  sql: z
+    .strictObject({
+      ...common,
+      query: text,
+      rows: z.int().nonnegative().optional(),
+      value: z.union([z.string(), z.number(), z.null()]).optional(),
+    })
+    .refine(({ rows, value }) => (rows === undefined) !== (value === undefined), {
+      error: 'write rows (how many the query must give) or value (its first), one of them',
+    }),
+  command: z.strictObject({
+    ...common,
+    run: z.tuple([z.string().min(1)], z.string()),
+    exit: z.int().min(0).max(255).default(0),
+  }),
+  http: z.strictObject({
+    ...common,
+    url: z.url({ protocol: /^https?$/ }),
+    status: z.int().min(100).max(599).default(200),
+  }),
+};
+
+export type ProbeKind = keyof typeof shapes;
+export const probeKinds = Object.keys(shapes);
+
+export function isProbeKind(word: string): word is ProbeKind {
+  return Object.hasOwn(shapes, word);
+}
+
+/** One invariant of the user's own, and its name; what is wrong goes to `problems`. */
+export function parseProbe(
+  kind: ProbeKind,
+  value: unknown,
+  place: { readonly path: Path; readonly folder: string },
+  problems: Problem[],
+): { readonly name: string; readonly probe: Probe } | undefined {
+  if (kind === 'sql') {
+    const parsed = checkShape(shapes.sql, value, place.path, problems);
+    if (parsed === undefined) return undefined;
+    const { name, when, query, rows, value: wanted } = parsed;
+    const asked =
+      rows === undefined ? { value: wanted === null ? null : String(wanted) } : { rows };
+    return { name, probe: { kind, when, query, ...asked } };
+  }
+  if (kind === 'command') {
+    const parsed = checkShape(shapes.command, value, place.path, problems);
+    if (parsed === undefined) return undefined;
+    const { name, when, run, exit } = parsed;
+    return { name, probe: { kind, when, run, exit, folder: place.folder } };
+  }
+  const parsed = checkShape(shapes.http, value, place.path, problems);
+  if (parsed === undefined) return undefined;
+  const { name, when, url, status } = parsed;
+  return { name, probe: { kind, when, url, status } };
+}

@@ -1,0 +1,124 @@
+/**
+ * The invariants of a scenario file: `- name`, `- name: level`, `- name: { within: …, from: … }`, and
+ * the user's own: `- sql: { name: …, query: …, rows: 0 }`, `- command: …`, `- http: …`.
+ */
+import { z } from 'zod';
+import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import { checkShape, durationShape, entriesOf, spanShape, unknownWord } from '../../platform/files/shapes.ts';
+import type { Path, Problem } from '../../platform/files/yaml-source.ts';
+import { isProbeKind, parseProbe, probeKinds, type ProbeKind } from './custom-check-schema.ts';
+
+/** What a scenario may ask to be checked: names, and the levels of each where it has any. */
+export type InvariantNames = Readonly<Record<string, readonly string[]>>;
+
+const word = z.string().min(1).max(200);
+const invariantOptions = z.strictObject({
+  level: word.optional(),
+  within: spanShape.optional(),
+  from: word.optional(),
+  after: word.optional(),
+  margin: durationShape.optional(),
+});
+
+/** Parses a list of invariants; what is wrong goes to `problems`. */
+export function parseInvariants(
+  raw: readonly unknown[],
+  { list, folder }: { readonly list: string; readonly folder: string },
+  known: InvariantNames,
+  problems: Problem[],
+): readonly InvariantSpec[] {
+  return raw.flatMap((value, index) => {
+    const found = parseInvariant(value, { path: [list, index], folder }, known, problems);
+    return found === undefined ? [] : [found];
+  });
+}
+
+function parseInvariant(
+  value: unknown,
+  { path, folder }: { readonly path: Path; readonly folder: string },
+  known: InvariantNames,
+  problems: Problem[],
+): InvariantSpec | undefined {
+  const [entry, more] =
+    typeof value === 'string' ? [nameAndLevel(value, known)] : (entriesOf(value) ?? []);
+  if (entry === undefined || more !== undefined) {
+    problems.push({ path, message: 'an invariant is a name, or one name with its options' });
+    return undefined;
+  }
+  const [name, detail] = entry;
+  const place = typeof value === 'string' ? path : [...path, name];
+  if (isProbeKind(name))
+    return ownInvariant(name, detail, { path: place, folder }, known, problems);
+  const levels = Object.hasOwn(known, name) ? known[name] : undefined;
+  if (levels === undefined) {
+    const problem = unknownWord(
+      name,
+      [...Object.keys(known), ...probeKinds],
+      'there is no invariant',
+    );
+    problems.push({ path: place, atKey: true, ...problem });
+    return undefined;
+  }
+  const options = typeof detail === 'string' ? { level: detail } : detail;
+  const parsed = checkShape(invariantOptions, options, place, problems);
+  if (parsed === undefined) return undefined;
+  checkLevel(name, parsed.level, levels, place, problems);
+  return toSpec(name, parsed);
+}
+
+/** `name`, or `name:level` as reports write it. */
+function nameAndLevel(text: string, known: InvariantNames): readonly [string, unknown] {
+  const [name = '', level] = text.split(':');
+  return level !== undefined && Object.hasOwn(known, name) ? [name, level] : [text, {}];
+}
+
+function ownInvariant(
+  kind: ProbeKind,
+  detail: unknown,
+  place: { readonly path: Path; readonly folder: string },
+  known: InvariantNames,
+  problems: Problem[],
+): InvariantSpec | undefined {
+  const own = parseProbe(kind, detail, place, problems);
+  if (own === undefined || !Object.hasOwn(known, own.name)) {
+    return own === undefined ? undefined : { ...own, options: {} };
+  }
+  const message = `"${own.name}" is an invariant that comes with this program`;
+  problems.push({ path: [...place.path, 'name'], message, hint: 'give yours another name' });
+  return undefined;
+}
+
+function toSpec(
+  name: string,
+  { level, within, from, after, margin }: z.output<typeof invariantOptions>,
+): InvariantSpec {
+  return {
+    name,
+    ...(level === undefined ? {} : { level }),
+    ...(within === undefined ? {} : { within }),
+    options: {
+      ...(from === undefined ? {} : { from }),
+      ...(after === undefined ? {} : { after }),
+      ...(margin === undefined ? {} : { marginMs: margin }),
+    },
+  };
+}
+
+function checkLevel(
+  name: string,
+  level: string | undefined,
+  levels: readonly string[],
+  path: Path,
+  problems: Problem[],
+): void {
+  if (level === undefined && levels.length > 0) {
+    problems.push({ path, message: `"${name}" needs a level`, hint: levels.join(', ') });
+  } else if (level !== undefined && !levels.includes(level)) {
+    problems.push({ path, ...unknownWord(level, levels, `"${name}" has no level`) });
+  }
+}
+
+/** The name by which verdicts and expectations mean an invariant: `mutual-exclusion:service`. */
+export function invariantId(spec: Pick<InvariantSpec, 'name' | 'level'>): string {
+  return spec.level === undefined ? spec.name : `${spec.name}:${spec.level}`;
+}

@@ -1,0 +1,228 @@
+/**
+ * Scenario files: text in, a validated `Scenario` out, or one error that tells everything wrong
+ * with its line and column. Strict: what is not known is refused, with the nearest known name.
+ */
+import { dirname } from 'node:path';
+import { z } from 'zod';
+import type { AcceptRule, InvariantSpec, Scenario } from '../../domain/run/scenario.ts';
+import { serviceKinds } from '../../domain/target.ts';
+import { mutationRoles } from '../protocol/protocol.ts';
+import { invariantId, parseInvariants, type InvariantNames } from './invariants.ts';
+import { policyInvariant, policyShape, policySpecs } from './policy.ts';
+import { checkScript } from './script.ts';
+import { checkShape, waitShape, unknownWord } from '../../platform/files/shapes.ts';
+import { lockName, parseSteps, stepWords } from './steps.ts';
+import { workerMutations } from '../workers/worker-mutations.ts';
+import {
+  joinErrors,
+  readYaml,
+  type FileKind,
+  type Path,
+  type Problem,
+} from '../../platform/files/yaml-source.ts';
+
+const scenarioFile: FileKind = {
+  code: 'bad-scenario',
+  consequence: 'nothing was run',
+  meant: { renew: 'off' },
+};
+const maxSteps = 200;
+
+/** Mutation roles that are not the protocol's but the resource's, with the rule that each puts there. */
+const resourceMutations = {
+  'resource-accepts-any': 'any',
+  'resource-wants-greater': 'greater',
+} as const satisfies Readonly<Record<string, AcceptRule>>;
+const controlRoles = [
+  'resource-accepts-any',
+  'resource-wants-greater',
+  ...workerMutations,
+  ...mutationRoles,
+] as const;
+
+/** The rule of a resource that is broken by this role; undefined: the role breaks something else. */
+export function brokenRule(mutation: string | undefined): AcceptRule | undefined {
+  return new Map<string, AcceptRule>(Object.entries(resourceMutations)).get(mutation ?? '');
+}
+
+const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
+const word = z.string().min(1).max(200);
+/** What is known to break is declared with the reason. */
+const reasoned = z.strictObject({ verdict, because: word });
+const workerName = z
+  .string()
+  .regex(/^[A-Za-z][\w-]{0,30}$/, 'a worker name is a letter, then letters, digits, "-" or "_"');
+
+const fileShape = z.strictObject({
+  name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'lower-case letters, digits and "-"'),
+  title: word,
+  version: z.literal(1),
+  seed: z.union([z.string().max(100), z.int()]).optional(),
+  protocol: word,
+  lock: z.strictObject({
+    name: lockName,
+    lease: waitShape,
+    renew: z.union([z.literal('off'), waitShape]).optional(),
+    renewals: z.int().positive().optional(),
+    fence: z.literal('resource').optional(),
+  }),
+  resource: z.strictObject({
+    kind: z.enum(['orders', 'stock', 'effects', 'tasks']),
+    accept: z.enum(['greater', 'greater-or-equal', 'any']).optional(),
+    stock: z.literal('apart').optional(),
+  }),
+  policy: policyShape.optional(),
+  workers: z.array(workerName).min(1).max(64),
+  worker: z
+    .strictObject({
+      command: z.tuple([z.string().min(1)], z.string()),
+      targets: z.array(z.enum(serviceKinds)).min(1).optional(),
+    })
+    .optional(),
+  limits: z.strictObject({ run: waitShape.optional(), fault: waitShape.optional() }).optional(),
+  steps: z.array(z.unknown()).min(1).max(maxSteps),
+  invariants: z.array(z.unknown()).min(1).max(100),
+  'report-only': z.array(z.unknown()).max(100).optional(),
+  controls: z
+    .array(z.strictObject({ mutate: z.enum(controlRoles), expect: z.record(word, verdict) }))
+    .max(20)
+    .optional(),
+  expect: z.record(word, z.union([verdict, reasoned])).optional(),
+});
+type File = z.output<typeof fileShape>;
+
+/**
+ * Parses and validates the text of a scenario file.
+ * @param file its path, as errors shall name it; a worker of its own runs in its folder
+ * @throws {InputFileError} with every error found, each with line and column
+ */
+export function parseScenario(text: string, file: string, known: InvariantNames): Scenario {
+  const source = readYaml(text, file, scenarioFile);
+  const problems: Problem[] = [];
+  const stop = (): never => {
+    throw joinErrors(
+      problems.map(({ path, atKey, message, hint }) => ({
+        position: source.positionOf(path, atKey),
+        message,
+        ...(hint === undefined ? {} : { hint }),
+      })),
+      scenarioFile,
+    );
+  };
+  const parsed = checkShape(fileShape, source.value, [], problems);
+  if (parsed === undefined) return stop();
+  checkWorkers(parsed.workers, problems);
+  const lineOf = (path: Path): number => source.positionOf(path).line;
+  const steps = parseSteps(parsed.steps, { workers: parsed.workers, lineOf }, problems);
+  if (problems.length === 0) checkScript(steps, problems);
+  const folder = dirname(file);
+  // A policy is declared with its values, in a place of its own.
+  const listed = Object.fromEntries(
+    Object.entries(known).filter(([name]) => name !== policyInvariant),
+  );
+  const listOf = (list: 'invariants' | 'report-only'): readonly InvariantSpec[] =>
+    parseInvariants(parsed[list] ?? [], { list, folder }, listed, problems);
+  const invariants = [...listOf('invariants'), ...policySpecs(parsed.policy)];
+  const reportOnly = listOf('report-only');
+  checkOwnNames([...invariants, ...reportOnly], problems);
+  checkExpectations(parsed, [...invariants, ...reportOnly], problems);
+  if (problems.length > 0) return stop();
+  return assemble({ ...parsed, folder }, steps, invariants, reportOnly);
+}
+
+function assemble(
+  file: File & { readonly folder: string },
+  steps: Scenario['steps'],
+  invariants: readonly InvariantSpec[],
+  reportOnly: readonly InvariantSpec[],
+): Scenario {
+  const { name, title, protocol, lock, resource, workers, limits } = file;
+  return {
+    name,
+    title,
+    seed: file.seed === undefined ? undefined : String(file.seed),
+    protocol,
+    lock: {
+      name: lock.name,
+      leaseMs: lock.lease,
+      renewEveryMs: lock.renew === 'off' ? undefined : lock.renew,
+      renewals: lock.renewals,
+      fence: lock.fence,
+    },
+    resource: {
+      kind: resource.kind,
+      accept: resource.accept ?? 'greater-or-equal',
+      ...(resource.stock === undefined ? {} : { stockApart: true }),
+    },
+    workers,
+    worker: file.worker === undefined ? undefined : { ...file.worker, folder: file.folder },
+    limits: { runMs: limits?.run ?? 60_000, faultMs: limits?.fault ?? 30_000 },
+    steps,
+    invariants,
+    reportOnly,
+    controls: file.controls ?? [],
+    ...expectationsOf(file.expect ?? {}),
+  };
+}
+
+function expectationsOf(expect: NonNullable<File['expect']>): Pick<Scenario, 'expect' | 'reasons'> {
+  const entries = Object.entries(expect).map(([name, value]) => ({
+    name,
+    ...(typeof value === 'string' ? { verdict: value, because: undefined } : value),
+  }));
+  return {
+    expect: Object.fromEntries(entries.map(({ name, verdict: one }) => [name, one])),
+    reasons: Object.fromEntries(
+      entries.flatMap(({ name, because }) => (because === undefined ? [] : [[name, because]])),
+    ),
+  };
+}
+
+function checkWorkers(workers: readonly string[], problems: Problem[]): void {
+  for (const [index, worker] of workers.entries()) {
+    const path = ['workers', index];
+    if (workers.indexOf(worker) !== index) {
+      problems.push({ path, message: `worker "${worker}" is there twice` });
+    }
+    if (stepWords.includes(worker)) {
+      problems.push({ path, message: `"${worker}" is a word of the step language` });
+    }
+  }
+}
+
+function checkOwnNames(specs: readonly InvariantSpec[], problems: Problem[]): void {
+  const own = specs.filter(({ probe }) => probe !== undefined).map(({ name }) => name);
+  const twice = own.find((name, index) => own.indexOf(name) !== index);
+  if (twice === undefined) return;
+  problems.push({ path: ['invariants'], message: `two invariants have the name "${twice}"` });
+}
+
+function checkExpectations(
+  file: File,
+  invariants: readonly InvariantSpec[],
+  problems: Problem[],
+): void {
+  const names = invariants.map(invariantId);
+  const check = (expect: Readonly<Record<string, unknown>>, path: Path): void => {
+    for (const name of Object.keys(expect)) {
+      if (names.includes(name)) continue;
+      const problem = unknownWord(name, names, 'this scenario does not check');
+      problems.push({ path: [...path, name], atKey: true, ...problem });
+    }
+  };
+  check(file.expect ?? {}, ['expect']);
+  for (const [name, value] of Object.entries(file.expect ?? {})) {
+    if (value !== 'violated') continue;
+    const message = `"${name}" is expected to be violated, and nobody says why`;
+    const hint = `write ${name}: { verdict: violated, because: … }`;
+    problems.push({ path: ['expect', name], message, hint });
+  }
+  for (const [index, { expect, mutate }] of (file.controls ?? []).entries()) {
+    const path: Path = ['controls', index, 'expect'];
+    check(expect, path);
+    if (!Object.values(expect).includes('violated')) {
+      const message = `control "${mutate}" expects no violation: it could not go red`;
+      problems.push({ path, message });
+    }
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * `plan.json`: the plan of a run together with the scenarios that it came from, so that one file
+ * plays the run again. Equal input gives an equal file on every machine; only a user's own worker
+ * brings the folder along in which it runs.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { systemReason, UsageError } from '../../domain/errors.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import { serviceKinds } from '../../domain/target.ts';
+import type { Column, RunPlan } from '../run/plan.ts';
+import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
+
+/** A scenario with the file that it was read from. */
+export interface ScenarioSource {
+  readonly scenario: Scenario;
+  readonly text: string;
+}
+
+const fileShape = z.object({
+  schemaVersion: z.literal(1),
+  hash: z.string(),
+  seed: z.string(),
+  repeat: z.int().positive(),
+  varySeed: z.boolean().optional(),
+  columns: z.array(
+    z.object({ name: z.string(), kind: z.enum(serviceKinds), protocol: z.string().optional() }),
+  ),
+  sources: z.array(z.object({ name: z.string(), text: z.string(), folder: z.string().optional() })),
+});
+
+/** What a plan file says of the run to play again. */
+export interface PlayedPlan {
+  readonly hash: string;
+  readonly seed: string;
+  readonly repeat: number;
+  readonly varySeed: boolean;
+  readonly columns: readonly Column[];
+  readonly scenarios: readonly ScenarioSource[];
+}
+
+/** The text of `plan.json`. */
+export function planFileText(
+  plan: RunPlan,
+  columns: readonly Column[],
+  sources: readonly ScenarioSource[],
+): string {
+  const told = sources.map(({ scenario, text }) => ({
+    name: scenario.name,
+    text,
+    ...(scenario.worker === undefined ? {} : { folder: scenario.worker.folder }),
+  }));
+  return `${JSON.stringify({ ...plan, columns, sources: told }, undefined, 2)}\n`;
+}
+
+/**
+ * Reads a plan file. That it still gives the same plan is for the caller to check, by the hash.
+ * @param parse makes a scenario of its text, named as errors shall name it
+ * @throws {UsageError} `bad-plan`, or as the scenario's own mistakes
+ */
+export function readPlanFile(
+  file: string,
+  parse: (text: string, file: string) => Scenario,
+): PlayedPlan {
+  const parsed = fileShape.safeParse(readJson(file));
+  if (!parsed.success) throw badPlan(`"${file}" is not the plan of a run`);
+  const { hash, seed, repeat, varySeed, columns, sources } = parsed.data;
+  return {
+    hash,
+    seed,
+    repeat,
+    varySeed: varySeed ?? false,
+    columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
+    scenarios: sources.map(({ name, text, folder = '.' }) => ({
+      text,
+      scenario: parse(text, join(folder, `${name}.yaml`)),
+    })),
+  };
+}
+
+/** A scenario as stored in a plan. It has a `folder` only if it names a worker command. */
+export type PlanSource = z.output<typeof fileShape>['sources'][number];
+
+/** The unparsed scenarios of a plan. Empty if the file is missing or is not a scenario plan. */
+export function readPlanSources(file: string): readonly PlanSource[] {
+  return existsSync(file) ? (fileShape.safeParse(readJson(file)).data?.sources ?? []) : [];
+}
+
+/** @throws {UsageError} `bad-plan`: what would be run is not what the file's hash stands for */
+export function requireSamePlan(file: string, played: PlayedPlan, plan: RunPlan): void {
+  if (played.hash === plan.hash) return;
+  throw new UsageError(`"${file}" gives another plan than the one of its hash`, {
+    code: 'bad-plan',
+    hint: 'it was edited, or another version of fencepost made it: run its scenarios instead',
+    definite: true,
+  });
+}
+
+function readJson(file: string): unknown {
+  let text: string;
+  try {
+    text = readTextSync(file, writtenByPrograms);
+  } catch (cause) {
+    throw badPlan(`cannot read the plan "${file}": ${systemReason(cause)}`);
+  }
+  try {
+    return JSON.parse(text);
+  } catch {
+    // Said by the caller: it is no plan.
+    return undefined;
+  }
+}
+
+function badPlan(message: string): UsageError {
+  return new UsageError(message, {
+    code: 'bad-plan',
+    hint: 'give the plan.json of a run’s folder',
+    definite: true,
+  });
+}

@@ -1,0 +1,158 @@
+/** The folder of a run: what was planned, seen and judged, as files; and `latest` beside it. */
+import { randomBytes } from 'node:crypto';
+import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { writeLine } from '../../history/format/write-history.ts';
+import type { AppReport } from '../../domain/run/app-report.ts';
+import type { History } from '../../domain/run/event.ts';
+import { failedPath, UsageError } from '../../domain/errors.ts';
+import type { RunReport } from '../../domain/run/run-report.ts';
+import { isAppReport, unsealAppReport } from '../app/stored-report.ts';
+import type { ServerLog } from '../drivers/driver.ts';
+import { runReportShape } from './run-report-schema.ts';
+import { checkSeal } from './run-seal.ts';
+import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
+import { makeFolder } from '../../platform/files/make-folder.ts';
+
+/** Id of a new run: sorts by time. */
+export function newRunId(now: Date): string {
+  const stamp = now.toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, 15);
+  return `${stamp}-${randomBytes(2).toString('hex')}`;
+}
+
+/** Makes `OUT/RUN_ID`. @throws {UsageError} `bad-out` */
+export function makeRunFolder(out: string, runId: string): string {
+  const folder = join(out, runId);
+  try {
+    makeFolder(folder);
+  } catch (cause) {
+    throw new UsageError(`cannot write the run's folder "${folder}"`, {
+      code: 'bad-out',
+      hint: 'name another one with --out',
+      cause,
+      definite: true,
+    });
+  }
+  return folder;
+}
+
+/**
+ * Points `OUT/latest` to the folder of a finished run. Replaced in one step: two runs at once leave one
+ * of their links, never none.
+ * @throws {Error} of the file system, as where a folder is called so
+ */
+export function pointLatest(folder: string): void {
+  const [out, runId] = [dirname(folder), basename(folder)];
+  const draft = join(out, `.latest-${runId}`);
+  symlinkSync(runId, draft);
+  renameSync(draft, join(out, 'latest'));
+}
+
+/** Writes a file of the run; a name with folders makes them. */
+export function writeRunFile(folder: string, name: string, text: string): void {
+  const file = join(folder, name);
+  makeFolder(dirname(file));
+  writeFileSync(file, text);
+}
+
+const logBytes = 1024 ** 2;
+
+/**
+ * Copies the last megabyte of each server's log to `name/logs`. A log that is gone is left out, and so are
+ * those that cannot be written: no verdict rests on them.
+ */
+export function keepLogs(folder: string, name: string, logs: readonly ServerLog[]): void {
+  for (const { name: server, file } of logs) {
+    const tail = readTail(file, logBytes);
+    if (tail === undefined) continue;
+    try {
+      writeRunFile(folder, `${name}/logs/${server}.log`, tail);
+    } catch (error) {
+      if (failedPath(error) === undefined) throw error;
+    }
+  }
+}
+
+function readTail(file: string, bytes: number): string | undefined {
+  const whole = readText(file);
+  if (whole === undefined || whole.length <= bytes) return whole;
+  return `… ${whole.length - bytes} characters before this are left out\n${whole.slice(-bytes)}`;
+}
+
+/** The faults alone, one event a line. */
+export function faultLines({ events }: History): string {
+  return events
+    .filter(({ kind }) => kind === 'fault')
+    .map(writeLine)
+    .join('');
+}
+
+export interface FinishedRun {
+  readonly folder: string;
+  readonly report: RunReport;
+}
+
+/**
+ * Reads the report of a finished run, and sees that it and what it was made from are as they were.
+ * @param run a run's folder or a file in it, its id under `out`, or `latest`
+ * @throws {UsageError} `no-run`
+ * @throws {EvidenceLost} `run-changed` when a file of it is missing or was changed
+ */
+export function readRun(run: string, out: string): FinishedRun | AppReport {
+  const places = [join(out, run), run];
+  for (const folder of [...places, ...(existsSync(run) ? [dirname(run)] : [])]) {
+    const text = readText(join(folder, 'run.json'));
+    if (text === undefined) continue;
+    const json = parseJson(text);
+    if (isAppReport(json)) return unsealAppReport(json, folder);
+    const parsed = runReportShape.safeParse(json);
+    if (parsed.success) {
+      checkSeal(folder, parsed.data);
+      return { folder, report: parsed.data };
+    }
+    throw new UsageError(`"${join(folder, 'run.json')}" is not the report of a run`, {
+      code: 'no-run',
+      definite: true,
+    });
+  }
+  const begun = places.find((folder) => existsSync(join(folder, 'plan.json')));
+  if (begun !== undefined) {
+    throw new UsageError(`the run in "${begun}" still goes on, or was killed`, {
+      code: 'no-run',
+      hint: 'a killed run has no report; `fencepost heal` undoes what it left',
+      definite: true,
+    });
+  }
+  throw new UsageError(`there is no finished run "${run}"`, {
+    code: 'no-run',
+    hint: `give the folder of a run, an id in ${out}, or latest`,
+    definite: true,
+  });
+}
+
+/** Every finished scenario run in a folder of runs; none where there is no such folder. @throws as `readRun` */
+export function readRuns(out: string): readonly FinishedRun[] {
+  if (!existsSync(out)) return [];
+  return readdirSync(out, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && existsSync(join(out, entry.name, 'run.json')))
+    .map(({ name }) => readRun(name, out))
+    .filter((run) => 'folder' in run);
+}
+
+function readText(file: string): string | undefined {
+  try {
+    return readTextSync(file, writtenByPrograms);
+  } catch {
+    // Not there: the next place is tried.
+    return undefined;
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // Said by the caller, with the file's name.
+    return undefined;
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Writes what one execution left to the run's folder: its history, and the faults alone. The history of
+ * one that was cut short says so in its last event, so that nobody takes it for a whole one.
+ */
+import { appendFileSync, cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeHistory } from '../../history/format/write-history.ts';
+import { failedPath, systemReason } from '../../domain/errors.ts';
+import { cutShortFault, type FaultEvent, type History } from '../../domain/run/event.ts';
+import type { ArmReport } from '../../domain/run/run-report.ts';
+import { makeFolder } from '../../platform/files/make-folder.ts';
+import { coded, withProblems } from '../run/problems.ts';
+import { faultLines, writeRunFile } from './run-folder.ts';
+
+/** The report, with a problem more where a file could not be written: the verdict must not go with it. */
+export function keepArm(runFolder: string, report: ArmReport, seen: History): ArmReport {
+  const { folder, cutShort } = report;
+  const history = cutShort === undefined ? seen : withEnd(seen, cutShort);
+  try {
+    writeRunFile(runFolder, `${folder}/history.jsonl`, writeHistory(history));
+    writeRunFile(runFolder, `${folder}/faults.jsonl`, faultLines(history));
+    return report;
+  } catch (error) {
+    if (failedPath(error) === undefined) throw error;
+    const problem = `its history could not be written: ${systemReason(error)}`;
+    return withProblems(report, coded('evidence-missing', [problem]));
+  }
+}
+
+/** Fails before the execution if its history cannot be written. Keeps that of an earlier attempt. */
+export function prepareArmFolder(folder: string): void {
+  makeFolder(folder);
+  appendFileSync(join(folder, 'history.jsonl'), '');
+}
+
+/** Copies the files that a retry will replace. @returns their folder, relative to `runFolder` */
+export function archiveArm(runFolder: string, { folder }: ArmReport): string {
+  const archive = join(folder, 'attempt-1');
+  for (const name of ['history.jsonl', 'faults.jsonl'])
+    cpSync(join(runFolder, folder, name), join(runFolder, archive, name));
+  return archive;
+}
+
+function withEnd({ header, events }: History, why: string): History {
+  const end: FaultEvent = {
+    seq: events.length,
+    atNs: events.at(-1)?.atNs ?? 0n,
+    process: 'runner',
+    source: 'driver',
+    kind: 'fault',
+    phase: 'begin',
+    fault: cutShortFault,
+    faultId: cutShortFault,
+    evidence: [
+      { source: 'runner', fact: why, proves: 'the script was played to its end', holds: false },
+    ],
+  };
+  return { header, events: [...events, end] };
+}

@@ -1,0 +1,267 @@
+/**
+ * A worker as the script drives it: sends operations, keeps the one that is parked, and writes
+ * every operation and loss notice to the history. Each acquire is an attempt with a new owner token.
+ */
+import { randomBytes } from 'node:crypto';
+import type { Action } from '../../domain/run/event.ts';
+import type { OwnerToken } from '../../domain/lock/holder.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type {
+  InvokedMessage,
+  LostMessage,
+  OpMessage,
+  ParkedMessage,
+  ResultMessage,
+} from './worker-protocol.ts';
+import type { Received, WorkerHandle } from './worker.ts';
+import type { WorkerProxies } from './worker-proxies.ts';
+
+export interface ActorOptions {
+  readonly handle: WorkerHandle;
+  readonly proxies: WorkerProxies;
+  /** What its connections call themselves. */
+  readonly clientName: string;
+  readonly recorder: Recorder;
+  readonly lock: string;
+  /** What the names of all its locks begin with. */
+  readonly prefix: string;
+  readonly leaseMs: number;
+  /** Kind of the business resource, as the history names it. */
+  readonly resource: string;
+  /** Number of the next grant in the arm: later attempts have larger ones, whoever's they are. */
+  readonly nextAttempt: () => number;
+}
+
+/** What the script asks for; ids, tokens and attempts are the actor's business. */
+export type Order =
+  | { readonly action: 'acquire'; readonly waitMs: number; readonly lock?: string | undefined }
+  | { readonly action: 'confirm' | 'renew' | 'release'; readonly lock?: string | undefined }
+  | {
+      readonly action: 'business';
+      readonly business: (OpMessage & { action: 'business' })['business'];
+      readonly subject: string;
+      readonly operationId: string;
+      readonly value?: string;
+      readonly selfCheck?: boolean;
+      readonly bypass?: boolean;
+    };
+
+/** An operation on its way. */
+export interface Sent {
+  readonly id: string;
+  readonly op: OpMessage;
+  readonly result: Promise<ResultMessage>;
+}
+
+export class Actor {
+  readonly handle: WorkerHandle;
+  readonly proxies: WorkerProxies;
+  readonly #options: ActorOptions;
+  readonly #sent = new Map<string, OpMessage>();
+  readonly #invoked = new Set<string>();
+  readonly #completed = new Set<string>();
+  /** Acquires asked for so far. */
+  #tries = 0;
+  #attempt = 0;
+  /** Owner token of the grant that `#attempt` numbers. */
+  #granted: string | undefined;
+  #owner: OwnerToken | undefined;
+  #fence: string | undefined;
+  /** The worker continues under a new id after an outcome that nobody knows. */
+  #incarnation = 1;
+
+  constructor(options: ActorOptions) {
+    this.handle = options.handle;
+    this.proxies = options.proxies;
+    this.#options = options;
+    options.handle.onMessage((received) => {
+      this.#receive(received);
+    });
+  }
+
+  get clientName(): string {
+    return this.#options.clientName;
+  }
+
+  get id(): string {
+    return this.handle.id;
+  }
+
+  /** Owner token of the latest acquire, granted or not. */
+  get owner(): OwnerToken | undefined {
+    return this.#owner;
+  }
+
+  /** @param id unique in the run: the id of the step */
+  send(id: string, order: Order, park: OpMessage['park']): Sent {
+    const op = this.#toMessage(id, order, park);
+    this.#sent.set(id, op);
+    const result = this.handle.send(op).then((message) => {
+      // Of a worker that ended without a result nothing was received.
+      if (!this.#completed.has(id)) this.#complete(message);
+      return message;
+    });
+    return { id, op, result };
+  }
+
+  parked(sent: Sent): Promise<ParkedMessage | undefined> {
+    return this.handle.parked(sent.id);
+  }
+
+  #toMessage(id: string, order: Order, park: OpMessage['park']): OpMessage {
+    const base = { type: 'op', id, ...(park === undefined ? {} : { park }) } as const;
+    if (order.action === 'acquire') {
+      this.#tries += 1;
+      const nonce = randomBytes(6).toString('hex');
+      const owner = stringToText(`${this.id}.${this.#tries}.${nonce}`);
+      this.proxies.traffic.expectToken(owner);
+      const asked = { ...base, action: order.action, waitMs: order.waitMs, owner };
+      if (order.lock !== undefined) return { ...asked, lock: this.#fullName(order.lock) };
+      this.#owner = owner;
+      this.#fence = undefined;
+      return asked;
+    }
+    if (order.action === 'confirm') {
+      return { ...base, action: order.action, waitMs: 0, owner: this.#owner ?? `${this.id}.none` };
+    }
+    if (order.action !== 'business') {
+      const other = order.lock === undefined ? {} : { lock: this.#fullName(order.lock) };
+      return { ...base, action: order.action, ...other };
+    }
+    return { ...base, ...order, attempt: this.#attempt };
+  }
+
+  #fullName(lock: string): string {
+    return `${this.#options.prefix}/${lock}`;
+  }
+
+  #receive({ message }: Received): void {
+    if (message.type === 'invoked') this.#invoke(message);
+    else if (message.type === 'lost') this.#lost(message);
+    else if (message.type === 'result' && this.#isDue(message)) this.#complete(message);
+  }
+
+  /** At once, in the worker's own order: its next operation may be in the same packet. */
+  #isDue({ id, automatic }: ResultMessage): boolean {
+    return automatic || (this.#sent.has(id) && !this.#completed.has(id));
+  }
+
+  #invoke(message: InvokedMessage | ResultMessage): void {
+    const { recorder, lock, leaseMs, resource } = this.#options;
+    const op = this.#sent.get(message.id);
+    this.#invoked.add(message.id);
+    const { owner = this.#owner, fence } = message;
+    recorder.record({
+      kind: 'invoke',
+      process: this.#process(),
+      source: 'worker',
+      atNs: recorder.toRunNs('atNs' in message ? message.atNs : message.invokedAtNs),
+      op: message.id,
+      action: actionOf(message.action, op),
+      worker: this.id,
+      attempt: message.action === 'acquire' ? this.#tries : this.#attempt,
+      lock: otherLockOf(op) ?? lock,
+      ...(owner === undefined ? {} : { owner }),
+      ...(fence === undefined ? {} : { fence: BigInt(fence) }),
+      ...termsOf(message.action, op, leaseMs),
+      ...(op?.action === 'business'
+        ? {
+            resource,
+            business: op.business,
+            subject: op.subject,
+            effectId: op.operationId,
+            requestId: op.id,
+          }
+        : {}),
+    });
+  }
+
+  #complete(message: ResultMessage): void {
+    const { recorder } = this.#options;
+    this.#completed.add(message.id);
+    // Refused by the worker itself, or ended before it said that it sent anything.
+    if (!this.#invoked.has(message.id)) this.#invoke(message);
+    const { accepted, replayed, code, fence, grantedTtlMs, validUntilNs, version } = message;
+    recorder.record({
+      kind: 'complete',
+      process: this.#process(),
+      source: 'worker',
+      atNs: recorder.toRunNs(message.completedAtNs),
+      op: message.id,
+      outcome: message.outcome,
+      ...(code === undefined ? {} : { code }),
+      ...(fence === undefined ? {} : { fence: BigInt(fence) }),
+      ...(accepted === undefined ? {} : { accepted: accepted && replayed !== true }),
+      ...(grantedTtlMs === undefined ? {} : { grantedTtlMs }),
+      ...(validUntilNs === undefined ? {} : { validUntilNs: recorder.toRunNs(validUntilNs) }),
+      ...(version === undefined ? {} : { version: BigInt(version) }),
+      ...timesOf(message),
+    });
+    if (message.outcome === 'ok') this.#taken(message);
+    if (message.outcome === 'unknown') this.#incarnation += 1;
+  }
+
+  /** A new grant is a new attempt; the same one, found again by a fresh read, is not. */
+  #taken({ id, action, owner, fence }: ResultMessage): void {
+    if (otherLockOf(this.#sent.get(id)) !== undefined) return;
+    if (action === 'acquire') this.#fence = fence;
+    if ((action !== 'acquire' && action !== 'confirm') || this.#granted === owner) return;
+    this.#granted = owner;
+    this.#attempt = this.#options.nextAttempt();
+  }
+
+  #lost({ lock, reason, atNs }: LostMessage): void {
+    const { recorder } = this.#options;
+    recorder.record({
+      kind: 'notice',
+      process: this.#process(),
+      source: 'worker',
+      atNs: recorder.toRunNs(atNs),
+      notice: 'lost',
+      worker: this.id,
+      lock,
+      reason,
+      ...(this.#owner === undefined ? {} : { owner: this.#owner }),
+      ...(this.#fence === undefined ? {} : { fence: BigInt(this.#fence) }),
+    });
+  }
+
+  #process(): string {
+    return this.#incarnation === 1 ? this.id : `${this.id}/${this.#incarnation}`;
+  }
+}
+
+/** For how long a lock is asked, and how long that may take. */
+function termsOf(
+  action: OpMessage['action'],
+  op: OpMessage | undefined,
+  leaseMs: number,
+): { readonly leaseMs?: number; readonly waitMs?: number } {
+  if (action === 'renew') return { leaseMs };
+  if (action !== 'acquire') return {};
+  return op?.action === 'acquire' ? { leaseMs, waitMs: op.waitMs } : { leaseMs };
+}
+
+/** Of a granted acquire: its lease counts from the request that got it, and all before was waiting. */
+function timesOf(message: ResultMessage): { readonly queuedMs?: number; readonly ttlMs?: number } {
+  const { action, outcome, invokedAtNs, completedAtNs, grantedTtlMs, validUntilNs } = message;
+  if (action !== 'acquire' || outcome !== 'ok') return {};
+  if (grantedTtlMs === undefined || validUntilNs === undefined) return {};
+  const untilNs = BigInt(validUntilNs);
+  const sentNs = untilNs - BigInt(grantedTtlMs) * 1_000_000n;
+  const ms = (ns: bigint): number => Math.max(0, Math.round(Number(ns) / 1e6));
+  return { queuedMs: ms(sentNs - BigInt(invokedAtNs)), ttlMs: ms(untilNs - BigInt(completedAtNs)) };
+}
+
+function otherLockOf(op: OpMessage | undefined): string | undefined {
+  return op === undefined || op.action === 'business' ? undefined : op.lock;
+}
+
+/** The history knows effects and checkpoints apart; every other business step is a write. */
+function actionOf(action: OpMessage['action'], op: OpMessage | undefined): Action {
+  if (action !== 'business') return action;
+  if (op?.action !== 'business') return 'write';
+  if (op.business === 'relay') return 'effect';
+  return op.business === 'effect' || op.business === 'checkpoint' ? op.business : 'write';
+}

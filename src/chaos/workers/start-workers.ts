@@ -1,0 +1,161 @@
+/** Starts the workers of an arm, each behind proxies of its own, and checks their clocks. */
+import { FencepostError, UsageError } from '../../domain/errors.ts';
+import type { ResourceServer } from '../resource/resource.ts';
+import { Actor } from './actor.ts';
+import type { ArmContext, ArmRequest } from '../run/execution-request.ts';
+import type { ServiceWay } from './open-proxy.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import { callerOf } from '../scenario/policy.ts';
+import { brokenRule } from '../scenario/schema.ts';
+import { heartbeatEveryMs, requestTimeoutMs } from '../run/timing.ts';
+import type { Undoing } from '../recovery/undoing.ts';
+import { requireHonoured } from './worker-demands.ts';
+import { createWorkerPool } from './worker-pool.ts';
+import { workerProtocolVersion, type InitMessage } from './worker-protocol.ts';
+import { startWorkerProxies, type WorkerProxies } from './worker-proxies.ts';
+import { issueWorkerTls } from '../../proxy/tls.ts';
+import type { WorkerCommand, WorkerPool } from './worker.ts';
+
+const readyTimeoutMs = 15_000;
+const pingTimeoutMs = 5000;
+
+/** The resource is not there yet: a worker that connects to it early finds its proxy. */
+const noResource = { host: '127.0.0.1', port: 9 };
+
+/** What the workers of one arm share. */
+export interface WorkersOfArm {
+  readonly request: ArmRequest;
+  readonly context: ArmContext;
+  readonly undoing: Undoing;
+  readonly lock: string;
+  /** No other arm and no other run has it. */
+  readonly prefix: string;
+  /** How workers reach the lock service. */
+  readonly way: ServiceWay;
+}
+
+/** Asks the service for servers that it sends clients to. @param prefix of the run's keys and names */
+export async function findWay(
+  { protocol, target, folder }: Pick<ArmRequest, 'protocol' | 'target' | 'folder'>,
+  prefix: string,
+): Promise<ServiceWay> {
+  const asking = { target, requestTimeoutMs, clientName: `${prefix}-probe` };
+  return {
+    servers: await protocol.servers?.(asking),
+    workerTls: await issueWorkerTls(target, folder),
+  };
+}
+
+/** Starts a user's own worker once to learn what it honours, and ends it. */
+export async function askWorker(arm: WorkersOfArm): Promise<void> {
+  const { request, context, undoing, way } = arm;
+  const { scenario, protocol, target } = request;
+  if (scenario.worker === undefined) return;
+  const id = scenario.workers[0] ?? 'worker';
+  const origin = process.hrtime.bigint();
+  const proxies = await startWorkerProxies(id, target, protocol, noResource, origin, way);
+  undoing.push('proxies of the asked worker', () => proxies.close());
+  const pool = createWorkerPool();
+  const init = initMessage(id, arm, proxies);
+  try {
+    const { ready } = await pool.start(init, commandOf(scenario), readyTimeoutMs, (group) => {
+      undoing.announce(`asked worker (pid ${group.pid})`, { type: 'kill-group', group }, () =>
+        pool.close(),
+      );
+      context.adopt(group);
+    });
+    await pool.close();
+    requireHonoured(scenario, protocol, ready.honours, request.controls);
+  } catch (error) {
+    rethrowAfterStart(error);
+  }
+}
+
+/** A usage error normally means that nothing has happened. After a user's program ran, it does not. */
+function rethrowAfterStart(error: unknown): never {
+  if (!(error instanceof UsageError) || error.code === 'worker-not-started') throw error;
+  const note = 'The worker command was started. Any changes that it made have not been undone.';
+  const hint = error.hint === undefined ? note : `${error.hint}\n${note}`;
+  throw new UsageError(error.message, { code: error.code, hint, cause: error });
+}
+
+function commandOf({ worker }: ArmRequest['scenario']): WorkerCommand {
+  return worker === undefined ? {} : { argv: worker.command, folder: worker.folder };
+}
+
+interface World extends WorkersOfArm {
+  readonly pool: WorkerPool;
+  readonly resource: ResourceServer;
+  readonly recorder: Recorder;
+  readonly originNs: bigint;
+  /** Number of the next grant in this arm, by whichever worker. */
+  readonly nextAttempt: () => number;
+}
+
+/** @throws {TargetError} when the worker does not come up */
+export async function startActor(id: string, world: World): Promise<Actor> {
+  const { request, context, undoing, pool, resource, recorder, originNs, way } = world;
+  const { lock, prefix } = world;
+  const { scenario, protocol, target } = request;
+  const { endpoint } = resource;
+  const proxies = await startWorkerProxies(id, target, protocol, endpoint, originNs, way);
+  undoing.push(`proxies of ${id}`, () => proxies.close());
+  const init = initMessage(id, world, proxies);
+  const handle = await pool
+    .start(init, commandOf(scenario), readyTimeoutMs, (group) => {
+      undoing.announce(`worker ${id} (pid ${group.pid})`, { type: 'kill-group', group }, () =>
+        pool.close(),
+      );
+      context.adopt(group);
+    })
+    .catch(rethrowAfterStart);
+  const { clientName } = init;
+  const { nextAttempt } = world;
+  const { leaseMs } = scenario.lock;
+  const { kind } = scenario.resource;
+  const about = { recorder, lock, prefix, leaseMs, resource: kind, nextAttempt };
+  return new Actor({ handle, proxies, clientName, ...about });
+}
+
+function initMessage(
+  workerId: string,
+  { request, lock, prefix }: WorkersOfArm,
+  proxies: WorkerProxies,
+): InitMessage {
+  const { protocol, mutation, scenario, seed } = request;
+  return {
+    type: 'init',
+    version: workerProtocolVersion,
+    workerId,
+    protocol: protocol.id,
+    service: proxies.serviceUrl,
+    clientName: `${prefix}-${workerId}`,
+    resource: proxies.resource.endpoint,
+    mutation: mutation === undefined || brokenRule(mutation) !== undefined ? null : mutation,
+    lock,
+    leaseMs: scenario.lock.leaseMs,
+    renewEveryMs: scenario.lock.renewEveryMs ?? null,
+    ...(scenario.lock.renewals === undefined ? {} : { renewals: scenario.lock.renewals }),
+    ...(scenario.lock.fence === undefined ? {} : { fence: scenario.lock.fence }),
+    ...callerOf(scenario),
+    requestTimeoutMs,
+    heartbeatEveryMs,
+    seed,
+  };
+}
+
+/** Without a shared clock no times of that worker may be compared. */
+export async function checkClocks(actors: readonly Actor[]): Promise<readonly string[]> {
+  const checks = await Promise.all(
+    actors.map(async ({ id, handle }) => {
+      try {
+        const { shared } = await handle.checkClock(pingTimeoutMs);
+        return shared ? [] : [`worker ${id} does not read this machine's monotonic clock`];
+      } catch (error) {
+        if (error instanceof FencepostError) return [error.message];
+        throw error;
+      }
+    }),
+  );
+  return checks.flat();
+}

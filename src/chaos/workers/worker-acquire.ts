@@ -1,0 +1,43 @@
+/** How a worker asks for a lock, and whether it has it: as it was told, or as a broken variant does. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { stringToText } from '../../domain/text.ts';
+import type { AcquireRequest, LockClient } from '../protocol/protocol.ts';
+import type { WorkerMutation } from './worker-mutations.ts';
+
+/** Longer than any run. */
+const endlessMs = 3_600_000;
+/** Whoever only looks in now and then misses the moment at which the lock is free. */
+const lookEveryMs = 5000;
+
+export function acquireAs(
+  mutation: WorkerMutation | undefined,
+  client: LockClient,
+  request: AcquireRequest,
+): ReturnType<LockClient['acquire']> {
+  if (mutation === 'waits-without-end') return client.acquire({ ...request, waitMs: endlessMs });
+  return mutation === 'polls-instead-of-queueing' ? poll(client, request) : client.acquire(request);
+}
+
+/** Whether an acquire without an answer was granted: a read with the same owner token tells. */
+export function confirmAs(
+  mutation: WorkerMutation | undefined,
+  client: LockClient,
+  request: AcquireRequest,
+): ReturnType<LockClient['confirm']> {
+  if (mutation !== 'retries-with-new-token') return client.confirm(request);
+  const owner = stringToText(`${request.owner}.again`);
+  return client.acquire({ ...request, owner, waitMs: 0 });
+}
+
+async function poll(
+  client: LockClient,
+  request: AcquireRequest,
+): ReturnType<LockClient['acquire']> {
+  const deadlineMs = performance.now() + request.waitMs;
+  for (;;) {
+    const reply = await client.acquire({ ...request, waitMs: 0 });
+    const busy = reply.outcome === 'fail' && reply.code === 'busy';
+    if (!busy || performance.now() + lookEveryMs > deadlineMs) return reply;
+    await delay(lookEveryMs);
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * What a scenario needs of a user's own worker, and the question to that worker before the first
+ * step: it is started once, says in `ready` what it honours, and is ended again.
+ */
+import { UsageError } from '../../domain/errors.ts';
+import type { Scenario, Step } from '../../domain/run/scenario.ts';
+import type { LockProtocol } from '../protocol/protocol.ts';
+import { findFault } from '../faults/registry.ts';
+import { planControl } from '../run/plan.ts';
+
+/** Something a worker must honour, and the part of the scenario that needs it. */
+interface Demand {
+  readonly honour: string;
+  readonly neededBy: string;
+}
+
+/**
+ * Refuses a scenario that needs what its worker does not honour.
+ * @param controls whether they are run; without them no broken variant is asked for
+ * @throws {UsageError} `worker-lacks` with every step that cannot be done, and why
+ */
+export function requireHonoured(
+  scenario: Scenario,
+  protocol: LockProtocol,
+  honours: readonly string[],
+  controls: boolean,
+): void {
+  const lacking = demandsOf(scenario, protocol, controls).filter(
+    ({ honour }) => !honours.includes(honour),
+  );
+  if (lacking.length === 0) return;
+  const reasons = lacking.map(
+    ({ honour, neededBy }) => `${neededBy} needs "${honour}", which the worker does not honour`,
+  );
+  throw new UsageError(`scenario ${scenario.name}: ${reasons.join('; ')}`, {
+    code: 'worker-lacks',
+    hint: 'leave these out, or let the worker do them and name them in "honours" of its ready',
+    definite: true,
+  });
+}
+
+function demandsOf(
+  scenario: Scenario,
+  protocol: LockProtocol,
+  controls: boolean,
+): readonly Demand[] {
+  const demands = scenario.steps.flatMap(stepDemands);
+  if (scenario.lock.renewEveryMs !== undefined) {
+    demands.push({ honour: 'renew-timer', neededBy: 'lock.renew' });
+  }
+  if (scenario.lock.renewals !== undefined) {
+    demands.push({ honour: 'renew-limit', neededBy: 'lock.renewals' });
+  }
+  if (scenario.lock.fence !== undefined) {
+    demands.push({ honour: 'drawn-fence', neededBy: 'lock.fence' });
+  }
+  if (protocol.fenced) demands.push({ honour: 'fence', neededBy: `protocol ${protocol.id}` });
+  for (const control of controls ? scenario.controls : []) {
+    const { how } = planControl(control, protocol);
+    if (how !== 'protocol' && how !== 'worker') continue;
+    demands.push({ honour: 'mutation', neededBy: `control ${control.mutate}` });
+  }
+  return demands;
+}
+
+/** Whether a step has this worker ask the lock service for anything. */
+export function usesLock({ steps }: Scenario, worker: string): boolean {
+  const asks = ['acquire', 'release', ...lockActions];
+  return steps.some(
+    (step) => asks.includes(step.kind) && 'worker' in step && step.worker === worker,
+  );
+}
+
+/** Lock operations that a library may not have; every worker acquires and releases. */
+const lockActions: readonly string[] = ['renew', 'confirm'];
+
+function stepDemands(step: Step): Demand[] {
+  const honours: string[] = [];
+  if (lockActions.includes(step.kind)) honours.push(step.kind);
+  if (step.kind === 'business') {
+    honours.push(step.action);
+    if (step.selfCheck === true) honours.push('self-check');
+    if (step.bypass === true) honours.push('bypass');
+  }
+  if ('park' in step) honours.push(step.park);
+  if ('lock' in step) honours.push('other-lock');
+  const honour = step.kind === 'fault' ? findFault(step.fault)?.honour : undefined;
+  if (honour !== undefined) honours.push(honour);
+  const neededBy = `line ${step.line}, step ${step.id}`;
+  return honours.map((honour) => ({ honour, neededBy }));
+}

@@ -1,0 +1,49 @@
+/** The proxies of one worker together: to each server of the lock service, and to the resource. */
+import type { Endpoint, Target } from '../../domain/target.ts';
+import type { LockProtocol } from '../protocol/protocol.ts';
+import { openResourceProxy, openServiceProxies, type ServiceWay } from './open-proxy.ts';
+import type { Direction, ServiceProxy, WorkerProxy } from '../../proxy/proxy.ts';
+import type { WorkerTraffic } from './worker-traffic.ts';
+
+export interface WorkerProxies {
+  /** Target URL that leads through the proxies; may hold the password. */
+  readonly serviceUrl: string;
+  /** The same for our probes, whose traffic must not count as the worker's. */
+  readonly probeUrl: string;
+  readonly traffic: WorkerTraffic;
+  /** In the order of the target's endpoints, then the servers that these send clients to. */
+  readonly service: readonly ServiceProxy[];
+  readonly resource: WorkerProxy;
+  close(): Promise<void>;
+}
+
+/** Starts them; `originNs` is the begin of the run on the monotonic clock. */
+export async function startWorkerProxies(
+  worker: string,
+  target: Target,
+  protocol: LockProtocol,
+  resource: Endpoint,
+  originNs: bigint,
+  way: ServiceWay = {},
+): Promise<WorkerProxies> {
+  const service = await openServiceProxies(worker, target, protocol.wire, originNs, way);
+  const toResource = await openResourceProxy(worker, resource, originNs);
+  return {
+    serviceUrl: service.url,
+    probeUrl: service.probeUrl,
+    traffic: service.traffic,
+    service: service.proxies,
+    resource: toResource,
+    async close() {
+      await Promise.all([...service.proxies, toResource].map((proxy) => proxy.close()));
+    },
+  };
+}
+
+/** Bytes that these proxies received on the worker's own connections. */
+export function workerBytes(
+  proxies: readonly ServiceProxy[],
+  way: Direction = 'to-server',
+): number {
+  return proxies.reduce((sum, proxy) => sum + proxy.workerBytes(way), 0);
+}

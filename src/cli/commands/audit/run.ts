@@ -1,0 +1,164 @@
+/** The work of `audit`: has a target audited, and prints what the checks said. */
+import type { Limits } from '../../../audit/check.ts';
+import { allChecks, findCheck, selectChecks } from '../../../audit/registry.ts';
+import { auditTarget, type AuditPlan, type AuditProgress } from '../../../audit/run-audit.ts';
+import type { Backend } from '../../../locks/backend.ts';
+import { loadProfile } from '../../config/profile-file.ts';
+import { loadWaivers } from '../../config/waivers-file.ts';
+import { amount } from '../../../domain/amount.ts';
+import type { AuditReport, Severity } from '../../../domain/audit/audit-report.ts';
+import { formatDuration } from '../../../domain/duration.ts';
+import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
+import type { Profile } from '../../../domain/audit/profile.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { auditJson, auditJunit, auditMarkdown } from '../../../reports/audit/terminal.ts';
+import { explainCheck, renderCheckList } from '../../../reports/audit/checks.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { auditSarif } from '../../../reports/audit/sarif.ts';
+import { renderAudit } from '../../../reports/audit/table.ts';
+import { reportMissing } from '../../exit.ts';
+import type { Io } from '../../io.ts';
+import { paintFor, progressOn, readWords, ticking } from '../../output.ts';
+import { version } from '../../version.ts';
+import { openEach, type TargetOptions } from '../../target-options.ts';
+
+export interface AuditOptions extends TargetOptions {
+  readonly check?: readonly string[];
+  readonly skip?: readonly string[];
+  readonly list?: true;
+  readonly keys?: true;
+  readonly as?: string;
+  readonly profile?: string;
+  readonly waivers?: string;
+  readonly failOn: Severity;
+  readonly allowUnknown?: readonly string[];
+  readonly lease?: number;
+  readonly verbose?: true;
+  readonly output: string;
+}
+
+/** What pauses are measured against where nobody says how long the leases are. */
+const usualLeaseMs = 10_000;
+
+/**
+ * Tells one check in full.
+ * @throws {UsageError} `unknown-check`
+ */
+export function explain(id: string, io: Io): Promise<ExitCode> {
+  return print(explainCheck(findCheck(id)).join('\n'), io);
+}
+
+/**
+ * Audits every target; with `--list` only speaks of the checks.
+ * @throws {UsageError} an unknown id, or a target for which there are no checks
+ * @throws {TargetError} unreachable
+ */
+export async function audit(options: AuditOptions, io: Io): Promise<ExitCode> {
+  const unnamed = options.keys === true ? 'keys' : options.list === true ? 'all' : 'server';
+  const { check, skip = [], as } = options;
+  const checks = selectChecks(check, skip, unnamed, as !== undefined);
+  if (options.list === true) return print(renderCheckList(checks).join('\n'), io);
+  const profile = await loadProfile(options.profile, io.env, allChecks);
+  const plan: AuditPlan = {
+    checks,
+    ...(options.as === undefined ? {} : { application: stringToText(options.as) }),
+    limits: {
+      ...leaseLimit(options, profile),
+      ...(profile === undefined ? {} : { overrides: profile.overrides, groups: profile.groups }),
+    },
+    failOn: options.failOn,
+    waivers: await loadWaivers(options.waivers, io.env, allChecks),
+    allowUnknown: new Set((options.allowUnknown ?? []).map((id) => findCheck(id).id)),
+  };
+  const { reports, several, failure } = await auditEach(options, plan, io);
+  for (const note of new Set(reports.flatMap(({ idleWaivers = [] }) => idleWaivers))) {
+    io.err(`fencepost: ${printable(note)}\n`);
+  }
+  await print(await rendered(reports, { ...options, several }, io), io);
+  const has = (verdict: AuditReport['verdict']): boolean =>
+    reports.some((report) => report.verdict === verdict);
+  if (has('failed')) return exitCodes.violated;
+  return failure ?? (has('unknown') ? exitCodes.inconclusive : exitCodes.ok);
+}
+
+interface Audited {
+  readonly reports: readonly AuditReport[];
+  /** Whether more than one target was named. */
+  readonly several: boolean;
+  /** Exit code of a target that could not be audited; it was told on stderr. */
+  readonly failure: ExitCode | undefined;
+}
+
+/** One target after another. Of several, one that fails does not stop the others. */
+async function auditEach(options: AuditOptions, plan: AuditPlan, io: Io): Promise<Audited> {
+  const targets = await openEach(options, io);
+  const several = targets.length > 1;
+  const reports: AuditReport[] = [];
+  let failure: ExitCode | undefined;
+  try {
+    for (const target of targets) {
+      try {
+        if ('failure' in target) throw target.failure;
+        reports.push(await auditOne(target.backend, plan, io));
+      } catch (error) {
+        if (!several || io.signal.aborted) throw error;
+        const code = reportMissing(error, io);
+        if (failure !== exitCodes.target) failure = code;
+      }
+    }
+  } finally {
+    await Promise.allSettled(
+      targets.flatMap((target) => ('failure' in target ? [] : [target.backend.close()])),
+    );
+  }
+  return { reports, several, failure };
+}
+
+function auditOne(backend: Backend, plan: AuditPlan, io: Io): Promise<AuditReport> {
+  const progress: AuditProgress = {};
+  return ticking(
+    progressOn(io),
+    (elapsedMs) => progressWords(progress, elapsedMs),
+    () => auditTarget(backend, plan, io.signal, progress),
+  );
+}
+
+function leaseLimit(
+  { lease }: AuditOptions,
+  profile: Profile | undefined,
+): Pick<Limits, 'leaseMs' | 'leaseFrom'> {
+  if (lease !== undefined) return { leaseMs: lease, leaseFrom: '--lease' };
+  if (profile?.leaseMs === undefined) return { leaseMs: usualLeaseMs };
+  return { leaseMs: profile.leaseMs, leaseFrom: profile.file };
+}
+
+function progressWords({ tally, locks }: AuditProgress, elapsedMs: number): string {
+  if (locks === undefined) return readWords(tally?.read ?? 0);
+  return `${amount(locks, 'lock')}; asking the servers: ${formatDuration(elapsedMs)}…`;
+}
+
+async function rendered(
+  reports: readonly AuditReport[],
+  { output, several, verbose }: AuditOptions & Pick<Audited, 'several'>,
+  io: Io,
+): Promise<string> {
+  switch (output) {
+    case 'json':
+      return auditJson(reports, several);
+    case 'md':
+      return reports.map(auditMarkdown).join('\n').trimEnd();
+    case 'junit':
+      return auditJunit(reports).trimEnd();
+    case 'sarif':
+      return auditSarif(reports, version());
+    default: {
+      const how = { paint: await paintFor(io), columns: io.columns, verbose: verbose === true };
+      return reports.map((report) => renderAudit(report, how).join('\n')).join('\n\n');
+    }
+  }
+}
+
+async function print(text: string, io: Io): Promise<ExitCode> {
+  await io.out(`${text}\n`);
+  return exitCodes.ok;
+}

@@ -1,0 +1,46 @@
+/** `fencepost check`: options and wiring. */
+import { durationValue, listValue } from '../../option-values.ts';
+import { addOutputOption } from '../../output.ts';
+import type { CheckOptions } from './run.ts';
+import type { RegisterCommand } from '../command.ts';
+
+const details = `
+Examples:
+  fencepost check fencepost-runs/latest/history.jsonl
+  my-soak-test | fencepost check - --invariant mutual-exclusion --lease 10s
+  fencepost check --schema > history.schema.json
+
+By default, all applicable invariants are checked. At least one must apply.
+Those that need server evidence are listed as not checked if there is none.
+An invariant requested by --invariant or by the history's header must be
+exercised and conclusive; otherwise the exit code is 3.
+
+Files that share a clock, a start time and a lock are merged into one history.`;
+
+export const registerCheck: RegisterCommand = (program, io, setExit) => {
+  const command = program
+    .command('check')
+    .summary('judge a recorded history of any program, in any language')
+    .description('Judge recorded histories (JSON Lines, format v1): which invariants held?')
+    .argument('[files...]', 'histories, or folders of runs; - reads from stdin')
+    .option('--invariant <name>', 'judge this one; may be given several times', listValue)
+    .option('--lease <duration>', 'lease of grants for which the history names none', durationValue)
+    .option('--merge', 'check all files as one history')
+    .option('--no-merge', 'check each file as a separate run')
+    .option('--schema', 'print the JSON Schema of one line, and do nothing else');
+  addOutputOption(command, ['table', 'json', 'junit'])
+    .addHelpText('after', details)
+    .action(async (places: readonly string[], options: CheckOptions) => {
+      const { crewFor } = await import('../../../history/threads/crew.ts');
+      const { historyIn } = await import('../../../history/format/history-files.ts');
+      const files = places.map(historyIn);
+      // Threads take as long to start as the judge takes to load: both at once.
+      const crew = crewFor(files);
+      try {
+        const { checkHistories } = await import('./run.ts');
+        setExit(await checkHistories(files, options, io, crew));
+      } finally {
+        await crew?.end();
+      }
+    });
+};

@@ -1,0 +1,266 @@
+/** The work of `check`: reads histories, has them judged, prints the verdicts. */
+import { eventText } from '../../../history/timeline/event-text.ts';
+import { rowOf } from '../../../history/model/event-rows.ts';
+import type { EventTable } from '../../../history/model/event-table.ts';
+import { invariantName } from '../../../history/invariants/conclude.ts';
+import { defaultInvariants, invariantsCalled } from '../../../history/invariants/registry.ts';
+import { findTimeUnitProblem, withTimeUnit } from '../../../history/invariants/time-unit.ts';
+import type { JudgedHistory } from '../../../domain/run/check-report.ts';
+import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import { cutShortFault, type HistoryHeader } from '../../../domain/run/event.ts';
+import type { InvariantSpec } from '../../../domain/run/scenario.ts';
+import { joinVerdicts, type CheckResult, type Verdict } from '../../../domain/run/verdict.ts';
+import type { Crew } from '../../../history/threads/crew.ts';
+import { judgeHistory, loadHistory } from '../../../history/check-file.ts';
+import { mergeHistories } from '../../../history/format/merge-histories.ts';
+import {
+  groupByRun,
+  type HistoryGroup,
+  type NamedHistory,
+} from '../../../history/format/related-histories.ts';
+import { checkJson, checkJunit, isNotChecked, renderCheck } from '../../../reports/check-results.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { toJsonText } from '../../../platform/terminal/json.ts';
+import type { Io } from '../../io.ts';
+import { lineWriter, paintFor } from '../../output.ts';
+
+export interface CheckOptions {
+  readonly invariant?: readonly string[];
+  readonly lease?: number;
+  /** Undefined: merge the files that belong to one run. */
+  readonly merge?: boolean;
+  readonly schema?: true;
+  readonly output: string;
+}
+
+/**
+ * Checks each run; `-` is stdin. The crew is for large ones. Every file is read before anything is printed.
+ * @throws {UsageError} no file, an unknown invariant, a file that cannot be read
+ * @throws {InputFileError} a history that is malformed, with its place
+ */
+export async function checkHistories(
+  files: readonly string[],
+  options: CheckOptions,
+  io: Io,
+  crew: Crew | undefined,
+): Promise<ExitCode> {
+  if (options.schema === true) {
+    const { historyJsonSchema } = await import('../../../history/format/history-schema.ts');
+    await io.out(`${toJsonText(historyJsonSchema())}\n`);
+    return exitCodes.ok;
+  }
+  if (files.length === 0) {
+    throw new UsageError('no history given', {
+      code: 'no-history',
+      hint: 'fencepost check FILE…, or - for stdin; --schema prints the format',
+      definite: true,
+    });
+  }
+  const invariants = options.invariant?.map((text) => ({
+    asked: text,
+    specs: invariantsCalled(text),
+  }));
+  const judged: JudgedHistory[] = [];
+  for await (const parts of readRuns(files, options.merge, io.signal, crew)) {
+    judged.push(await judgeRun(parts, { invariants, leaseMs: options.lease, crew }, io.signal));
+  }
+  await print(judged, options.output, io);
+  return exitCode(judged.map(({ verdict }) => verdict));
+}
+
+/** What somebody asked for by one name: an invariant, or several levels of one. */
+interface Asked {
+  readonly asked: string;
+  readonly specs: readonly InvariantSpec[];
+}
+
+interface Judging {
+  readonly invariants: readonly Asked[] | undefined;
+  readonly leaseMs: number | undefined;
+  readonly crew: Crew | undefined;
+}
+
+async function* readRuns(
+  files: readonly string[],
+  merge: boolean | undefined,
+  signal: AbortSignal,
+  crew: Crew | undefined,
+): AsyncGenerator<HistoryGroup> {
+  const histories: NamedHistory[] = [];
+  for (const file of files) {
+    const name = file === '-' ? 'stdin' : file;
+    const history = { ...(await loadHistory(file, name, signal, crew)), name };
+    if (merge === false) yield [history];
+    else histories.push(history);
+  }
+  const [first, ...others] = histories;
+  if (merge === true && first !== undefined) yield [first, ...others];
+  else yield* groupByRun(histories);
+}
+
+async function judgeRun(
+  parts: HistoryGroup,
+  { invariants, leaseMs, crew }: Judging,
+  signal: AbortSignal,
+): Promise<JudgedHistory> {
+  const history = mergeHistories(parts);
+  const { name, header, table, notes } = history;
+  const asked = invariants ?? declaredInvariants(header);
+  const judged = await judgeHistory(
+    history,
+    asked?.flatMap(({ specs }) => specs) ?? defaultInvariants(),
+    leaseMs === undefined ? {} : { leaseMs },
+    signal,
+    crew,
+  );
+  const [cutShort] = parts.flatMap((part) => whyCutShort(part.table) ?? []);
+  const timeUnit = findTimeUnitProblem(table);
+  const results = judged
+    .map((result) => (asked === undefined ? skipWithoutEvidence(result) : result))
+    .map((result) => withTimeUnit(result, timeUnit))
+    .map((result) => (cutShort === undefined ? result : soFar(result, cutShort)));
+  const describe = describer(table);
+  return {
+    file: name,
+    files: parts.map((part) => part.name),
+    events: table.length,
+    locks: new Set(results.flatMap(({ lock }) => lock ?? [])).size,
+    notes: timeUnit === undefined ? notes : [...notes, timeUnit.warning],
+    results: results.map((result) => ({
+      ...result,
+      witnessLines: result.witness.map(describe),
+      named: asked !== undefined,
+    })),
+    verdict: verdictOf(results, asked),
+  };
+}
+
+/** A client-only history does not fail for lack of evidence that a client cannot record. */
+function skipWithoutEvidence(result: CheckResult): CheckResult {
+  if (result.needsServerEvidence !== true) return result;
+  const note = 'requires observations of the lock server or the resource; the history has none';
+  return { ...result, verdict: 'not-exercised', exercised: 0, note };
+}
+
+/** What the history's author declared must hold; undefined where nothing was declared. */
+function declaredInvariants(header: HistoryHeader): readonly Asked[] | undefined {
+  return header.invariants?.map((spec) => {
+    const asked = invariantName(spec);
+    return {
+      asked,
+      specs: invariantsCalled(asked).map(({ level }) => ({
+        ...spec,
+        ...(level === undefined ? {} : { level }),
+      })),
+    };
+  });
+}
+
+/** The run that wrote it says so in its last event. */
+function whyCutShort(table: EventTable): string | undefined {
+  if (table.length === 0) return undefined;
+  const last = rowOf(table, table.length - 1);
+  if (last.kind !== 'fault' || last.fault !== cutShortFault) return undefined;
+  return last.evidence[0]?.fact ?? 'interrupted';
+}
+
+/** What held until the run was cut short need not have held to its end. A violation stays one. */
+function soFar(result: CheckResult, why: string): CheckResult {
+  if (result.verdict !== 'held') return result;
+  const note = `the run was cut short (${why}); until then: ${result.note}`;
+  return { ...result, verdict: 'inconclusive', note };
+}
+
+/** Witness events as lines: their number, their time since the first event, what happened. */
+function describer(table: EventTable): (seq: number) => string {
+  let known: ReturnType<typeof readOnce> | undefined;
+  return (seq) => {
+    if (seq >= table.length) return `event ${seq}`;
+    // Most histories have no witness: what describes one is read when the first is asked for.
+    known ??= readOnce(table);
+    const { originNs, operations } = known;
+    const event = rowOf(table, seq);
+    const atMs = Number(event.atNs - originNs) / 1e6;
+    return `event ${seq}: ${eventText(event, atMs, (op) => operations.get(op) ?? op)}`;
+  };
+}
+
+/** The earliest instant, and what each operation is called. */
+function readOnce(table: EventTable): {
+  readonly originNs: bigint;
+  readonly operations: ReadonlyMap<string, string>;
+} {
+  let originNs: bigint | undefined;
+  const operations = new Map<string, string>();
+  for (let row = 0; row < table.length; row += 1) {
+    const event = rowOf(table, row);
+    const { atNs } = event;
+    if (originNs === undefined || atNs < originNs) originNs = atNs;
+    if (event.kind !== 'invoke') continue;
+    const words = [event.business ?? event.action, event.subject ?? event.effectId];
+    operations.set(event.op, words.filter((word) => word !== undefined).join(' '));
+  }
+  return { originNs: originNs ?? 0n, operations };
+}
+
+/**
+ * What is not exercised on some locks only is no failure; a named invariant that no lock
+ * exercises is, and so is a history that puts nothing to the test.
+ */
+function verdictOf(results: readonly CheckResult[], asked: readonly Asked[] | undefined): Verdict {
+  const [assumptions, ...judged] = results;
+  const named = asked !== undefined;
+  const wordFor = new Map(
+    asked?.flatMap((one) => one.specs.map((spec) => [invariantName(spec), one.asked])),
+  );
+  const byInvariant = new Map<string, Verdict[]>();
+  for (const { invariant, verdict } of judged) {
+    const word = wordFor.get(invariant) ?? invariant;
+    const verdicts = byInvariant.get(word) ?? [];
+    byInvariant.set(word, verdicts);
+    if (verdict !== 'not-exercised') verdicts.push(verdict);
+  }
+  const joined = [...byInvariant.values()].map(joinVerdicts);
+  const counted = named ? joined : joined.filter((verdict) => verdict !== 'not-exercised');
+  return joinVerdicts([
+    joinVerdicts(counted),
+    ...(assumptions?.verdict === 'inconclusive' ? (['inconclusive'] as const) : []),
+  ]);
+}
+
+async function print(judged: readonly JudgedHistory[], output: string, io: Io): Promise<void> {
+  const writer = lineWriter(io);
+  if (output === 'json') await writer.line(checkJson(judged));
+  else if (output === 'junit') await writer.text(checkJunit(judged));
+  else {
+    const paint = await paintFor(io);
+    for (const line of renderCheck(judged, paint, io.columns)) await writer.line(line);
+  }
+  await writer.end();
+  for (const { file, notes } of judged) {
+    for (const note of notes) io.err(`${printable(`${file}: ${note}`)}\n`);
+  }
+  io.err(`${summary(judged)}\n`);
+}
+
+function summary(judged: readonly JudgedHistory[]): string {
+  const results = judged.flatMap((history) => history.results);
+  const count = (wanted: Verdict): number =>
+    results.filter(({ verdict }) => verdict === wanted).length;
+  const notChecked = results.filter(isNotChecked).length;
+  const events = judged.reduce((sum, history) => sum + history.events, 0);
+  return [
+    `${events} events`,
+    `${count('held')} held`,
+    `${count('violated')} violated`,
+    `${count('inconclusive')} inconclusive`,
+    `${count('not-exercised') - notChecked} not exercised`,
+    ...(notChecked === 0 ? [] : [`${notChecked} not checked`]),
+  ].join(' · ');
+}
+
+function exitCode(verdicts: readonly Verdict[]): ExitCode {
+  const verdict = joinVerdicts(verdicts);
+  if (verdict === 'violated') return exitCodes.violated;
+  return verdict === 'held' ? exitCodes.ok : exitCodes.inconclusive;
+}

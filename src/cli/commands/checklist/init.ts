@@ -1,0 +1,205 @@
+/** The work of `checklist init`: asks, looks at the target where one is named, and writes the file. */
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { draftChecklist, seenOf } from '../../../audit/checklist/draft.ts';
+import { points } from '../../../audit/checklist/points.ts';
+import { checksOf } from '../../../audit/registry.ts';
+import { sampleLocks } from '../../../audit/run-audit.ts';
+import { pointIds, type Answer, type PointId } from '../../../domain/audit/checklist.ts';
+import { dayStartMs } from '../../../domain/day.ts';
+import {
+  exitCodes,
+  systemCode,
+  systemReason,
+  UsageError,
+  type ExitCode,
+} from '../../../domain/errors.ts';
+import { valueOf } from '../../../domain/known.ts';
+import { nearestName } from '../../../domain/nearest.ts';
+import type { ServerKind } from '../../../domain/audit/server-facts.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import type { Io } from '../../io.ts';
+import { askLine } from '../../prompts.ts';
+import { withTarget, type TargetOptions } from '../../target-options.ts';
+
+export interface ChecklistInitOptions extends TargetOptions {
+  readonly service?: string;
+  readonly who?: string;
+  readonly expires?: string;
+  /** `POINT=TEXT`. */
+  readonly answer?: readonly string[];
+  readonly for?: ServerKind;
+  readonly force?: true;
+}
+
+interface Look {
+  readonly kind: ServerKind | undefined;
+  readonly seen: readonly string[];
+}
+
+/**
+ * Writes a checklist to begin with.
+ * @throws {UsageError} the file is there already, a flag is missing and there is no terminal to ask on
+ */
+export async function checklistInit(
+  file: string,
+  options: ChecklistInitOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const texts = givenTexts(options.answer ?? []);
+  checkGiven(options);
+  // Before anything is asked: nobody should answer ten questions for nothing.
+  if (options.force !== true && existsSync(file)) throw unwritable(file, undefined);
+  const service = await given(options.service, serviceQuestion, io);
+  const { kind, seen } = await look(options, io);
+  if (io.inIsTerminal) await askTexts(texts, io);
+  const answers = texts.size === 0 ? new Map<PointId, Answer>() : await sign(texts, options, io);
+  const ids = checksOf(kind ?? 'redis').filter(
+    ({ id }) => kind !== undefined || id.startsWith('X'),
+  );
+  const text = draftChecklist({ service, kind, checks: ids.map(({ id }) => id), answers, seen });
+  await write(file, text, options.force === true);
+  io.err(`wrote ${printable(file)}: ${answers.size} of ${points.length} points have an answer\n`);
+  return exitCodes.ok;
+}
+
+function givenTexts(given: readonly string[]): Map<PointId, string> {
+  return new Map(
+    given.map((one) => {
+      const [, name = one, text = ''] = /^([^=]*)=(.*)$/s.exec(one) ?? [];
+      const id = pointIds.find((known) => known === name);
+      if (id !== undefined && text.trim().length >= 3) return [id, text.trim()] as const;
+      const near = nearestName(name, pointIds);
+      throw new UsageError(
+        id === undefined ? `there is no point "${name}"` : `--answer ${name} has no text`,
+        {
+          code: 'bad-answer',
+          hint: near === undefined ? `points: ${pointIds.join(', ')}` : `write ${near}=TEXT`,
+          definite: true,
+        },
+      );
+    }),
+  );
+}
+
+/** What only a person can answer, one question each; an empty line leaves it open. */
+async function askTexts(texts: Map<PointId, string>, io: Io): Promise<void> {
+  for (const { id, question, person } of points) {
+    if (person === undefined || texts.has(id)) continue;
+    const text = (await askLine(`${question}\n  (empty: leave it open) > `, io)).trim();
+    if (text.length >= 3) texts.set(id, text);
+  }
+}
+
+async function sign(
+  texts: ReadonlyMap<PointId, string>,
+  options: ChecklistInitOptions,
+  io: Io,
+): Promise<ReadonlyMap<PointId, Answer>> {
+  const when = today();
+  const who = await given(options.who, whoQuestion, io);
+  const expires = await given(options.expires, expiryQuestion(when), io);
+  const entries = [...texts].map(([id, text]): [PointId, Answer] => [
+    id,
+    { who, when, expires, text, link: undefined, satisfied: true },
+  ]);
+  return new Map(entries);
+}
+
+interface Question {
+  readonly flag: string;
+  readonly text: string;
+  /** What is wrong with an answer; undefined: nothing. */
+  readonly fault: (answer: string) => string | undefined;
+}
+
+const serviceQuestion: Question = {
+  flag: '--service',
+  text: 'Name of the service: ',
+  fault: (answer) => (answer === '' ? 'it has no name' : undefined),
+};
+const whoQuestion: Question = {
+  flag: '--who',
+  text: 'Who answers for this (name, mail): ',
+  fault: (answer) =>
+    answer.length < 2
+      ? `"${answer}" is too short for a name: write two letters or more, such as "Ana Lima"`
+      : undefined,
+};
+
+function today(): string {
+  return new Date().toISOString().slice(0, 10);
+}
+
+function expiryQuestion(from: string): Question {
+  return {
+    flag: '--expires',
+    text: 'Until which day (2027-01-31): ',
+    fault: (answer) => {
+      if (dayStartMs(answer) === undefined) return `"${answer}" is no day: write it as 2027-01-31`;
+      return answer <= from ? `"${answer}" is over: name a later day` : undefined;
+    },
+  };
+}
+
+/** @throws {UsageError} `bad-value`: a flag that is wrong, whether or not anything needs it */
+function checkGiven({ service, who, expires }: ChecklistInitOptions): void {
+  checkValue(service, serviceQuestion);
+  checkValue(who, whoQuestion);
+  checkValue(expires, expiryQuestion(today()));
+}
+
+function checkValue(value: string | undefined, { flag, fault }: Question): void {
+  const wrong = value === undefined ? undefined : fault(value.trim());
+  if (wrong === undefined) return;
+  throw new UsageError(`${flag}: ${wrong}`, { code: 'bad-value', definite: true });
+}
+
+/** The value of a flag, which was checked; without one it is asked for until it is. */
+async function given(value: string | undefined, question: Question, io: Io): Promise<string> {
+  const { flag, text, fault } = question;
+  if (value !== undefined) return value.trim();
+  if (!io.inIsTerminal) {
+    const hint = `give it by ${flag}`;
+    const message = `${flag} is missing, and there is no terminal to ask on`;
+    throw new UsageError(message, { code: 'no-terminal', hint, definite: true });
+  }
+  for (;;) {
+    const answer = (await askLine(text, io)).trim();
+    const wrong = fault(answer);
+    if (wrong === undefined) return answer;
+    io.err(`  ${printable(wrong)}\n`);
+  }
+}
+
+async function look(options: ChecklistInitOptions, io: Io): Promise<Look> {
+  const fromEnvironment = options.for === undefined ? (io.env['FENCEPOST_TARGET'] ?? '') : '';
+  if ((options.target ?? options.context) === undefined && fromEnvironment === '') {
+    return { kind: options.for, seen: [] };
+  }
+  return withTarget(options, io, async (backend) => {
+    const locks = valueOf(await sampleLocks(backend, io.signal))?.locks ?? [];
+    const facts = await backend.auditFacts?.(locks, io.signal);
+    return { kind: options.for ?? facts?.kind, seen: seenOf(backend.display, locks) };
+  });
+}
+
+async function write(file: string, text: string, force: boolean): Promise<void> {
+  try {
+    await writeFile(file, text, { flag: force ? 'w' : 'wx' });
+  } catch (cause) {
+    throw unwritable(file, cause);
+  }
+}
+
+/** @param cause undefined: it is there */
+function unwritable(file: string, cause: unknown): UsageError {
+  const there = cause === undefined || systemCode(cause, '') === 'EEXIST';
+  const reason = there ? 'it exists already' : systemReason(cause);
+  return new UsageError(`cannot write the checklist "${file}": ${reason}`, {
+    code: 'checklist-file',
+    hint: there ? '--force writes over it' : 'name another file',
+    cause,
+    definite: true,
+  });
+}

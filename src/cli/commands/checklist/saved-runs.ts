@@ -1,0 +1,26 @@
+/** Reads saved runs for the checklist, and determines which scenarios ran the team's own program. */
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { SavedRun } from '../../../audit/checklist/sources.ts';
+import { readPlanSources, type PlanSource } from '../../../chaos/store/plan-file.ts';
+import { readRuns } from '../../../chaos/store/run-folder.ts';
+import { shippedScenarios } from '../run/scenario-files.ts';
+
+export function readSavedRuns(out: string): readonly SavedRun[] {
+  return readRuns(out).map(({ folder, report }) => ({
+    ...report,
+    customWorkerScenarios: readPlanSources(join(folder, 'plan.json'))
+      .filter(usesCustomWorker)
+      .map(({ name }) => name),
+  }));
+}
+
+/** The example workers that ship with fencepost are not the team's program. */
+function usesCustomWorker({ name, text, folder }: PlanSource): boolean {
+  if (folder === undefined) return false;
+  const installations = [shippedScenarios, 'node_modules/fencepost/scenarios'];
+  if (installations.some((path) => folder.includes(path) || text.includes(`${path}/workers/`)))
+    return false;
+  const example = join(shippedScenarios, `${basename(name)}.yaml`);
+  return !existsSync(example) || readFileSync(example, 'utf8') !== text;
+}

@@ -1,0 +1,189 @@
+/** The work of `clean`: plan, show, confirm, execute, tell. */
+import type { Backend } from '../../../locks/backend.ts';
+import { formatDuration } from '../../../domain/duration.ts';
+import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
+import { stringToText } from '../../../domain/text.ts';
+import type { AuditLog } from '../../../locks/release/audit-log.ts';
+import {
+  cleanAtomicity,
+  cleanWord,
+  executeClean,
+  planClean,
+  type CleanPlan,
+  type CleanReport,
+} from '../../../locks/release/clean.ts';
+import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
+import { ownerWord } from '../../../reports/locks/words.ts';
+import { planLines } from '../../../reports/locks/release-plan.ts';
+import { hang } from '../../../platform/terminal/width.ts';
+import type { Io } from '../../io.ts';
+import { namedLock } from '../../lock-name.ts';
+import { cleanCommand } from '../../next-command.ts';
+import { paintFor, progressOn, ticking } from '../../output.ts';
+import {
+  askedAct,
+  contextRules,
+  mustType,
+  openAuditLog,
+  operator,
+  refusePattern,
+  refuseTwoLocks,
+  typeName,
+  type ActOptions,
+} from '../../release-consent.ts';
+import { withTarget } from '../../target-options.ts';
+import { auditFlags, logWords, reasonFlags, serverWord } from '../release/output.ts';
+
+/**
+ * Plans a cleaning and, with `--execute`, carries it out.
+ * @throws {UsageError} a pattern instead of a name, a name of two locks, a bad override
+ * @throws {GuardRefused} this kind of lock service keeps no such thing, or the name typed is another
+ * @throws {LockChanged} nothing is left, or other leftovers are there: nothing was removed
+ */
+export async function runClean(word: string, given: ActOptions, io: Io): Promise<ExitCode> {
+  refusePattern(word);
+  const { name, options } = await namedLock(word, { ...given, account: 'release' }, io);
+  const asked = askedAct(name, options, io);
+  return withTarget(options, io, async (backend, chosen) => {
+    await refuseTwoLocks(backend, name, options, io);
+    const request = { ...noRelease, ...asked, ...(await contextRules(chosen, options, io)) };
+    const log = await openAuditLog(options, io);
+    const plan = await ticking(
+      progressOn(io),
+      (elapsedMs) => `reading what is left: ${formatDuration(elapsedMs)}…`,
+      () => planClean(backend, request, log, io.signal),
+    );
+    if (options.execute !== true || plan.refusedBy.length > 0) {
+      if (options.output === 'json') await io.out(`${toJsonText(planJson(plan))}\n`);
+      else await showPlan(plan, options, io);
+      return plan.refusedBy.length > 0 ? exitCodes.refused : exitCodes.ok;
+    }
+    return execute(backend, plan, log, options, io);
+  });
+}
+
+/** What only a release can be asked for. */
+const noRelease = {
+  holdMs: undefined,
+  holdOwner: stringToText(''),
+  endSession: false,
+  fenceFloor: undefined,
+  notify: undefined,
+  observe: 'off',
+  soonMs: 0,
+} as const;
+
+async function execute(
+  backend: Backend,
+  plan: CleanPlan,
+  log: AuditLog,
+  options: ActOptions,
+  io: Io,
+): Promise<ExitCode> {
+  if (mustType(plan.request, options, io)) {
+    if (options.output !== 'json') await showPlan(plan, options, io);
+    await typeName(
+      plan.detail.ref.name,
+      { act: 'clean', undone: 'nothing was removed' },
+      options,
+      io,
+    );
+  }
+  const how = { operator: operator(), timeoutMs: options.timeout };
+  const count = plan.leftovers.removes.length;
+  const report = await ticking(
+    progressOn(io),
+    (elapsedMs) => `removing ${count} and looking again: ${formatDuration(elapsedMs)}…`,
+    () => executeClean(backend, plan, log, how, io.signal),
+  );
+  if (options.output === 'json') {
+    const { result, seen, log: place } = report;
+    const outcome = cleanWord(result);
+    const executed = place.kind !== 'not-begun';
+    const document = { ...planJson(plan), executed, outcome, result, seen, log: place };
+    await io.tell(`${toJsonText(document)}\n`);
+  } else {
+    await io.tell(
+      outcomeLines(plan, report)
+        .flatMap((line) => hang(line, 11, io.columns))
+        .map((line) => `${line}\n`)
+        .join(''),
+    );
+  }
+  return report.exitCode;
+}
+
+async function showPlan(plan: CleanPlan, options: ActOptions, io: Io): Promise<void> {
+  const { detail, leftovers, request } = plan;
+  const lines = planLines(
+    {
+      lock: detail.ref.name,
+      executing: request.execute,
+      server: serverWord(plan),
+      holders: ownerWord(detail, false),
+      deletes: leftovers.removes,
+      replaces: false,
+      afterwards: undefined,
+      wakes: leftovers.wakes,
+      atomicity: cleanAtomicity,
+      warnings: [],
+      guards: plan.guards,
+      overrides: request.overrides,
+      refusedBy: plan.refusedBy,
+      columns: io.columns,
+      next: cleanCommand(plan.detail, options, [
+        ...reasonFlags(plan),
+        ...auditFlags(options),
+        '--execute',
+        ...(request.interactive ? [] : ['--confirm', shellQuote(detail.ref.name)]),
+      ]),
+    },
+    await paintFor(io),
+  );
+  await io.out(lines.map((line) => `${line}\n`).join(''));
+}
+
+function planJson(plan: CleanPlan): object {
+  const { detail, leftovers, request } = plan;
+  return {
+    schemaVersion,
+    lock: detail.ref.name,
+    target: plan.display,
+    server: plan.probe.server,
+    clusterId: plan.probe.clusterId,
+    expect: leftovers.identity.expect,
+    removes: leftovers.removes,
+    wakes: leftovers.wakes,
+    guards: plan.guards,
+    overrides: Object.fromEntries(request.overrides),
+    refusedBy: plan.refusedBy.map((guard) => guard.name),
+    executed: false,
+    ...(request.execute ? { outcome: 'refused' } : {}),
+  };
+}
+
+function outcomeLines(plan: CleanPlan, { result, seen, log }: CleanReport): readonly string[] {
+  const count = plan.leftovers.removes.length;
+  const what = count === 0 ? 'nothing removed' : `${count} ${count === 1 ? 'entry' : 'entries'}`;
+  const done = result.outcome === 'released' ? [what] : [];
+  const lines = [[cleanWord(result), plan.detail.ref.name, ...done, ...logWords(log)].join('   ')];
+  if (result.outcome === 'released') {
+    const { woken } = result;
+    const told = woken.kind === 'unknown' ? woken.reason : `${woken.value} told`;
+    lines.push(line('waiters', told));
+  }
+  if (result.outcome === 'changed-hands') lines.push(line('now', result.now));
+  if (result.outcome === 'unknown' || result.outcome === 'refused') {
+    lines.push(line('reason', result.reason));
+  }
+  if (result.outcome === 'refused' && result.remedy !== undefined)
+    lines.push(line('next', result.remedy));
+  if (seen !== undefined) lines.push(line('verified', seen));
+  else lines.push(line('note', 'nothing was removed'));
+  return lines;
+}
+
+function line(label: string, text: string): string {
+  return `${label.padEnd(10)} ${text}`;
+}

@@ -1,0 +1,142 @@
+/** The work of `context add`: options in, one entry of the config file out. */
+import { resolve } from 'node:path';
+import { checkPatterns, contextsPlace } from '../../config/contexts-file.ts';
+import type { PasswordPlace } from '../../config/contexts-schema.ts';
+import { loadConventions } from '../../config/conventions-file.ts';
+import { addContext } from '../../config/edit-contexts.ts';
+import { UsageError } from '../../../domain/errors.ts';
+import { redactUrl } from '../../../domain/redact.ts';
+import { parseTarget } from '../../../domain/target.ts';
+import type { ConfigOption } from '../../contexts.ts';
+import type { Io } from '../../io.ts';
+
+export interface AddContextOptions extends ConfigOption {
+  readonly username?: string;
+  readonly passwordEnv?: string;
+  readonly passwordFile?: string;
+  readonly passwordCommand?: string;
+  readonly releaseUsername?: string;
+  readonly releasePasswordEnv?: string;
+  readonly releasePasswordFile?: string;
+  readonly releasePasswordCommand?: string;
+  readonly production?: true;
+  readonly allowChaos?: true;
+  readonly convention?: readonly string[];
+  readonly pattern?: readonly string[];
+  readonly fenceKey?: readonly string[];
+  readonly ownerLink?: readonly string[];
+  readonly use?: true;
+  readonly force?: true;
+}
+
+/**
+ * Adds the context.
+ * @throws {UsageError} a password in the URL, a name that is taken, an option that means nothing
+ * @throws {InputFileError} the file as it is has errors
+ */
+export async function addNamed(
+  name: string,
+  url: string,
+  options: AddContextOptions,
+  io: Io,
+): Promise<void> {
+  refusePassword(url);
+  if (options.convention !== undefined) {
+    await checkPatterns(options.convention, await loadConventions(undefined, io.env));
+  }
+  const file = contextsPlace(options.config, io.env);
+  await addContext(
+    file,
+    name,
+    {
+      target: url,
+      username: options.username,
+      password: placeOf('--password', {
+        env: options.passwordEnv,
+        file: options.passwordFile,
+        command: options.passwordCommand,
+      }),
+      release: releaseAccount(options),
+      conventions: options.convention,
+      patterns: options.pattern,
+      fenceKeys: pairs('--fence-key', options.fenceKey, "'orders:*=fences/orders'"),
+      ownerLinks: pairs('--owner-link', options.ownerLink, "'log=https://logs.internal/?q={host}'"),
+      production: options.production,
+      chaos: options.allowChaos === true ? 'allowed' : undefined,
+    },
+    { replace: options.force === true, use: options.use === true },
+  );
+  io.err(`fencepost: context ${name} is in ${file}; what its account may do:\n`);
+  io.err(`  fencepost context test ${name}\n`);
+}
+
+/** The message holds no part of it. */
+function refusePassword(url: string): void {
+  if (parseTarget(url).password === undefined) return;
+  throw new UsageError(`"${redactUrl(url)}" has a password in it, and a config file holds none`, {
+    code: 'password-in-url',
+    hint: 'leave it out, and add --password-env VARIABLE, --password-file FILE or --password-command COMMAND',
+    definite: true,
+  });
+}
+
+function releaseAccount(
+  options: AddContextOptions,
+): { readonly username: string; readonly password: PasswordPlace | undefined } | undefined {
+  const password = placeOf('--release-password', {
+    env: options.releasePasswordEnv,
+    file: options.releasePasswordFile,
+    command: options.releasePasswordCommand,
+  });
+  const { releaseUsername: username } = options;
+  if (username !== undefined) return { username, password };
+  if (password === undefined) return undefined;
+  throw new UsageError('a password of the releasing account is named, and no such account', {
+    code: 'release-username',
+    hint: 'add --release-username NAME',
+    definite: true,
+  });
+}
+
+/** A file is written in full: a context is asked from any folder. */
+function placeOf(
+  flag: string,
+  places: { readonly env?: string; readonly file?: string; readonly command?: string } | object,
+): PasswordPlace | undefined {
+  const given = Object.entries(places).filter(([, value]) => value !== undefined);
+  if (given.length > 1) {
+    const flags = given.map(([kind]) => `${flag}-${kind}`).join(' and ');
+    throw new UsageError(`${flags} name two places of one password`, {
+      code: 'two-passwords',
+      hint: 'leave one of them out',
+      definite: true,
+    });
+  }
+  const [kind, value] = given[0] ?? [];
+  if (typeof value !== 'string') return undefined;
+  return kind === 'env'
+    ? { env: value }
+    : kind === 'file'
+      ? { file: resolve(value) }
+      : { command: value };
+}
+
+/** `KEY=VALUE` words; the first `=` parts them. */
+function pairs(
+  flag: string,
+  words: readonly string[] | undefined,
+  example: string,
+): Readonly<Record<string, string>> | undefined {
+  if (words === undefined) return undefined;
+  return Object.fromEntries(
+    words.map((word) => {
+      const at = word.indexOf('=');
+      if (at > 0 && at < word.length - 1) return [word.slice(0, at), word.slice(at + 1)];
+      throw new UsageError(`${flag} "${word}" is no pair`, {
+        code: 'bad-pair',
+        hint: `write ${flag} ${example}`,
+        definite: true,
+      });
+    }),
+  );
+}

@@ -1,0 +1,150 @@
+/** The work of `context test`: what each account may read and release, and which evidence is missing. */
+import type { Backend } from '../../../locks/backend.ts';
+import type { Context } from '../../config/contexts-schema.ts';
+import { contextNamed } from '../../config/contexts-file.ts';
+import { exitCodes, FencepostError, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import type { Ability, Capabilities, Probe } from '../../../domain/lock/server-info.ts';
+import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
+import { knownWord } from '../../../reports/locks/words.ts';
+import { contextsOf, type ConfigOption } from '../../contexts.ts';
+import { reportError } from '../../exit.ts';
+import type { Io } from '../../io.ts';
+import { telling } from '../../output.ts';
+import { withTarget } from '../../target-options.ts';
+
+export interface TestContextsOptions extends ConfigOption {
+  readonly connectTimeout: number;
+  readonly timeout: number;
+  readonly conventions?: string;
+  readonly output: string;
+}
+
+/** What was found of one context. */
+interface Tested {
+  readonly context: string;
+  readonly target: string;
+  readonly production: boolean;
+  readonly probe: Probe;
+  /** Of a bounded look at its locks. */
+  readonly locks: number;
+  readonly hidden: number;
+  readonly holes: readonly string[];
+  /** Where another account releases, its name and what it may do; undefined: the same account. */
+  readonly releaser: { readonly username: string; readonly may: Capabilities } | undefined;
+}
+
+/** So many locks tell whether the account may read some. */
+const mostLocks = 100;
+
+/**
+ * Tests the contexts that are named, or all. One that fails is told on stderr and hides no other.
+ * @throws {UsageError} no such context, or none at all
+ */
+export async function testContexts(
+  names: readonly string[],
+  options: TestContextsOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const all = await contextsOf(options, io);
+  const asked = names.length === 0 ? [...all.byName.keys()] : names;
+  if (asked.length === 0) {
+    throw new UsageError(`there are no contexts in ${all.file}`, {
+      code: 'no-contexts',
+      hint: '`fencepost context add NAME URL` writes one',
+      definite: true,
+    });
+  }
+  const contexts = asked.map((name) => contextNamed(name, all));
+  const results: Tested[] = [];
+  let code: ExitCode = exitCodes.ok;
+  for (const context of contexts) {
+    try {
+      const tested = await testOne(context, options, io);
+      results.push(tested);
+      if (options.output === 'text') await io.out(`${linesOf(tested).join('\n')}\n`);
+    } catch (error) {
+      if (!(error instanceof FencepostError) || io.signal.aborted) throw error;
+      io.err(`context ${context.name}:\n`);
+      reportError(error, io);
+      code = exitCodes.target;
+    }
+  }
+  if (options.output === 'json')
+    await io.out(`${toJsonText({ schemaVersion, contexts: results })}\n`);
+  return code;
+}
+
+async function testOne(context: Context, options: TestContextsOptions, io: Io): Promise<Tested> {
+  const here = { ...options, context: [context.name] };
+  const seen = await withTarget(here, io, (backend) =>
+    telling(`asking ${context.name}`, io, async () => ({
+      target: backend.display,
+      probe: await backend.probe(io.signal),
+      ...(await look(backend, io)),
+    })),
+  );
+  const { release } = context;
+  const releaser =
+    release === undefined
+      ? undefined
+      : await withTarget({ ...here, account: 'release' }, io, async (backend) => {
+          const { capabilities } = await backend.probe(io.signal);
+          return { username: release.username, may: capabilities };
+        });
+  return { context: context.name, production: context.production, ...seen, releaser };
+}
+
+async function look(backend: Backend, io: Io): Promise<Pick<Tested, 'locks' | 'hidden' | 'holes'>> {
+  const listing = backend.list(
+    {
+      pattern: undefined,
+      all: false,
+      conventions: undefined,
+      ratePerSecond: undefined,
+      withoutLeases: true,
+    },
+    io.signal,
+  );
+  let locks = 0;
+  const stream = listing.locks[Symbol.asyncIterator]();
+  while (locks < mostLocks && (await stream.next()).done !== true) locks += 1;
+  await stream.return?.();
+  return { locks, hidden: listing.tally.hidden, holes: listing.tally.holes };
+}
+
+function linesOf(tested: Tested): readonly string[] {
+  const { context, target, production, probe, releaser } = tested;
+  const may = releaser?.may ?? probe.capabilities;
+  const as = releaser === undefined ? '' : `, as ${releaser.username}`;
+  const version = knownWord(probe.version, (word) => word);
+  const mark = production ? '   PRODUCTION' : '';
+  return [
+    `${context}   ${target}   ${version}, ${knownWord(probe.topology, (word) => word)}${mark}`,
+    line('locks', readWords(tested)),
+    line('writable', abilityWords(probe.writable)),
+    line('release', `${abilityWords(may.release)}${as}`),
+    line('hold', abilityWords(may.hold)),
+    line('end session', abilityWords(may.endSession)),
+    line('clients', abilityWords(probe.capabilities.clients)),
+    line('waiters', abilityWords(probe.capabilities.waiters)),
+    line('history', abilityWords(probe.capabilities.history)),
+    ...tested.holes.map((hole) => line('incomplete', hole)),
+  ];
+}
+
+function readWords({ locks, hidden }: Tested): string {
+  const many = locks >= mostLocks ? `${mostLocks} or more` : String(locks);
+  const kept = hidden === 0 ? '' : `, ${hidden} records hidden from this account`;
+  return `${many} readable${kept}`;
+}
+
+/** What the write itself would meet, the rights to single records, is known only when it is tried. */
+function abilityWords(ability: Ability): string {
+  if (ability.can) return 'yes, as far as can be asked';
+  const { reason, remedy } = ability;
+  return `no: ${reason}${remedy === undefined ? '' : `; ${remedy}`}`;
+}
+
+function line(label: string, text: string): string {
+  return `  ${label.padEnd(12)} ${text}`;
+}

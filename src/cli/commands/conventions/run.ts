@@ -1,0 +1,41 @@
+/** The work of `conventions`: the catalogue of this machine, built in and own. */
+import { allConventions } from '../../config/catalogue.ts';
+import { loadConventions } from '../../config/conventions-file.ts';
+import { conventionColumns, type ListedConvention } from '../../../reports/locks/conventions-list.ts';
+import type { Io } from '../../io.ts';
+import { writeRows } from '../../listed-rows.ts';
+
+export interface ConventionsOptions {
+  readonly conventions?: string;
+  readonly system?: string;
+  readonly headers: boolean;
+  readonly output: string;
+}
+
+/** @throws {UsageError} an unreadable file of own ones @throws {InputFileError} one with errors */
+export async function listConventions(options: ConventionsOptions, io: Io): Promise<void> {
+  const own = await loadConventions(options.conventions, io.env);
+  const mine = new Set<unknown>([...own.redis, ...own.etcd, ...own.zookeeper]);
+  const listed = allConventions(own)
+    .filter(({ system }) => options.system === undefined || system === options.system)
+    .map((one): ListedConvention => ({
+      convention: one.id,
+      system: one.system,
+      title: one.title,
+      own: mine.has(one),
+      recognises: one.recognises,
+      ...(one.wakes === undefined ? {} : { wakes: one.wakes }),
+      ...(one.forbidden === undefined ? {} : { neverRelease: one.forbidden }),
+    }));
+  await writeRows(
+    {
+      rows: listed,
+      columns: conventionColumns,
+      json: (one) => one,
+      name: ({ convention }) => convention,
+      key: 'conventions',
+    },
+    options,
+    io,
+  );
+}

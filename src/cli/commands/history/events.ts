@@ -1,0 +1,180 @@
+/**
+ * `history --events`: the story of one lock, from what its users wrote of themselves, joined with what
+ * the protected resource wrote down and with what `watch --record` saw of the lock service.
+ */
+import { buildIndex, type TableHistory } from '../../../history/model/build-index.ts';
+import type { HistoryIndex, LockHistory } from '../../../history/model/history.ts';
+import { formatDuration } from '../../../domain/duration.ts';
+import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import { parseText } from '../../../domain/text.ts';
+import { readHistory } from '../../../history/format/read-history.ts';
+import { recordedStory } from '../../../locks/recordings/recorded-story.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
+import {
+  tellLock,
+  type LockTimeline,
+  type TimelineEntry,
+  type WorkOverlap,
+} from '../../../history/timeline/lock-timeline.ts';
+import { addResourceRows, wallClockOf } from '../../../history/timeline/wall-clock.ts';
+import type { Io } from '../../io.ts';
+import { namedLock } from '../../lock-name.ts';
+import { lineWriter, paintFor } from '../../output.ts';
+import type { HistoryOptions } from './run.ts';
+import { recordedFrom, recordedSentences, type Recorded } from './recorded.ts';
+
+/**
+ * Tells the lock; two who worked at once are an answer, not a failure: `check` judges.
+ * @throws {UsageError} `no-such-lock` when nobody names it, `no-wall-clock` when the events cannot be
+ *   joined with a recording
+ */
+export async function tellHistory(
+  word: string,
+  file: string,
+  given: HistoryOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const { name, options } = await namedLock(word, given, io);
+  const history = await readHistory(file, file === '-' ? 'stdin' : file, io.signal);
+  // Users of a lock may write the readable name of its resource, or the name on the server.
+  const names = [options.readableName, name].filter((one) => one !== undefined);
+  let index = buildIndex(history);
+  const called = names.find((one) => index.locks.has(one)) ?? name;
+  if (options.resource !== undefined) {
+    await addAttempts(history, called, { ...options, resource: options.resource, names }, io);
+    index = buildIndex(history);
+  }
+  const lock = index.locks.get(called);
+  if (lock === undefined) throw notNamed(called, [...index.locks.keys()]);
+  const recorded = await recordingOf(name, options);
+  const wallMs = wallClockOf(history);
+  const timeline = tellLock(lock, index, seenBy(recorded, lock, wallMs));
+  await write({ name: called, timeline, index, wallMs, recorded }, options, io);
+  for (const line of statements(lock, timeline, wallMs)) io.err(`${line}\n`);
+  for (const line of recorded === undefined ? [] : recordedSentences(recorded)) io.err(`${line}\n`);
+  return exitCodes.ok;
+}
+
+async function addAttempts(
+  history: TableHistory,
+  lock: string,
+  options: HistoryOptions & { readonly resource: string; readonly names: readonly string[] },
+  io: Io,
+): Promise<void> {
+  const { readAttemptLog } = await import('../../../chaos/resource/attempt-log.ts');
+  const how = { connectTimeoutMs: options.connectTimeout, signal: io.signal };
+  const attempts = await readAttemptLog(options.resource, options.names, how);
+  const rows = attempts.map(({ action, operationId, code, ...attempt }) => ({
+    ...attempt,
+    ...{ business: action, effectId: operationId, cause: code },
+  }));
+  addResourceRows(history, lock, rows);
+  io.err(`${rows.length} attempt${rows.length === 1 ? '' : 's'} in the log of the resource\n`);
+}
+
+function recordingOf(name: string, options: HistoryOptions): Promise<Recorded | undefined> {
+  const { recording, convention } = options;
+  if (recording === undefined) return Promise.resolve(undefined);
+  const ref = { name: parseText(name), ...(convention === undefined ? {} : { convention }) };
+  return recordedFrom(recording, ref, undefined);
+}
+
+/** What a recorder saw, at its place among the events. */
+function seenBy(
+  recorded: Recorded | undefined,
+  { grants }: LockHistory,
+  wallMs: number | undefined,
+): readonly TimelineEntry[] {
+  if (recorded === undefined) return [];
+  if (wallMs === undefined) {
+    throw new UsageError('the events tell no wall-clock time, and a recording has no other', {
+      code: 'no-wall-clock',
+      hint: 'write "startedAt" (RFC 3339, the time of atNs 0) into their header, or atNs since 1970',
+      definite: true,
+    });
+  }
+  const nameOf = (owner: string, fence: bigint | undefined): string => {
+    const grant = grants.find((one) => one.owner === owner);
+    return `${grant?.worker ?? owner}${fence === undefined ? '' : ` (fence ${fence})`}`;
+  };
+  return recordedStory(recorded.lock, recorded.coverage, nameOf).map(({ at, what, flag }) => ({
+    atNs: (Date.parse(at) - wallMs) * 1e6,
+    ...{ what, flag },
+  }));
+}
+
+interface Told {
+  readonly name: string;
+  readonly timeline: LockTimeline;
+  readonly index: HistoryIndex;
+  readonly wallMs: number | undefined;
+  readonly recorded: Recorded | undefined;
+}
+
+async function write(told: Told, { output, limit }: HistoryOptions, io: Io): Promise<void> {
+  const { name, timeline, index, wallMs } = told;
+  const { overlaps } = timeline;
+  const entries = limit === undefined ? timeline.entries : timeline.entries.slice(-limit);
+  const writer = lineWriter(io);
+  if (output === 'table') {
+    for (const line of await lines({ entries, overlaps }, io)) await writer.line(line);
+  } else {
+    const startedAt = wallMs === undefined ? undefined : new Date(wallMs).toISOString();
+    const { clock } = index.header;
+    const document = { schemaVersion, name, clock, startedAt, overlaps, entries };
+    await writer.line(output === 'json' ? toJsonText(document) : toJsonLine(document));
+  }
+  await writer.end();
+}
+
+async function lines({ entries, overlaps }: LockTimeline, io: Io): Promise<readonly string[]> {
+  const paint = await paintFor(io);
+  return [
+    ...entries.map(({ atNs, what, flag }) => {
+      const time = atNs === undefined ? '?' : secondsOf(atNs);
+      const line = printable(`${time.padStart(9)}  ${what}`);
+      return flag ? paint.warn(line) : line;
+    }),
+    ...overlaps.map((one, at) => paint.bad(printable(`at once ${at + 1}: ${overlapWords(one)}`))),
+  ];
+}
+
+function overlapWords({ first, second, fromNs, toNs, counted, refused }: WorkOverlap): string {
+  const lastedMs = (toNs - fromNs) / 1e6;
+  return `${secondsOf(fromNs)} to ${secondsOf(toNs)} s (${formatDuration(lastedMs)})  ${first} and ${second}; of the older one’s work ${counted} accepted, ${refused} refused`;
+}
+
+function secondsOf(ns: number): string {
+  return (ns / 1e9).toFixed(3);
+}
+
+function statements(
+  { grants }: LockHistory,
+  { entries, overlaps }: LockTimeline,
+  wallMs: number | undefined,
+): readonly string[] {
+  const count = overlaps.length;
+  const at = count === 1 ? '1 interval' : `${count} intervals`;
+  const atOnce =
+    count === 0 ? 'no two attempts worked at once' : `${at} in which two attempts worked at once`;
+  const timeless = entries.filter(({ atNs }) => atNs === undefined).length;
+  return [
+    `${grants.length} grant${grants.length === 1 ? '' : 's'} · ${atOnce}`,
+    ...(wallMs === undefined ? [] : [`0.000 is ${new Date(wallMs).toISOString()}`]),
+    ...(timeless === 0
+      ? []
+      : [
+          `${timeless} without a time here (?): the events tell no wall-clock time; "startedAt" in their header would`,
+        ]),
+  ];
+}
+
+function notNamed(name: string, known: readonly string[]): UsageError {
+  const some = known.slice(0, 5).join(', ');
+  return new UsageError(`the events do not name the lock "${printable(name)}"`, {
+    code: 'no-such-lock',
+    hint: known.length === 0 ? 'they name none' : `they name ${printable(some)}`,
+    definite: true,
+  });
+}

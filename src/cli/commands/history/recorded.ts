@@ -1,0 +1,74 @@
+/** What `history` and `show` take from a recording: the grants of one lock, and when nobody looked. */
+import { UsageError } from '../../../domain/errors.ts';
+import type { LockRef } from '../../../domain/lock/lock.ts';
+import { coverageOf, type Coverage } from '../../../locks/recordings/coverage.ts';
+import { readRecording } from '../../../locks/recordings/read-recording.ts';
+import { isSameTarget } from '../../../locks/recordings/recording-format.ts';
+import { recordedLock, type RecordedLock } from '../../../locks/recordings/recorded-holds.ts';
+
+export interface Recorded {
+  readonly file: string;
+  readonly lock: RecordedLock;
+  readonly coverage: Coverage;
+  readonly recorders: number;
+  readonly damaged: number;
+}
+
+/**
+ * Reads what `file` tells of the lock.
+ * @throws {UsageError} `empty-recording`, and as `readRecording`
+ * @param target as it may be printed, whichever account is in it; undefined: wherever it was seen
+ */
+export async function recordedFrom(
+  file: string,
+  { name, convention }: LockRef,
+  target: string | undefined,
+): Promise<Recorded> {
+  const recording = await readRecording(
+    file,
+    (line) =>
+      line.lock === name &&
+      (convention === undefined || line.convention === convention) &&
+      (target === undefined || isSameTarget(line.target, target)),
+  );
+  if (recording.recorders.length === 0 && recording.damaged === 0 && !recording.cutOff) {
+    throw new UsageError(`the recording "${file}" is empty`, {
+      code: 'empty-recording',
+      hint: 'nobody recorded anything there: make one with `fencepost watch --record FILE`',
+      definite: true,
+    });
+  }
+  return {
+    file,
+    lock: recordedLock(recording),
+    coverage: coverageOf(recording, name),
+    recorders: recording.recorders.length,
+    damaged: recording.damaged + (recording.cutOff ? 1 : 0),
+  };
+}
+
+/** From when to when somebody looked, each stretch in which nobody did, and what could not be read. */
+export function recordedSentences({ coverage, recorders, damaged }: Recorded): readonly string[] {
+  const { whole, gaps } = coverage;
+  if (whole === undefined) return ['no recorder of this recording looked at that lock'];
+  const by = recorders === 1 ? '' : ` by ${recorders} recorders`;
+  return [
+    `recorded from ${whole.from} to ${whole.to}${by}`,
+    ...gaps.map(({ from, to, reason }) => `nobody looked from ${from} to ${to}: ${reason}`),
+    ...(damaged === 0
+      ? []
+      : [`${damaged} line${damaged === 1 ? '' : 's'} of the recording could not be read`]),
+  ];
+}
+
+export function recordedJson({ file, coverage, recorders, damaged, lock }: Recorded): object {
+  return {
+    file,
+    from: coverage.whole?.from,
+    to: coverage.whole?.to,
+    gaps: coverage.gaps,
+    recorders,
+    damagedLines: damaged,
+    anomalies: lock.anomalies,
+  };
+}

@@ -1,7 +1,0 @@
-/** What else a name may stand in, for `ls`. */
-import { shellQuote } from '../../reports/escape.ts';
-
-/** The pattern of all names that contain this one, quoted for a shell. */
-export function containing(name: string): string {
-  return shellQuote(`*${name}*`);
-}

@@ -1,0 +1,108 @@
+/** `ls --from`: the locks of a capture instead of a target's. No target is asked, no client loaded. */
+import { openCapture } from '../../../locks/captures/read-capture.ts';
+import { exitCodes, Interrupted, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import { globMatcher, isWholeName } from '../../../domain/glob.ts';
+import { isOtherRecord, type LockSnapshot } from '../../../domain/lock/lock.ts';
+import {
+  captureOrigin,
+  captureSentence,
+  captureSummaryLines,
+} from '../../../reports/locks/capture.ts';
+import { parseText } from '../../../domain/text.ts';
+import { shellQuote } from '../../../platform/terminal/escape.ts';
+import type { Io } from '../../io.ts';
+import { lineWriter, progressOn } from '../../output.ts';
+import { containing } from './names.ts';
+import { openListing, serverWarner } from './output.ts';
+import type { ListOptions } from './options.ts';
+import { Totals } from './totals.ts';
+
+/**
+ * Lists the locks of the capture `file` that fit.
+ * @throws {UsageError} options that only a target understands; a file that is no whole capture
+ * @throws {InputFileError} a line of it that is wrong
+ */
+export async function listCapture(
+  file: string,
+  pattern: string | undefined,
+  options: ListOptions,
+  io: Io,
+): Promise<ExitCode> {
+  refuseLiveOptions(options);
+  const capture = await openCapture(file);
+  const { query, targets } = capture.header;
+  const origin = captureOrigin(capture.header, Date.now());
+  io.err(`${captureSentence(origin)}\n`);
+  const progress = progressOn(io);
+  const writer = lineWriter(io);
+  const withTarget = targets.length > 1 && ('target' as const);
+  const place = { writer, progress, withTarget, capture: origin };
+  const sink = await openListing(options, io, place);
+  const totals = new Totals(options);
+  const warn = serverWarner(io, progress);
+  const fits = lockFilter(pattern, options);
+  try {
+    for await (const { target, lock } of capture.locks) {
+      if (io.signal.aborted) throw new Interrupted();
+      if (!fits(lock)) continue;
+      warn(lock);
+      if (totals.full()) break;
+      totals.count(lock);
+      await sink.lock({ target: target.display, context: undefined, lock });
+    }
+    for (const tally of capture.end()?.tallies ?? []) totals.add(tally);
+    totals.suggest(widerSearch(file, pattern, options));
+    await sink.end(totals.summary());
+  } finally {
+    await sink.flush();
+    await writer.end();
+  }
+  for (const line of captureSummaryLines(totals.summary(), query)) io.err(`${line}\n`);
+  return exitCodes.ok;
+}
+
+/** Undefined: the name is no reason for finding nothing, or not the only one. */
+function widerSearch(
+  file: string,
+  pattern: string | undefined,
+  { state }: ListOptions,
+): string | undefined {
+  if (pattern === undefined || !isWholeName(pattern) || state !== undefined) return undefined;
+  return `${containing(pattern)} --from ${shellQuote(file)}`;
+}
+
+/** The same choice that a live listing makes, of what a capture holds. */
+export function lockFilter(
+  pattern: string | undefined,
+  { all, convention, state }: ListOptions,
+): (lock: LockSnapshot) => boolean {
+  const named = pattern === undefined ? () => true : globMatcher([parseText(pattern)], 'exact');
+  return (lock) =>
+    named(lock.ref.name) &&
+    (all === true || !isOtherRecord(lock)) &&
+    convention?.includes(lock.recognition.convention) !== false &&
+    state?.includes(lock.state) !== false;
+}
+
+const liveOnly = {
+  target: '--target',
+  context: '--context',
+  passwordFile: '--password-file',
+  askPassword: '--ask-password',
+  pattern: '--pattern',
+  rate: '--rate',
+  save: '--save',
+} as const;
+
+/** @throws {UsageError} an option that only a target understands */
+export function refuseLiveOptions(options: ListOptions): void {
+  const given: ReadonlyMap<string, unknown> = new Map(Object.entries(options));
+  for (const [name, flag] of Object.entries(liveOnly)) {
+    if (given.get(name) === undefined) continue;
+    throw new UsageError(`${flag} is for a target, and --from reads a file`, {
+      code: 'from-a-capture',
+      hint: 'leave one of them out',
+      definite: true,
+    });
+  }
+}

@@ -1,0 +1,210 @@
+/** The forms of a listing: names, JSON, JSON lines, and tables that start before the end is known. */
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { toJsonLine, schemaVersion } from '../../../platform/terminal/json.ts';
+import { lockLine, summaryJson } from '../../../reports/locks/json.ts';
+import type { CaptureOrigin } from '../../../reports/locks/capture.ts';
+import {
+  listColumns,
+  serverWarnings,
+  type ListedLock,
+  type TargetWord,
+  type ListSummary,
+} from '../../../reports/locks/list.ts';
+import { ColumnLayout, type Column } from '../../../platform/terminal/table.ts';
+import type { Io } from '../../io.ts';
+import { paintFor, type LineWriter, type Progress } from '../../output.ts';
+
+/** Takes the locks as they come. */
+export interface ListingSink {
+  lock(lock: ListedLock): Promise<void>;
+  /** No more from this target, or it failed. */
+  endOfTarget(): void;
+  /** What is held back is shown: called however the listing ended. */
+  flush(): Promise<void>;
+  /** All was listed. */
+  end(summary: ListSummary): Promise<void>;
+}
+
+/** Says once for each sentence what speaks against a server's answers: it is true of many rows. */
+export function serverWarner(
+  io: Io,
+  progress: Progress,
+): (answer: Pick<LockSnapshot, 'server'>) => void {
+  const warned = new Set<string>();
+  return ({ server }) => {
+    if (server.replicaOf === undefined && server.doubts === undefined) return;
+    for (const warning of serverWarnings(server)) {
+      if (warned.has(warning)) continue;
+      warned.add(warning);
+      progress.clear();
+      io.err(`${warning}\n`);
+    }
+  };
+}
+
+export interface ListingPlace {
+  readonly writer: LineWriter;
+  readonly progress: Progress;
+  /** With several targets the word for what each row was found on. */
+  readonly withTarget: TargetWord | false;
+  /** Not read from a target at this moment, but from a capture. */
+  readonly capture?: CaptureOrigin;
+}
+
+export async function openListing(
+  options: { readonly output: string; readonly headers: boolean },
+  io: Io,
+  place: ListingPlace,
+): Promise<ListingSink> {
+  switch (options.output) {
+    case 'name':
+      // Names hold no tab: it would be escaped.
+      return lineSink(place, (listed) => nameLine(listed, place.withTarget));
+    case 'jsonl':
+      return lineSink(place, (listed) => lockLine(listed, place.capture?.takenAt));
+    case 'json':
+      return documentSink(place);
+    default: {
+      const columns = listColumns({
+        wide: options.output === 'wide',
+        withTarget: place.withTarget,
+        brief: io.outIsTerminal,
+        nowMs: readAt(place),
+        paint: await paintFor(io),
+      });
+      // Wide is for all there is: nothing is cut or left out.
+      const fitTo = options.output === 'wide' ? undefined : io.columns;
+      return new TableSink(place, { ...options, io, columns, fitTo });
+    }
+  }
+}
+
+function readAt({ capture }: ListingPlace): () => number {
+  return capture === undefined ? () => Date.now() : () => Date.parse(capture.takenAt);
+}
+
+/** With its context it is a name that other commands take. */
+function nameLine({ lock, target, context }: ListedLock, withTarget: TargetWord | false): string {
+  if (withTarget === false) return lock.ref.name;
+  return withTarget === 'context' && context !== undefined
+    ? `${context}/${lock.ref.name}`
+    : `${target}\t${lock.ref.name}`;
+}
+
+const nothing = (): Promise<void> => Promise.resolve();
+
+function lineSink(place: ListingPlace, form: (lock: ListedLock) => string): ListingSink {
+  return {
+    lock: (lock) => {
+      place.progress.clear();
+      return place.writer.line(form(lock));
+    },
+    endOfTarget: () => undefined,
+    flush: nothing,
+    end: nothing,
+  };
+}
+
+/** One JSON document, written while the locks arrive. Cut off, it is not valid: that is the point. */
+function documentSink({ writer, progress, capture }: ListingPlace): ListingSink {
+  const origin = capture === undefined ? '' : `"capture":${toJsonLine(capture)},`;
+  let before = `{"schemaVersion":${schemaVersion},${origin}"locks":[\n  `;
+  return {
+    lock: (listed) => {
+      progress.clear();
+      const separator = before;
+      before = ',\n  ';
+      return writer.text(separator + lockLine(listed, capture?.takenAt));
+    },
+    endOfTarget: () => undefined,
+    flush: nothing,
+    end: (summary) => {
+      const opening = before === ',\n  ' ? '\n' : before.trimEnd();
+      return writer.line(`${opening}],"summary":${toJsonLine(summaryJson(summary))}}`);
+    },
+  };
+}
+
+const pageRows = 200;
+const pageWaitMs = 500;
+/** Of several targets the next may have longer names: wait for it, within reason. */
+const pageWaitOfSeveralMs = 2500;
+
+interface TableForm {
+  readonly headers: boolean;
+  readonly io: Io;
+  readonly columns: readonly Column<ListedLock>[];
+  /** Undefined: as wide as it gets. */
+  readonly fitTo: number | undefined;
+}
+
+/**
+ * Holds back the first page of each target to learn the widths, those of quick targets as one;
+ * afterwards each row goes out as it comes.
+ */
+class TableSink implements ListingSink {
+  readonly #place: ListingPlace;
+  readonly #form: TableForm;
+  #page: ListedLock[] = [];
+  #layout: ColumnLayout<ListedLock> | undefined;
+  #holding = true;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(place: ListingPlace, form: TableForm) {
+    this.#place = place;
+    this.#form = form;
+  }
+
+  lock(lock: ListedLock): Promise<void> {
+    if (this.#holding || this.#layout === undefined) return this.#hold(lock);
+    this.#place.progress.clear();
+    return this.#place.writer.line(this.#layout.line(lock));
+  }
+
+  async #hold(lock: ListedLock): Promise<void> {
+    this.#page.push(lock);
+    // A slow listing (--rate, few locks among many records) must not look like an empty one.
+    this.#timer ??= setTimeout(
+      () => {
+        void this.flush();
+      },
+      this.#place.withTarget === false ? pageWaitMs : pageWaitOfSeveralMs,
+    );
+    if (this.#page.length >= pageRows) await this.flush();
+  }
+
+  endOfTarget(): void {
+    this.#holding = true;
+  }
+
+  end(): Promise<void> {
+    return nothing();
+  }
+
+  /** One write, so that no later row can come between the rows held back. */
+  async flush(): Promise<void> {
+    clearTimeout(this.#timer);
+    [this.#timer, this.#holding] = [undefined, false];
+    const page = this.#page;
+    if (page.length === 0) return;
+    this.#page = [];
+    const { headers, io } = this.#form;
+    const first = this.#layout === undefined;
+    const layout = (this.#layout ??= this.#openLayout(page));
+    // On a terminal every block stands under a heading of its own widths; a pipe gets one.
+    const moved = layout.widenFor(page) && io.outIsTerminal;
+    this.#place.progress.clear();
+    const lines = page.map((lock) => layout.line(lock));
+    if (headers && (first || moved)) lines.unshift(layout.heading());
+    await this.#place.writer.text(lines.map((line) => `${line}\n`).join(''));
+  }
+
+  #openLayout(page: readonly ListedLock[]): ColumnLayout<ListedLock> {
+    const { columns, fitTo, io } = this.#form;
+    const layout = new ColumnLayout(columns, page, fitTo);
+    if (layout.dropped.length > 0) {
+      io.err(`no room for ${layout.dropped.join(', ')}: widen the terminal, or -o wide\n`);
+    }
+    return layout;
+  }
+}

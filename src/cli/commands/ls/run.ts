@@ -1,0 +1,231 @@
+/** The work of `ls`: one listing after another, streamed in the form asked for. */
+import { loadConventions } from '../../config/conventions-file.ts';
+import { exitCodes, UsageError, type ExitCode, FencepostError } from '../../../domain/errors.ts';
+import { defaultLockPatterns, isWholeName } from '../../../domain/glob.ts';
+import { parseText } from '../../../domain/text.ts';
+import { summaryLines, type TargetWord } from '../../../reports/locks/list.ts';
+import { reportMissing } from '../../exit.ts';
+import type { Io } from '../../io.ts';
+import { lineWriter, progressOn, readWords, ticking, type Progress } from '../../output.ts';
+import type { Context } from '../../config/contexts-schema.ts';
+import type { FailedTarget } from '../../chosen-targets.ts';
+import { keepHeapSmall } from '../../small-heap.ts';
+import { openEach, targetFlag, type OpenedTarget } from '../../target-options.ts';
+import { containing } from './names.ts';
+import { openListing, serverWarner, type ListingSink } from './output.ts';
+import type { ListOptions } from './options.ts';
+import type { SavedListing, SavedQuery } from './save.ts';
+import { Totals } from './totals.ts';
+
+/**
+ * Lists the locks of every target, or those of a capture. A target that fails is told on stderr and
+ * does not stop the others; the exit code is then 4.
+ */
+export async function listLocks(
+  pattern: string | undefined,
+  options: ListOptions,
+  io: Io,
+): Promise<ExitCode> {
+  if (options.explain === true) {
+    const { explainListing } = await import('./explain.ts');
+    return explainListing(options, io);
+  }
+  if (options.convention !== undefined) {
+    const { checkConventionNames } = await import('../../config/catalogue.ts');
+    checkConventionNames(options.convention, await loadConventions(options.conventions, io.env));
+  }
+  if (options.force === true && options.save === undefined) {
+    throw new UsageError('--force lets --save replace a file, and there is no --save', {
+      code: 'force-without-save',
+      hint: 'leave it out, or add --save FILE',
+      definite: true,
+    });
+  }
+  if (options.diff !== undefined) {
+    const { diffLocks } = await import('./diff.ts');
+    return diffLocks(options.diff, pattern, options, io);
+  }
+  if (options.from === undefined) return listTargets(pattern, options, io);
+  const { listCapture } = await import('./from.ts');
+  return listCapture(options.from, pattern, options, io);
+}
+
+async function listTargets(
+  pattern: string | undefined,
+  options: ListOptions,
+  io: Io,
+): Promise<ExitCode> {
+  keepHeapSmall();
+  const targets = await openEach(options, io);
+  const backends = targets.flatMap((one) => ('failure' in one ? [] : [one.backend]));
+  try {
+    if (options.save === undefined) return await listAll(targets, { pattern, options, io });
+    const { saving } = await import('./save.ts');
+    const query = savedQuery(pattern, targets, options);
+    return await saving(options.save, { options, query, backends, io }, (save) =>
+      listAll(targets, { pattern, options, io, save }),
+    );
+  } finally {
+    await Promise.allSettled(backends.map((backend) => backend.close()));
+  }
+}
+
+type AnyTarget = OpenedTarget | FailedTarget;
+
+/**
+ * A capture has one query and all its targets: what is compared with it later is asked the same.
+ * @throws {UsageError} `mixed-capture`; what makes one of the contexts fail
+ */
+function savedQuery(
+  pattern: string | undefined,
+  targets: readonly AnyTarget[],
+  options: ListOptions,
+): SavedQuery {
+  const queries = targets.map((one) => {
+    if ('failure' in one) throw one.failure;
+    return queryOf(pattern, options, one.context);
+  });
+  const [first = queryOf(pattern, options, undefined), ...others] = queries;
+  const words = first.lockPatterns.join(' ');
+  if (others.every(({ lockPatterns }) => lockPatterns.join(' ') === words)) return first;
+  throw new UsageError('the contexts have different patterns, and a capture keeps one set', {
+    code: 'mixed-capture',
+    hint: 'save them one by one, or give --pattern',
+    definite: true,
+  });
+}
+
+interface Listing {
+  readonly pattern: string | undefined;
+  readonly options: ListOptions;
+  readonly io: Io;
+  readonly save?: SavedListing;
+}
+
+async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise<ExitCode> {
+  const { options, io, save } = listing;
+  const progress = progressOn(io);
+  const writer = lineWriter(io);
+  const place = { writer, progress, withTarget: targetWord(targets) };
+  const sink = await openListing(options, io, place);
+  const totals = new Totals(options, targets.length);
+  let code: ExitCode = exitCodes.ok;
+  try {
+    for (const [index, target] of targets.entries()) {
+      try {
+        await listOne(target, index, { ...listing, sink, totals, progress });
+      } catch (error) {
+        const fatal = targets.length === 1 && !isPartlyListed(error, totals);
+        if (fatal || io.signal.aborted || save?.failed === true) throw error;
+        progress.clear();
+        const failed = reportMissing(error, io);
+        if (code !== exitCodes.target) code = failed;
+        totals.miss(nameOf(target));
+        save?.miss(index);
+      }
+    }
+    await sink.end(totals.summary());
+  } finally {
+    await sink.flush();
+    progress.clear();
+    await writer.end();
+  }
+  for (const line of summaryLines(totals.summary())) io.err(`${line}\n`);
+  return code;
+}
+
+/** The ranges that the account may read were listed, so the output is completed. */
+function isPartlyListed(error: unknown, totals: Totals): boolean {
+  return (
+    error instanceof FencepostError && error.code === 'range-refused' && totals.summary().read > 0
+  );
+}
+
+/** All are named alike: by URLs, or by contexts. */
+function targetWord(targets: readonly AnyTarget[]): TargetWord | false {
+  if (targets.length < 2) return false;
+  return targets[0]?.context === undefined ? 'target' : 'context';
+}
+
+function nameOf(target: AnyTarget): string {
+  return target.context?.name ?? ('backend' in target ? target.backend.display : '');
+}
+
+function queryOf(
+  pattern: string | undefined,
+  options: ListOptions,
+  context: Context | undefined,
+): SavedQuery {
+  return {
+    pattern: pattern === undefined ? undefined : parseText(pattern),
+    lockPatterns: options.pattern ?? context?.patterns ?? defaultLockPatterns,
+    all: options.all ?? false,
+    conventions: options.convention,
+    ratePerSecond: options.rate,
+    withoutLeases: options.output === 'name' && options.save === undefined,
+  };
+}
+
+interface ListContext extends Listing {
+  readonly sink: ListingSink;
+  readonly totals: Totals;
+  readonly progress: Progress;
+}
+
+/** `index` is its place among the targets. */
+async function listOne(target: AnyTarget, index: number, around: ListContext): Promise<void> {
+  if ('failure' in target) throw target.failure;
+  const { pattern, save, totals, sink } = around;
+  try {
+    const found = await listMatching(target, index, pattern, around);
+    const below = belowName(pattern);
+    if (found > 0 || pattern === undefined || below === undefined) return;
+    // A capture keeps the one question that was asked.
+    if (save === undefined) {
+      totals.lookBelow(below);
+      if ((await listMatching(target, index, below, around)) > 0) return;
+    }
+    totals.suggest([containing(pattern), ...targetFlag(around.options)].join(' '));
+  } finally {
+    sink.endOfTarget();
+  }
+}
+
+/** What is below a name without wildcards; undefined: it is a pattern already, or none was given. */
+function belowName(pattern = '*'): string | undefined {
+  if (!isWholeName(pattern)) return undefined;
+  const separator = /[/:]/.exec(pattern)?.[0] ?? '[/:]';
+  return `${pattern}${separator}*`;
+}
+
+/** @returns how many locks there were, whatever their state */
+async function listMatching(
+  { backend, context }: OpenedTarget,
+  index: number,
+  pattern: string | undefined,
+  { options, io, sink, totals, progress, save }: ListContext,
+): Promise<number> {
+  let found = 0;
+  const listing = backend.list(queryOf(pattern, options, context), io.signal);
+  const warn = serverWarner(io, progress);
+  const take = async (): Promise<void> => {
+    for await (const lock of listing.locks) {
+      warn(lock);
+      found += 1;
+      if (save !== undefined) await save.lock(lock, index);
+      if (options.state?.includes(lock.state) === false) continue;
+      if (totals.full()) break;
+      totals.count(lock);
+      await sink.lock({ target: backend.display, context: context?.name, lock });
+    }
+    const { server } = listing.tally;
+    if (server !== undefined) warn({ server });
+  };
+  try {
+    await ticking(progress, () => readWords(listing.tally.read), take);
+  } finally {
+    totals.add(listing.tally);
+    save?.add(index, listing.tally);
+  }
+  return found;
+}

@@ -1,0 +1,140 @@
+/** The manual page, written from the help of the commands themselves: there is no second text to keep. */
+import type { Command } from 'commander';
+import { displayWidth } from '../../../platform/terminal/width.ts';
+import { exitCodeHelp } from '../../exit.ts';
+import { version } from '../../version.ts';
+
+/** What no option's help tells: variables that are read, and files of this user. */
+const environment: readonly (readonly [string, string])[] = [
+  ['FENCEPOST_TARGET', 'Lock services to ask, as URLs separated by spaces.'],
+  ['FENCEPOST_CONFIG', 'File of contexts, as --config.'],
+  ['FENCEPOST_CONVENTIONS', 'File of your own lock layouts, as --conventions.'],
+  ['FENCEPOST_PASSWORD', 'Password of the lock service, as --ask-password asks for it.'],
+  ['FENCEPOST_AUDIT_COPY', 'Command that gets the record of releases, as --audit-copy.'],
+  ['FENCEPOST_PROFILE', 'File of thresholds and lock groups, as --profile of audit.'],
+  ['FENCEPOST_WAIVERS', 'File of waivers, as --waivers of audit.'],
+  ['FENCEPOST_RESOURCE', 'Database of the business resource in scenarios, as --resource of run.'],
+  ['FENCEPOST_SERVER', 'Set for the commands of a server in a context: its name.'],
+  ['FENCEPOST_ADDRESS', 'Set for the same commands: its host and port.'],
+  ['FENCEPOST_LOCK', 'Set for the command of an invariant of your own: the name of the lock.'],
+  ['FENCEPOST_RESOURCE_ADDRESS', 'Set for it too: host and port of the business resource.'],
+  ['FENCEPOST_PROCESS_TAG', 'Set by test for your program, to identify its child processes.'],
+  ['FENCEPOST_DEBUG', '1 shows where in the program an internal error arose.'],
+  ['NO_COLOR, FORCE_COLOR', 'No colour, or colour also where stdout is no terminal.'],
+  ['COLUMNS', 'Width of the terminal, where it does not tell it.'],
+];
+
+const files: readonly (readonly [string, string])[] = [
+  ['$XDG_CONFIG_HOME/fencepost/config.yaml', 'Contexts; the default folder is ~/.config.'],
+  ['$XDG_CONFIG_HOME/fencepost/conventions.yaml', 'Your own lock layouts.'],
+  ['$XDG_STATE_HOME/fencepost', 'Log of releases, labs and undo journals; in ~/.local/state.'],
+];
+
+/**
+ * The page in the `man` macros, one section for each command. `program` has every command loaded.
+ * Without a date: the same sources give the same page.
+ */
+export function manPage(program: Command): string {
+  const commands = visible(program);
+  return [
+    `.TH FENCEPOST 1 "" ${quoted(`fencepost ${version()}`)} "User Commands"`,
+    '.SH NAME',
+    `fencepost \\- ${plain(withoutStop(program.description()).toLowerCase())}`,
+    '.SH SYNOPSIS',
+    ...commands.flatMap((command) => ['.P', `.B ${synopsis(command)}`]),
+    '.SH DESCRIPTION',
+    '.P',
+    plain(program.description()),
+    ...literal(textAfter(program).split('\n\nExit codes:')[0] ?? ''),
+    ...commands.flatMap(section),
+    '.SH EXIT STATUS',
+    ...literal(exitCodeHelp.slice(exitCodeHelp.indexOf('\n') + 1)),
+    '.SH ENVIRONMENT',
+    ...environment.flatMap(([name, text]) => entry(name, text)),
+    '.SH FILES',
+    ...files.flatMap(([name, text]) => entry(name, text)),
+    '',
+  ].join('\n');
+}
+
+/** In the order of the help, each followed by those that it holds. */
+function visible(command: Command): readonly Command[] {
+  const below = command
+    .createHelp()
+    .visibleCommands(command)
+    .filter((one) => one.name() !== 'help');
+  return below.flatMap((one) => [one, ...visible(one)]);
+}
+
+function fullName(command: Command): string {
+  const { parent } = command;
+  return parent === null ? command.name() : `${fullName(parent)} ${command.name()}`;
+}
+
+function synopsis(command: Command): string {
+  return plain(command.createHelp().commandUsage(command));
+}
+
+function section(command: Command): readonly string[] {
+  const help = command.createHelp();
+  const taken = help.visibleArguments(command);
+  return [
+    `.SH ${quoted(fullName(command).toUpperCase())}`,
+    '.P',
+    `.B ${synopsis(command)}`,
+    '.P',
+    plain(help.commandDescription(command)),
+    ...taken.flatMap((one) => entry(help.argumentTerm(one), help.argumentDescription(one))),
+    ...help
+      .visibleOptions(command)
+      .filter((one) => one.long !== '--help')
+      .flatMap((one) => entry(help.optionTerm(one), help.optionDescription(one))),
+    ...literal(textAfter(command)),
+  ];
+}
+
+function entry(term: string, description: string): readonly string[] {
+  return ['.TP', `.B ${plain(term)}`, plain(description)];
+}
+
+/** What a command adds to its help: its examples, and what they need to be understood. */
+function textAfter(command: Command): string {
+  let text = '';
+  const writeOut = (part: string): void => {
+    text += part;
+  };
+  command.configureOutput({ writeOut }).outputHelp();
+  return text.slice(command.helpInformation().length).trim();
+}
+
+const pageColumns = 80;
+const usualIndent = 7;
+
+/** As it stands: examples are to be copied, lists are aligned. What is wide is set in less. */
+function literal(text: string): readonly string[] {
+  if (text === '') return [];
+  const lines = text.split('\n');
+  const widest = Math.max(...lines.map(displayWidth));
+  const indent = Math.max(0, Math.min(usualIndent, pageColumns - widest));
+  return ['.P', '.nf', `.in ${indent}n`, ...lines.map(plain), '.in', '.fi'];
+}
+
+/** One line of text in which nothing is a request, and a hyphen is the one that a shell takes. */
+function plain(text: string): string {
+  return text
+    .replaceAll('\\', '\\e')
+    .replaceAll('-', '\\-')
+    .replaceAll('^', '\\(ha')
+    .replaceAll('~', '\\(ti')
+    .replaceAll('`', '\\(ga')
+    .replaceAll("'", '\\(aq')
+    .replaceAll(/^(?=[.\s])/gm, '\\&');
+}
+
+function quoted(text: string): string {
+  return `"${plain(text).replaceAll('"', '\\(dq')}"`;
+}
+
+function withoutStop(sentence: string): string {
+  return sentence.replace(/\.$/, '');
+}

@@ -1,0 +1,279 @@
+/** What `release` prints: the plan, and what happened. */
+import { exactDuration } from '../../../domain/duration.ts';
+import { valueOf, type Known } from '../../../domain/known.ts';
+import type { EndedSession, ReleaseResult } from '../../../domain/lock/release.ts';
+import { placeWord } from '../../../locks/release/audit-log.ts';
+import type { LogResult } from '../../../locks/release/act.ts';
+import type { ReleaseReport } from '../../../locks/release/execute.ts';
+import type { Guard } from '../../../locks/release/guard.ts';
+import type { ReleasePlan } from '../../../locks/release/plan.ts';
+import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
+import { ownerWord, unknownSentence } from '../../../reports/locks/words.ts';
+import { planLines, type ShownGuard } from '../../../reports/locks/release-plan.ts';
+import { hang, hangFields } from '../../../platform/terminal/width.ts';
+import type { Io } from '../../io.ts';
+import { releaseCommand } from '../../next-command.ts';
+import { paintFor } from '../../output.ts';
+import type { ActOptions } from '../../release-consent.ts';
+import { defaultVerifyMs, type ReleaseCommandOptions } from './options.ts';
+
+export async function showPlan(
+  plan: ReleasePlan,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<void> {
+  const lines = planLines(
+    {
+      lock: plan.detail.ref.name,
+      executing: plan.request.execute,
+      server: serverWord(plan),
+      holders: releasedOwner(plan),
+      deletes: plan.preview.deletes,
+      replaces: plan.request.holdMs !== undefined,
+      afterwards: plan.preview.afterwards,
+      wakes: plan.preview.wakes,
+      atomicity: plan.preview.atomicity,
+      warnings: plan.preview.warnings,
+      guards: plan.guards,
+      overrides: plan.request.overrides,
+      refusedBy: plan.refusedBy.map((guard) => withCommand(guard, plan, options)),
+      columns: io.columns,
+      next: nextCommand(plan, options),
+    },
+    await paintFor(io),
+  );
+  await io.out(lines.map((line) => `${line}\n`).join(''));
+}
+
+/** Of several holders only the one that is meant. */
+function releasedOwner({ detail }: ReleasePlan): string {
+  return detail.ref.holder ?? ownerWord(detail, false);
+}
+
+export function serverWord(plan: Pick<ReleasePlan, 'probe' | 'display' | 'request'>): string {
+  const version = valueOf(plan.probe.version);
+  const { context, production } = plan.request;
+  const marks = [
+    ...(context === undefined ? [] : [`context ${context}`]),
+    ...(production === undefined
+      ? []
+      : [production === context ? 'PRODUCTION' : `PRODUCTION, as context ${production} says`]),
+    ...(version === undefined ? [] : [version]),
+  ];
+  return marks.length === 0 ? plan.display : `${plan.display} (${marks.join(', ')})`;
+}
+
+/** A lease that ends soon is waited for: by this very command. */
+function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOptions): ShownGuard {
+  if (guard.name !== 'expires-soon' || guard.state !== 'refused') return guard;
+  const command = releaseCommand(plan.detail, options, ['--wait-expiry']);
+  return { ...guard, remedy: 'wait for it instead:', command };
+}
+
+/** Reasons as they were given, and a `…` in place of each that a refused plan lacks. */
+export function reasonFlags({
+  request: { reason, overrides },
+  refusedBy,
+}: Pick<ReleasePlan, 'request' | 'refusedBy'>): readonly string[] {
+  const soft = refusedBy.filter(({ level }) => level === 'soft');
+  const why = reason === undefined ? '"…"' : shellQuote(reason);
+  return [
+    ...(reason === undefined && refusedBy.length === 0 ? [] : ['--reason', why]),
+    ...[...overrides].map(([guard, given]) => `--override ${shellQuote(`${guard}=${given}`)}`),
+    ...soft.map((guard) => `--override ${guard.name}="…"`),
+  ];
+}
+
+/** The same command, bound to the grant of this plan, ready to execute but for reasons that it lacks. */
+function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string {
+  const { request, detail } = plan;
+  const name = shellQuote(detail.ref.name);
+  return releaseCommand(detail, options, [
+    ...(detail.identity === undefined ? [] : ['--expect', shellQuote(detail.identity.expect)]),
+    ...reasonFlags(plan),
+    ...observeFlag(options, plan),
+    ...(request.holdMs === undefined ? [] : ['--hold', exactDuration(request.holdMs)]),
+    ...(request.endSession ? ['--end-session'] : []),
+    ...(request.fenceFloor === undefined ? [] : ['--fence-floor', shellQuote(request.fenceFloor)]),
+    ...(request.notify === undefined ? [] : ['--notify', shellQuote(request.notify)]),
+    ...auditFlags(options),
+    ...(options.verify === defaultVerifyMs ? [] : ['--verify', exactDuration(options.verify)]),
+    '--execute',
+    ...(request.interactive ? [] : ['--confirm', name]),
+  ]);
+}
+
+/** Recorded in the same place. */
+export function auditFlags({ auditLog, auditCopy }: ActOptions): readonly string[] {
+  return [
+    ...(auditLog === undefined ? [] : ['--audit-log', shellQuote(auditLog)]),
+    ...(auditCopy === undefined ? [] : ['--audit-copy', shellQuote(auditCopy)]),
+  ];
+}
+
+/** Another window would judge the lease anew; who overrides that judgement need not wait for it again. */
+function observeFlag(
+  { observe }: ReleaseCommandOptions,
+  { request, refusedBy }: ReleasePlan,
+): readonly string[] {
+  if (observe === 'auto') return [];
+  if (observe === 'off') return ['--observe', observe];
+  const overridden =
+    request.overrides.has('no-renewal') || refusedBy.some(({ name }) => name === 'no-renewal');
+  return overridden ? [] : ['--observe', exactDuration(observe)];
+}
+
+/** A plan as JSON; the identity's inner record stays inside. */
+export function planJson(plan: ReleasePlan): object {
+  return {
+    schemaVersion,
+    lock: plan.detail.ref.name,
+    target: plan.display,
+    context: plan.request.context,
+    production: plan.request.production !== undefined,
+    server: plan.probe.server,
+    clusterId: plan.probe.clusterId,
+    expect: plan.detail.identity?.expect,
+    holder: plan.detail.ref.holder,
+    holders: plan.detail.holders,
+    lease: plan.detail.lease,
+    liveness: plan.liveness,
+    sample: plan.sample,
+    preview: plan.preview,
+    guards: plan.guards,
+    overrides: Object.fromEntries(plan.request.overrides),
+    refusedBy: plan.refusedBy.map((guard) => guard.name),
+    executed: false,
+    ...(plan.request.execute ? { outcome: 'refused' } : {}),
+  };
+}
+
+export async function showOutcome(
+  plan: ReleasePlan,
+  report: ReleaseReport,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<void> {
+  if (options.output === 'json') {
+    const { outcome, result, notified, verification, log } = report;
+    const executed = log.kind !== 'not-begun' && notified?.told !== false;
+    const document = { ...planJson(plan), executed, outcome, result, notified, verification, log };
+    await io.tell(`${toJsonText(document)}\n`);
+    return;
+  }
+  await io.tell(
+    outcomeLines(plan, report, io.columns)
+      .map((line) => `${line}\n`)
+      .join(''),
+  );
+}
+
+function outcomeLines(
+  plan: ReleasePlan,
+  report: ReleaseReport,
+  columns: number | undefined,
+): readonly string[] {
+  const { result, verification } = report;
+  const heading = [
+    outcomeWord(report),
+    plan.detail.ref.name,
+    `was ${releasedOwner(plan)}`,
+    ...logWords(report.log),
+  ];
+  const lines = [...resultLines(result), ...notifiedLines(report)];
+  if (verification !== undefined) lines.push(line('verified', verification.note));
+  if (result.fenceRaisedTo !== undefined) {
+    const floor = plan.preview.fenceFloor;
+    const at = floor?.can === true ? ` at ${floor.record}` : '';
+    const to = `${result.fenceRaisedTo.toString()}${at}`;
+    const fences = 'it fences nobody unless the resource refuses smaller tokens';
+    lines.push(line('fence', `raised to ${to}; ${fences}`));
+  }
+  if (result.session !== undefined) lines.push(line('session', result.session.text));
+  lines.push(line('note', noteOf(result)));
+  return [...hangFields(heading, 11, columns), ...lines.flatMap((one) => hang(one, 11, columns))];
+}
+
+function notifiedLines({ notified, result }: ReleaseReport): readonly string[] {
+  if (notified?.told !== true) return [];
+  const floor = `the resource was told of floor ${notified.floor.toString()}`;
+  const kept = result.outcome === 'released' ? '' : '; that harms nobody';
+  return [line('notify', `${floor}${kept}`)];
+}
+
+function noteOf({ outcome, session }: ReleaseResult): string {
+  switch (outcome) {
+    case 'released':
+    case 'foreign-removed':
+      return `${toldWords(session)}; a paused process may still write`;
+    case 'unknown':
+      if (session !== undefined) return `the lock was released; ${toldWords(session)}`;
+      return 'whether it was deleted is not known: look again with `fencepost show`';
+    case 'changed-hands':
+    case 'already-gone':
+    case 'refused':
+      return 'nothing was deleted';
+  }
+}
+
+/** Only the end of its session tells an owner, and only an owner that listens. */
+function toldWords(session: EndedSession | undefined): string {
+  if (session?.ended.kind === 'unknown') return 'whether its owner was told is not known';
+  return session?.ended.value === true
+    ? 'its owner is told by the end of its session'
+    : 'its owner has not been told';
+}
+
+function outcomeWord({ outcome, verification }: ReleaseReport): string {
+  return verification?.outcome === 'taken-over' && outcome === 'taken-over-by'
+    ? `taken-over-by ${verification.owner}`
+    : outcome;
+}
+
+export function logWords(log: LogResult): readonly string[] {
+  switch (log.kind) {
+    case 'line':
+      return [`log ${placeWord(log.place)}`];
+    case 'failed':
+      return [`RECORD INCOMPLETE: ${log.reason}`];
+    case 'not-begun':
+      return [];
+  }
+}
+
+function line(label: string, text: string): string {
+  return `${label.padEnd(10)} ${text}`;
+}
+
+function replicaWords(
+  replicas: Known<{ readonly confirmed: number; readonly of: number }>,
+): string {
+  if (replicas.kind === 'unknown') return unknownSentence(replicas);
+  const { confirmed, of } = replicas.value;
+  const rest = confirmed < of ? '; if another one is promoted, the lock may be back' : '';
+  return `${confirmed} of ${of} have confirmed it${rest}`;
+}
+
+function resultLines(result: ReleaseResult): readonly string[] {
+  switch (result.outcome) {
+    case 'released':
+      return [
+        ...(result.woken.kind === 'unknown' ? [line('waiters', result.woken.reason)] : []),
+        ...(result.replicas === undefined ? [] : [line('replicas', replicaWords(result.replicas))]),
+      ];
+    case 'already-gone':
+      return [];
+    case 'changed-hands':
+      return [line('now', result.now)];
+    case 'unknown':
+      return [line('reason', result.reason)];
+    case 'foreign-removed':
+      return [line('removed', `${result.removed.join(', ')}: a grant made after ours fell too`)];
+    case 'refused':
+      return [
+        line('reason', result.reason),
+        ...(result.remedy === undefined ? [] : [line('next', result.remedy)]),
+      ];
+  }
+}

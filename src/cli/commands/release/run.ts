@@ -1,0 +1,215 @@
+/** The work of `release`: plan, show, confirm, execute, tell. */
+import { hostname } from 'node:os';
+import { randomBytes } from 'node:crypto';
+import type { Backend } from '../../../locks/backend.ts';
+import { formatDuration } from '../../../domain/duration.ts';
+import { exitCodes, LockChanged, type ExitCode } from '../../../domain/errors.ts';
+import type { FenceKey } from '../../config/contexts-schema.ts';
+import { globMatcher } from '../../../domain/glob.ts';
+import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
+import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { AuditLog } from '../../../locks/release/audit-log.ts';
+import { executeRelease } from '../../../locks/release/execute.ts';
+import { soonMs } from '../../../locks/release/guards/owner.ts';
+import { planRelease, type PlanRequest, type ReleasePlan } from '../../../locks/release/plan.ts';
+import { waitForExpiry } from '../../../locks/release/wait-expiry.ts';
+import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
+import type { Io } from '../../io.ts';
+import type { ChosenTarget } from '../../chosen-targets.ts';
+import { leaseWatch } from '../../lease-watch.ts';
+import { namedLock } from '../../lock-name.ts';
+import { telling } from '../../output.ts';
+import {
+  askedAct,
+  contextRules,
+  givenReason,
+  mustType,
+  openAuditLog,
+  operator,
+  refusePattern,
+  refuseTwoLocks,
+  typeName,
+  userName,
+} from '../../release-consent.ts';
+import { withTarget } from '../../target-options.ts';
+import type { ReleaseCommandOptions } from './options.ts';
+import { planJson, showOutcome, showPlan } from './output.ts';
+
+/** A command that tells a resource has this long: it may have to reach several of them. */
+const notifyMs = 30_000;
+
+/**
+ * Plans a release and, with `--execute`, carries it out.
+ * @throws {UsageError} a pattern instead of a name, a name of two locks, a bad override
+ * @throws {GuardRefused} a guard refuses to execute, or the name typed is another
+ * @throws {LockChanged} the lock is gone or another's: nothing was deleted
+ */
+export async function runRelease(
+  word: string,
+  given: ReleaseCommandOptions,
+  io: Io,
+): Promise<ExitCode> {
+  refusePattern(word);
+  const { name, options } = await namedLock(word, { ...given, account: 'release' }, io);
+  const asked = toRequest(name, options, io);
+  return withTarget(options, io, async (backend, chosen) => {
+    await refuseTwoLocks(backend, name, options, io);
+    const request = await underContext(asked, chosen, options, io);
+    if (options.waitExpiry === true) return wait(backend, request, options, io);
+    const log = await openAuditLog(options, io);
+    const plan = await makePlan(backend, request, log, io).catch(async (error: unknown) => {
+      if (options.output === 'json') await tellChange(error, backend, request, io);
+      throw error;
+    });
+    if (options.execute !== true || plan.refusedBy.length > 0) {
+      return showPlanOnly(plan, options, io);
+    }
+    return execute(backend, plan, log, options, io);
+  });
+}
+
+/** What the command line alone asks for. */
+type AskedRelease = Omit<PlanRequest, 'context' | 'production'>;
+
+/** With what the context of the target adds: its rules, and the key of a fence floor. */
+async function underContext(
+  asked: AskedRelease,
+  chosen: ChosenTarget,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<PlanRequest> {
+  const keys = chosen.context?.fenceKeys ?? [];
+  return {
+    ...asked,
+    ...(await contextRules(chosen, options, io)),
+    fenceFloor: asked.fenceFloor ?? fenceKeyOf(asked.ref.name, keys),
+  };
+}
+
+/** The key that the context names for locks of such a name. */
+function fenceKeyOf(name: Text, keys: readonly FenceKey[]): Text | undefined {
+  const found = keys.find(({ locks }) => globMatcher([locks], 'exact')(name));
+  return found === undefined ? undefined : parseText(found.key.replaceAll('{name}', () => name));
+}
+
+function toRequest(name: string, options: ReleaseCommandOptions, io: Io): AskedRelease {
+  return {
+    ...askedAct(name, options, io),
+    holdMs: options.hold,
+    endSession: options.endSession === true,
+    fenceFloor: options.fenceFloor === undefined ? undefined : parseText(options.fenceFloor),
+    notify: options.notify,
+    observe: options.observe,
+    holdOwner: stringToText(
+      `${operatorHoldPrefix}${userName()}@${hostname()}:${randomBytes(8).toString('hex')}`,
+    ),
+    soonMs,
+  };
+}
+
+function makePlan(
+  backend: Backend,
+  request: PlanRequest,
+  log: AuditLog,
+  io: Io,
+): Promise<ReleasePlan> {
+  return telling('reading the lock', io, (say, tell) =>
+    planRelease(backend, request, log, io.signal, leaseWatch(request.observe, say, tell)),
+  );
+}
+
+/** For programs, a lock that is gone or another's is an outcome like any other; stderr says it to people. */
+async function tellChange(
+  error: unknown,
+  backend: Backend,
+  request: PlanRequest,
+  io: Io,
+): Promise<void> {
+  if (!(error instanceof LockChanged)) return;
+  await io.out(
+    `${toJsonText({
+      schemaVersion,
+      lock: request.ref.name,
+      target: backend.display,
+      executed: false,
+      outcome: error.code,
+      reason: error.message,
+    })}\n`,
+  );
+}
+
+async function showPlanOnly(
+  plan: ReleasePlan,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<ExitCode> {
+  if (options.output === 'json') await io.out(`${toJsonText(planJson(plan))}\n`);
+  else await showPlan(plan, options, io);
+  return plan.refusedBy.length > 0 ? exitCodes.refused : exitCodes.ok;
+}
+
+async function execute(
+  backend: Backend,
+  planned: ReleasePlan,
+  log: AuditLog,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const plan = mustType(planned.request, options, io)
+    ? await confirmTyped(planned, options, io)
+    : planned;
+  const how = {
+    operator: operator(),
+    timeoutMs: options.timeout,
+    verifyMs: options.verify,
+    notifyMs,
+  };
+  const report = await telling('releasing', io, (say) => {
+    const onLook = (seen: string, elapsedMs: number, totalMs: number): void => {
+      say(`now ${seen}; looking on, ${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}…`);
+    };
+    return executeRelease(backend, plan, log, { ...how, onLook }, io.signal);
+  });
+  await showOutcome(plan, report, options, io);
+  return report.exitCode;
+}
+
+/** The plan is shown, the reason is asked for, then the name is typed. */
+async function confirmTyped(
+  plan: ReleasePlan,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<ReleasePlan> {
+  if (options.output !== 'json') await showPlan(plan, options, io);
+  const reason = givenReason(await options.askReason?.());
+  await typeName(
+    plan.detail.ref.name,
+    { act: 'release', undone: 'nothing was deleted' },
+    options,
+    io,
+  );
+  if (reason === undefined) return plan;
+  return { ...plan, request: { ...plan.request, reason } };
+}
+
+async function wait(
+  backend: Backend,
+  request: PlanRequest,
+  options: ReleaseCommandOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const waited = await telling('reading the lock', io, (say) =>
+    waitForExpiry(backend, request, io.signal, (leftMs) => {
+      say(`waiting for the end of its lease: ${formatDuration(leftMs)} left…`);
+    }),
+  );
+  const lock = request.ref.name;
+  if (options.output === 'json') {
+    await io.out(`${toJsonText({ schemaVersion, lock, outcome: 'ended-by-itself', ...waited })}\n`);
+  } else {
+    await io.out(
+      `ended by itself   ${lock}   after ${formatDuration(waited.waitedMs)}; now ${waited.now}; nothing was deleted\n`,
+    );
+  }
+  return exitCodes.ok;
+}

@@ -1,0 +1,155 @@
+/** What `run` runs and where: scenarios or a plan, throwaway servers or a target, columns. */
+import { randomBytes } from 'node:crypto';
+import type { Driver } from '../../../chaos/drivers/driver.ts';
+import { labDriver } from '../../../chaos/drivers/lab.ts';
+import { liveDriver } from '../../../chaos/drivers/live.ts';
+import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
+import { readPlanFile, type PlayedPlan, type ScenarioSource } from '../../../chaos/store/plan-file.ts';
+import type { Column } from '../../../chaos/run/plan.ts';
+import { UsageError } from '../../../domain/errors.ts';
+import {
+  displayTarget,
+  serviceKinds,
+  type Secret,
+  type ServiceKind,
+  type Target,
+} from '../../../domain/target.ts';
+import { protocolIds, protocolTargets } from '../../../chaos/protocol/registry.ts';
+import { rulingContext } from '../../chosen-targets.ts';
+import type { Io } from '../../io.ts';
+import { namedTarget } from '../../target-options.ts';
+import type { RunOptions } from './options.ts';
+import { meansOf } from './permission.ts';
+import { requirePlaces } from './places.ts';
+import { readScenarios, toScenario } from './scenario-files.ts';
+
+interface ChosenSite {
+  readonly driver: Driver;
+  readonly password: Secret | undefined;
+  /** Undefined: the lab's servers are not there yet. */
+  readonly target: Target | undefined;
+  /** What may be done to the servers of the target; undefined: the lab's are there for it. */
+  readonly means: LiveMeans | undefined;
+}
+
+interface ChosenRun {
+  readonly scenarios: readonly ScenarioSource[];
+  readonly columns: readonly Column[];
+  readonly seed: string;
+  readonly repeat: number;
+  readonly varySeed: boolean;
+  /** The plan that is played again. */
+  readonly played: PlayedPlan | undefined;
+}
+
+/** @throws {UsageError} neither scenarios nor a plan, or both, or not for this target */
+export function chooseRun(
+  files: readonly string[],
+  options: RunOptions,
+  { target }: ChosenSite,
+): ChosenRun {
+  if (options.plan !== undefined) return planned(options.plan, files, options, target);
+  if (files.length === 0) {
+    throw usage('no-scenario', 'a run needs scenarios', 'name a file or folder, or a --plan');
+  }
+  const scenarios = readScenarios(files, options.filter);
+  const seeded = scenarios.find(({ scenario }) => scenario.seed !== undefined)?.scenario.seed;
+  return {
+    scenarios,
+    columns: columnsOf(options.matrix ?? target?.kind ?? 'redis', target?.kind),
+    seed: options.seed ?? seeded ?? randomBytes(4).readUInt32BE().toString(),
+    repeat: options.repeat,
+    varySeed: options.varySeed === true,
+    played: undefined,
+  };
+}
+
+function planned(
+  plan: string,
+  files: readonly string[],
+  { matrix, seed, filter, varySeed, repeat }: RunOptions,
+  target: Target | undefined,
+): ChosenRun {
+  const beside = [matrix, seed, filter, varySeed, files[0]].some((one) => one !== undefined);
+  if (beside || repeat !== 1) {
+    throw usage(
+      'which-scenario',
+      'a plan says what is run, how often, where and with which seed',
+      'leave scenarios, --matrix, --seed, --repeat, --vary-seed and --filter out',
+    );
+  }
+  const played = readPlanFile(plan, toScenario);
+  const other = played.columns.find(({ kind }) => target !== undefined && kind !== target.kind);
+  if (other !== undefined) {
+    const message = `the plan is for ${other.kind}, not for ${target?.kind ?? ''}`;
+    throw usage('which-target', message, 'name a target of that kind, or --lab');
+  }
+  return { ...played, played };
+}
+
+function usage(code: string, message: string, hint: string): UsageError {
+  return new UsageError(message, { code, hint, definite: true });
+}
+
+/** @throws {UsageError} no servers, or such as may not be used; no place for a report */
+export async function chooseSite(options: RunOptions, io: Io): Promise<ChosenSite> {
+  requirePlaces(options);
+  const named = options.target !== undefined || options.context !== undefined;
+  if (options.lab === true) {
+    if (named) {
+      throw new UsageError('--lab and --target or --context exclude each other', {
+        code: 'which-target',
+        hint: 'leave one of them out',
+        definite: true,
+      });
+    }
+    if (options.allow !== undefined || options.override !== undefined) {
+      const message = '--allow and --override are for servers that are not ours';
+      throw usage('allow-in-lab', message, 'leave them out: a lab has every fault');
+    }
+    return { driver: labDriver(io.env), password: undefined, target: undefined, means: undefined };
+  }
+  if (!named && io.env['FENCEPOST_TARGET'] === undefined) {
+    throw new UsageError('a run needs servers', {
+      code: 'no-target',
+      hint: 'add --lab for throwaway servers, or --target redis://HOST:PORT',
+      definite: true,
+    });
+  }
+  const chosen = await namedTarget(options, io);
+  const { target } = chosen;
+  const context = await rulingContext(chosen, options, io);
+  if (context?.production === true && !context.chaosAllowed) {
+    const message = `context "${context.name}" (${displayTarget(target)}) is production, and chaos is not allowed there`;
+    throw usage('chaos-not-allowed', message, 'run it elsewhere, or write chaos: allowed into it');
+  }
+  const means = await meansOf(chosen, options, io);
+  return { driver: liveDriver(target, means), password: target.password, target, means };
+}
+
+/** @param only the kind of the one target there is; undefined: the lab starts any */
+function columnsOf(list: string, only: ServiceKind | undefined): readonly Column[] {
+  const kinds = only === undefined ? serviceKinds : [only];
+  if (list === 'all') {
+    const columns = kinds.map((kind): Column => ({ name: kind, kind, protocol: undefined }));
+    // Beside every lock: what conditional writes are worth without any.
+    return only === undefined ? [...columns, columnOf('none', kinds)] : columns;
+  }
+  return list.split(',').map((word) => columnOf(word.trim(), kinds));
+}
+
+/** `KIND`, `PROTOCOL` on the first kind that it runs on, or `KIND/PROTOCOL`. */
+function columnOf(word: string, kinds: readonly ServiceKind[]): Column {
+  const kind = kinds.find((known) => word === known || word.startsWith(`${known}/`));
+  if (kind !== undefined && kind === word) return { name: word, kind, protocol: undefined };
+  const protocol = kind === undefined ? word : word.slice(kind.length + 1);
+  const possible = kind === undefined ? kinds : [kind];
+  const target = protocolTargets(protocol)?.find((known) => possible.includes(known));
+  if (target !== undefined) return { name: word, kind: target, protocol };
+  const known = [...kinds, ...new Set(kinds.flatMap((each) => protocolIds(each))), 'all'];
+  throw new UsageError(`"${word}" is not a column of the matrix`, {
+    code: 'unknown-column',
+    hint: `here it may be ${known.join(', ')}, or KIND/PROTOCOL`,
+    definite: true,
+  });
+}

@@ -1,0 +1,35 @@
+/** `run --list`: what the scenarios are about and what they need. Touches no server. */
+import { listScenarios } from '../../../chaos/scenario/list.ts';
+import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
+import { renderScenarioList } from '../../../reports/run/scenario-list.ts';
+
+import type { Io } from '../../io.ts';
+import type { RunOptions } from './options.ts';
+import { readScenarios, shippedScenarios } from './scenario-files.ts';
+
+/**
+ * Lists `files`, or the shipped scenarios when none are named.
+ * @throws {UsageError} `list-format`, or as the files' own mistakes
+ */
+export async function listRun(
+  files: readonly string[],
+  { output, filter }: Pick<RunOptions, 'output' | 'filter'>,
+  io: Io,
+): Promise<ExitCode> {
+  if (output !== 'json' && output !== 'table' && output !== 'text') {
+    throw new UsageError(`scenarios are not listed as ${output}`, {
+      code: 'list-format',
+      hint: 'leave -o out, or write -o json',
+      definite: true,
+    });
+  }
+  const sources = readScenarios(files.length === 0 ? [shippedScenarios] : files, filter);
+  const scenarios = await listScenarios(sources.map(({ scenario }) => scenario));
+  await io.out(
+    output === 'json'
+      ? `${toJsonText({ schemaVersion, scenarios })}\n`
+      : renderScenarioList(scenarios),
+  );
+  return exitCodes.ok;
+}

@@ -1,0 +1,30 @@
+/** The options of `run`, as commander gives them. */
+import type { RunFormat } from '../../output.ts';
+import type { TargetOptions } from '../../target-options.ts';
+
+export interface RunOptions extends TargetOptions {
+  readonly lab?: true;
+  readonly matrix?: string;
+  readonly seed?: string;
+  readonly repeat: number;
+  readonly varySeed?: true;
+  readonly out: string;
+  readonly junit?: string;
+  readonly summary?: string;
+  readonly list?: true;
+  readonly workerSchema?: true;
+  readonly filter?: string;
+  readonly failFast?: true;
+  /** Milliseconds. */
+  readonly deadline?: number;
+  readonly resource?: string;
+  /** Faults that may act on the servers of a target. */
+  readonly allow?: readonly string[];
+  /** `GUARD=REASON`. */
+  readonly override?: readonly string[];
+  readonly controls: boolean;
+  readonly plan?: string;
+  readonly shrink?: true;
+  readonly dryRun?: true;
+  readonly output: RunFormat;
+}

@@ -1,0 +1,141 @@
+/**
+ * Before a run does anything to servers that are not ours: which faults were allowed on the command
+ * line, and what the target itself says to it.
+ */
+import { openBackend } from '../../../locks/registry.ts';
+import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
+import { faultNames, findFault } from '../../../chaos/faults/registry.ts';
+import { serverFaults } from '../../../chaos/faults/require-faults.ts';
+import { askPermission, liveGuards, type LiveFinding } from '../../../chaos/run/live-permission.ts';
+import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
+import type { RunPlan } from '../../../chaos/run/plan.ts';
+import { noConventions } from '../../../locks/conventions/convention-set.ts';
+import { GuardRefused, UsageError } from '../../../domain/errors.ts';
+import { nearestName } from '../../../domain/nearest.ts';
+import type { Scenario } from '../../../domain/run/scenario.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
+import { openProtocol } from '../../../chaos/protocol/registry.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { padCells } from '../../../platform/terminal/width.ts';
+import type { ChosenTarget } from '../../chosen-targets.ts';
+import { contextsOf, requireOwnCommands } from '../../contexts.ts';
+import type { Io } from '../../io.ts';
+import type { RunOptions } from './options.ts';
+
+/**
+ * What command line and context allow, before the target is asked.
+ * @throws {UsageError} `unknown-fault`, `exposed-config`
+ */
+export async function meansOf(
+  { context }: ChosenTarget,
+  options: RunOptions,
+  io: Io,
+): Promise<LiveMeans> {
+  const allowed = options.allow ?? [];
+  for (const name of allowed) checkFault(name);
+  if (context?.chaosAllowed !== true) {
+    return { allowed, context: undefined, servers: [] };
+  }
+  if (allowed.length > 0) requireOwnCommands(context, await contextsOf(options, io));
+  return { allowed, context: context.name, servers: context.servers };
+}
+
+function checkFault(name: string): void {
+  if (findFault(name) !== undefined) return;
+  const near = nearestName(name, faultNames);
+  const hint = near === undefined ? `known: ${faultNames.join(', ')}` : `did you mean "${near}"?`;
+  throw new UsageError(`there is no fault "${name}" to allow`, {
+    code: 'unknown-fault',
+    hint,
+    definite: true,
+  });
+}
+
+/**
+ * Asks the target what it is, and no more: one that is down is told as every command tells it, and
+ * before anything is written or started.
+ * @throws {TargetError | PermissionError} it does not answer, or refuses us
+ */
+async function requireAnswer(target: Target, options: RunOptions, io: Io): Promise<void> {
+  const clientName = `fencepost-${process.pid}`;
+  const backend = await openBackend(target, {
+    connectTimeoutMs: options.connectTimeout,
+    requestTimeoutMs: options.timeout,
+    clientName,
+    conventions: noConventions,
+  });
+  try {
+    await backend.probe(io.signal);
+  } finally {
+    await backend.close();
+  }
+  // A minority of a Redlock answers a probe, and gives no locks.
+  const protocol = await openProtocol('unfenced', target.kind);
+  const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
+  await observer.close();
+}
+
+/** What the target said; `untilMs` of the wall clock is when the permission ends. */
+export interface Permitted {
+  readonly faults: readonly string[];
+  readonly findings: readonly LiveFinding[];
+  readonly untilMs: number;
+}
+
+/**
+ * Asks the target whether the faults of the plan may act on its servers, and tells what it found.
+ * Undefined: none does.
+ * @throws {TargetError | PermissionError} it does not answer, or refuses us
+ * @throws {GuardRefused} `chaos-refused` when something stands in the way
+ */
+export async function askTarget(
+  { target, means }: { readonly target: Target | undefined; readonly means: LiveMeans | undefined },
+  scenarios: readonly Scenario[],
+  plan: RunPlan,
+  options: RunOptions,
+  io: Io,
+): Promise<Permitted | undefined> {
+  const overrides = overridesOf(options.override ?? []);
+  if (target !== undefined) await requireAnswer(target, options, io);
+  const planned = new Set(plan.cells.map(({ scenario }) => scenario));
+  const all = scenarios.filter(({ name }) => planned.has(name)).flatMap(serverFaults);
+  const faults = [...new Set(all)];
+  if (target === undefined || means?.context === undefined || faults.length === 0) return undefined;
+  const { findings, until } = await askPermission(target, means.context, overrides);
+  io.err(`fencepost: ${faults.join(', ')} will act on the servers of ${displayTarget(target)}\n`);
+  for (const line of findings.flatMap(linesOf)) io.err(`${printable(line)}\n`);
+  const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');
+  if (standing.length > 0 || until === undefined) {
+    const names = standing.map(({ guard }) => guard).join(', ');
+    throw new GuardRefused(`${displayTarget(target)} was not touched: ${names} refused it`, {
+      code: 'chaos-refused',
+      hint: 'what is missing is said above; --lab has servers of its own for every fault',
+      definite: true,
+    });
+  }
+  return { faults, findings, untilMs: until.getTime() };
+}
+
+function linesOf({ guard, state, text, reason, remedy }: LiveFinding): readonly string[] {
+  const word = state === 'refused' || state === 'unknown' ? state.toUpperCase() : state;
+  const why = reason === undefined ? '' : ` (${reason})`;
+  const line = `  ${padCells(word, 10)}  ${padCells(guard, 15)}  ${text}${why}`;
+  return remedy === undefined ? [line] : [line, `${' '.repeat(31)}${remedy}`];
+}
+
+function overridesOf(given: readonly string[]): ReadonlyMap<string, string> {
+  return new Map(
+    given.map((text) => {
+      const at = text.indexOf('=');
+      const [guard, reason] = [text.slice(0, at).trim(), text.slice(at + 1).trim()];
+      if (at > 0 && reason !== '' && liveGuards.some((known) => known === guard)) {
+        return [guard, reason];
+      }
+      throw new UsageError(`override "${text}" is not GUARD=REASON`, {
+        code: 'bad-override',
+        hint: `guards that can be overridden: ${liveGuards.join(', ')}`,
+        definite: true,
+      });
+    }),
+  );
+}

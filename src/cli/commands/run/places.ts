@@ -1,0 +1,107 @@
+/**
+ * Where `run` writes its reports: looked at before anything is run, and written after. By then the run is
+ * over: what cannot be written is told, and costs no verdict.
+ */
+import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pointLatest, writeRunFile, type FinishedRun } from '../../../chaos/store/run-folder.ts';
+import { sealRun } from '../../../chaos/store/run-seal.ts';
+import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import type { RunReport } from '../../../domain/run/run-report.ts';
+import { renderJunit } from '../../../reports/run/junit.ts';
+import { renderMarkdown } from '../../../reports/run/markdown.ts';
+import type { Io } from '../../io.ts';
+import type { RunOptions } from './options.ts';
+import { runHtml, runJson } from './output.ts';
+
+/** @throws {UsageError} `bad-out`: a report that cannot be written would be lost with the run */
+export function requirePlaces({ junit, summary }: Pick<RunOptions, 'junit' | 'summary'>): void {
+  for (const [flag, file] of Object.entries({ '--junit': junit, '--summary': summary })) {
+    const reason = file === undefined ? undefined : whyNotWritable(file);
+    if (reason === undefined) continue;
+    throw new UsageError(`cannot write "${file ?? ''}" of ${flag}: ${reason}`, {
+      code: 'bad-out',
+      hint: 'name a file in a folder that is there; nothing was run',
+      definite: true,
+    });
+  }
+}
+
+function whyNotWritable(file: string): string | undefined {
+  try {
+    const found = statSync(file, { throwIfNoEntry: false });
+    if (found?.isDirectory() === true) return 'it is a folder';
+    accessSync(found === undefined ? dirname(file) : file, constants.W_OK);
+    return undefined;
+  } catch (cause) {
+    return systemReason(cause);
+  }
+}
+
+/** Writes `run.json`. @returns the report as it is there, and why it is not */
+export function keepReport(
+  folder: string,
+  ran: RunReport,
+): { readonly report: RunReport; readonly lost: readonly string[] } {
+  let report = ran;
+  const lost = whyLost(`the run cannot be shown again: ${join(folder, 'run.json')}`, () => {
+    report = sealRun(folder, ran);
+    writeRunFile(folder, 'run.json', runJson(report));
+  });
+  return { report, lost };
+}
+
+/** Writes the other forms of the report. @returns what could not be written */
+export function writeReports(
+  run: FinishedRun,
+  { junit, summary }: Pick<RunOptions, 'junit' | 'summary'>,
+): readonly string[] {
+  const { folder, report } = run;
+  return [
+    ...writeReportFile(join(folder, 'report.html'), () => runHtml(run)),
+    ...writeReportFile(join(folder, 'junit.xml'), () => renderJunit(report)),
+    ...writeReportFile(junit, () => renderJunit(report)),
+    ...writeReportFile(summary, () => renderMarkdown(report)),
+  ];
+}
+
+/** Says where the run is, and what of it is not; `latest` names it from then on. */
+export function tellFiles(folder: string, unwritten: readonly string[], io: Io): void {
+  const page = join(folder, 'report.html');
+  if (existsSync(page)) io.err(`fencepost: report in ${page}\n`);
+  // Found by that name or not, the run is there.
+  const unnamed = whyLost('"latest" does not name this run', () => {
+    pointLatest(folder);
+  });
+  for (const problem of [...unwritten, ...unnamed]) io.err(`fencepost: ${problem}\n`);
+}
+
+/** @returns why the file could not be written */
+export function writeReportFile(file: string | undefined, text: () => string): readonly string[] {
+  if (file === undefined) return [];
+  return whyLost(`${file} could not be written`, () => {
+    writeFileSync(file, text());
+  });
+}
+
+function whyLost(what: string, act: () => void): readonly string[] {
+  try {
+    act();
+    return [];
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    return [`${what}: ${systemReason(error)}`];
+  }
+}
+
+/**
+ * The report carries a plain number, so that it can be read again from its file. Evidence that was not kept
+ * is missing.
+ */
+export function exitOf(
+  { exitCode }: Pick<RunReport, 'exitCode'>,
+  unwritten: readonly string[],
+): ExitCode {
+  const code = Object.values(exitCodes).find((one) => one === exitCode) ?? exitCodes.bug;
+  return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;
+}

@@ -1,0 +1,190 @@
+/** The work of `run`: read scenarios, choose columns, plan, run, write the folder, render. */
+import { join } from 'node:path';
+import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
+import { permittedMs } from '../../../chaos/run/live-permission.ts';
+import { planFileText, requireSamePlan } from '../../../chaos/store/plan-file.ts';
+import { rehearse } from '../../../chaos/run/rehearsal.ts';
+import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
+import type { Progress, RunContext, RunRequest } from '../../../chaos/run/run-request.ts';
+import { planScenarios, runScenarios } from '../../../chaos/run/runner.ts';
+import type { RunPlan } from '../../../chaos/run/plan.ts';
+import { shrinkFailing, type Shrinking } from '../../../chaos/run/shrink-run.ts';
+import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
+import type { RunReport } from '../../../domain/run/run-report.ts';
+import { Secret, type Target } from '../../../domain/target.ts';
+import { checkResourceUrl } from '../../../chaos/resource/resource-url.ts';
+import { toJsonText } from '../../../platform/terminal/json.ts';
+import { renderPlan } from '../../../reports/run/plan.ts';
+import { version } from '../../version.ts';
+import type { Io } from '../../io.ts';
+import { progressOn } from '../../output.ts';
+import { exitOf, keepReport, tellFiles, writeReports } from './places.ts';
+import { printRun } from './output.ts';
+import type { RunOptions } from './options.ts';
+import { askTarget, type Permitted } from './permission.ts';
+import { chooseRun, chooseSite } from './deployment.ts';
+import { toScenario } from './scenario-files.ts';
+
+/** Runs the scenarios of `files` and renders what came out. */
+export async function run(
+  files: readonly string[],
+  options: RunOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const site = await chooseSite(options, io);
+  const { driver, password, target } = site;
+  const { scenarios: sources, ...chosen } = chooseRun(files, options, site);
+  const resourceUrl = resourceOf(options, io);
+  const request = {
+    ...chosen,
+    scenarios: sources.map(({ scenario }) => scenario),
+    controls: options.controls,
+    failFast: options.failFast === true,
+    resourceUrl,
+    live: site.means,
+    tool: version(),
+  };
+  const plan = await planScenarios(request);
+  if (chosen.played !== undefined) requireSamePlan(options.plan ?? '', chosen.played, plan);
+  const permitted = await askTarget(site, request.scenarios, plan, options, io);
+  if (options.dryRun === true) return dryRun(plan, request, target, options, io);
+  await requireCleanJournals(io.env);
+  const runId = newRunId(new Date());
+  const folder = makeRunFolder(options.out, runId);
+  writeRunFile(folder, 'plan.json', planFileText(plan, request.columns, sources));
+  keepPermission(folder, permitted);
+  tellBegin(runId, plan, io);
+  const progress = progressOn(io);
+  const letExit = io.holdExit();
+  const context = {
+    driver,
+    target,
+    runId,
+    folder,
+    env: io.env,
+    secrets: { password, resourceUrl: secretOf(resourceUrl) },
+    signal: io.signal,
+    deadlineMs: options.deadline,
+    ...(permitted === undefined || target === undefined
+      ? {}
+      : { permittedMs: () => permittedMs(target) }),
+    ...tellingOn(progress, io, sources.length > 1),
+  };
+  try {
+    const ran = await runScenarios(request, plan, context);
+    progress.clear();
+    const { report, lost } = keepReport(folder, ran);
+    await printRun({ folder, report }, options.output, io);
+    const unwritten = [...lost, ...writeReports({ folder, report }, options)];
+    tellFiles(folder, unwritten, io);
+    if (options.shrink === true) await shrink(report, { request, context, sources }, io);
+    return exitOf(report, unwritten);
+  } finally {
+    letExit();
+  }
+}
+
+async function dryRun(
+  plan: RunPlan,
+  request: RunRequest,
+  target: Target | undefined,
+  { output }: RunOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const found = target === undefined ? [] : await rehearse(request, target, io.env, io.signal);
+  const workerStarted =
+    target !== undefined &&
+    request.scenarios.some(
+      ({ name, worker }) =>
+        worker !== undefined && plan.cells.some(({ scenario }) => scenario === name),
+    );
+  for (const line of found) io.err(`fencepost: ${line}\n`);
+  await io.out(output === 'json' ? `${toJsonText(plan)}\n` : renderPlan(plan, workerStarted));
+  return exitCodes.ok;
+}
+
+/** Who allowed what, and what was overridden, stays with the run. */
+function keepPermission(folder: string, permitted: Permitted | undefined): void {
+  if (permitted === undefined) return;
+  writeRunFile(folder, 'permission.json', `${toJsonText({ schemaVersion: 1, ...permitted })}\n`);
+}
+
+function tellingOn(
+  progress: ReturnType<typeof progressOn>,
+  io: Io,
+  several: boolean,
+): Pick<RunContext, 'onProgress' | 'onNote'> {
+  return {
+    onProgress: (step) => {
+      tell(step, nameOf(step, several), progress, io);
+    },
+    onNote: (note) => {
+      progress.clear();
+      io.err(`fencepost: ${note}\n`);
+    },
+  };
+}
+
+function secretOf(url: string | undefined): Secret | undefined {
+  return url === undefined ? undefined : new Secret(url);
+}
+
+/** Tells the fewest steps that still violate, and keeps them as a scenario file. */
+async function shrink(
+  report: RunReport,
+  what: Pick<Shrinking, 'request' | 'context' | 'sources'>,
+  io: Io,
+): Promise<void> {
+  const onTry = (steps: number, fails: boolean): void => {
+    io.err(`fencepost: ${steps} steps ${fails ? 'still violate' : 'do not'}\n`);
+  };
+  const shrunk = await shrinkFailing(report, { ...what, parse: toScenario, onTry });
+  if (shrunk === undefined) {
+    io.err('fencepost: nothing to shrink: no invariant was violated\n');
+    return;
+  }
+  const file = join(what.context.folder, 'shrunk.yaml');
+  writeRunFile(what.context.folder, 'shrunk.yaml', shrunk.text);
+  const { violated, steps, stepsBefore, column, seed } = shrunk;
+  io.err(`fencepost: ${steps} of ${stepsBefore} steps violate ${violated.join(', ')}\n`);
+  io.err(`fencepost: run ${file} on ${column} with --seed ${seed}\n`);
+}
+
+function resourceOf(options: RunOptions, io: Io): string | undefined {
+  const url = options.resource ?? io.env['FENCEPOST_RESOURCE'];
+  if (url === undefined || url === '') return undefined;
+  checkResourceUrl(url);
+  return url;
+}
+
+/** Before anything is run, what will not be. */
+function tellBegin(runId: string, { seed, notApplicable }: RunPlan, io: Io): void {
+  io.err(`fencepost: run ${runId}, seed ${seed}\n`);
+  for (const { scenario, column, reason } of notApplicable) {
+    io.err(`fencepost: not run: ${scenario} on ${column}: ${reason}\n`);
+  }
+}
+
+/** Of several scenarios each line says which. */
+function nameOf({ scenario, column, arm }: Progress, several: boolean): string {
+  const cell = several ? `${scenario} on ${column}` : column;
+  return arm === 'main' ? cell : `${cell}, control ${arm}`;
+}
+
+function tell(
+  { done, total, step }: Progress,
+  name: string,
+  line: ReturnType<typeof progressOn>,
+  io: Io,
+): void {
+  // What is cut short is not played: the steps that are left are only struck off.
+  if (io.signal.aborted) return;
+  if (done < total) {
+    line.show(`${name}  ${done}/${total}  ${step.text}`);
+    return;
+  }
+  line.clear();
+  const reached =
+    step.status === 'not-reached' ? 'ended early' : `${((step.atMs ?? 0) / 1000).toFixed(1)} s`;
+  io.err(`fencepost: ${name}  ${done}/${total}  ${reached}\n`);
+}

@@ -1,0 +1,119 @@
+/**
+ * Scenario files as they are named on the command line: single files, folders of them, or the names
+ * of those that come with this program.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { ScenarioSource } from '../../../chaos/store/plan-file.ts';
+import { parseScenario } from '../../../chaos/scenario/schema.ts';
+import { checkers } from '../../../history/invariants/registry.ts';
+import { systemReason, UsageError } from '../../../domain/errors.ts';
+import { globMatcher } from '../../../domain/glob.ts';
+import { nearestName } from '../../../domain/nearest.ts';
+import type { Scenario } from '../../../domain/run/scenario.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { readTextSync, writtenByHand } from '../../../platform/files/bounded-text.ts';
+import { shellQuote } from '../../../platform/terminal/escape.ts';
+
+/** The scenarios that come with this program. */
+export const shippedScenarios = fileURLToPath(new URL('../../../../scenarios', import.meta.url));
+
+/**
+ * Reads the scenarios, those of a folder in the order of their file names.
+ * @param filter glob over scenario names; undefined: all
+ * @throws {UsageError} `no-scenario`, or as the scenario's own mistakes
+ */
+export function readScenarios(
+  paths: readonly string[],
+  filter: string | undefined,
+): readonly ScenarioSource[] {
+  const files = paths.flatMap(filesOf);
+  const scenarios = files.map(readScenario);
+  requireOwnNames(scenarios, files);
+  if (filter === undefined) return scenarios;
+  const wanted = globMatcher([stringToText(filter)]);
+  const chosen = scenarios.filter(({ scenario: { name } }) => wanted(stringToText(name)));
+  if (chosen.length > 0) return chosen;
+  const names = scenarios.map(({ scenario: { name } }) => name).join(', ');
+  throw new UsageError(`no scenario's name matches --filter "${filter}"`, {
+    code: 'no-scenario',
+    hint: `given are ${names}`,
+    definite: true,
+  });
+}
+
+/** What a run keeps of a scenario is under its name. */
+function requireOwnNames(scenarios: readonly ScenarioSource[], files: readonly string[]): void {
+  const byName = new Map<string, string>();
+  scenarios.forEach(({ scenario: { name } }, at) => {
+    const file = files[at] ?? '';
+    const other = byName.get(name);
+    byName.set(name, file);
+    if (other === undefined) return;
+    throw new UsageError(`"${other}" and "${file}" both have the scenario name "${name}"`, {
+      code: 'same-name',
+      hint: 'give one of them another name; to play one several times there is --repeat',
+      definite: true,
+    });
+  });
+}
+
+function filesOf(path: string): readonly string[] {
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found === undefined) return [shippedFile(path) ?? path];
+  if (!found.isDirectory()) return [path];
+  const files = readdirSync(path)
+    .filter((name) => /\.ya?ml$/.test(name))
+    .sort()
+    .map((name) => join(path, name));
+  if (files.length > 0) return files;
+  throw new UsageError(`there is no scenario in the folder "${path}"`, {
+    code: 'no-scenario',
+    hint: 'scenarios are .yaml files; those of folders inside are not looked for',
+    definite: true,
+  });
+}
+
+/** `NAME` and `scenarios/NAME.yaml` are there in every folder, unless it has such a file itself. */
+function shippedFile(path: string): string | undefined {
+  if (!['.', 'scenarios'].includes(dirname(path))) return undefined;
+  const file = join(shippedScenarios, `${basename(path, '.yaml')}.yaml`);
+  return existsSync(file) ? file : undefined;
+}
+
+function readScenario(file: string): ScenarioSource {
+  if (basename(file) === 'plan.json') {
+    throw new UsageError(`"${file}" is the plan of a run, and no scenario`, {
+      code: 'no-scenario',
+      hint: `to play it again: fencepost run --plan ${shellQuote(file)}`,
+      definite: true,
+    });
+  }
+  let text: string;
+  try {
+    text = readTextSync(file, writtenByHand);
+  } catch (cause) {
+    throw new UsageError(`cannot read the scenario "${file}": ${systemReason(cause)}`, {
+      code: 'no-scenario',
+      hint: `${nearShipped(file)}give the path of a YAML file, or the name of a scenario that \`fencepost run --list\` lists`,
+      cause,
+      definite: true,
+    });
+  }
+  return { text, scenario: toScenario(text, file) };
+}
+
+function nearShipped(file: string): string {
+  const names = readdirSync(shippedScenarios)
+    .filter((name) => name.endsWith('.yaml'))
+    .map((name) => basename(name, '.yaml'));
+  const near = nearestName(basename(file, '.yaml'), names);
+  return near === undefined ? '' : `did you mean "${near}"?\n`;
+}
+
+/** Parses a scenario with every invariant that there is. @throws {InputFileError} with all mistakes */
+export function toScenario(text: string, file: string): Scenario {
+  const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
+  return parseScenario(text, file, known);
+}

@@ -1,0 +1,10 @@
+/** `run --worker-schema`: what a worker of one's own says and hears. Touches no server. */
+import { workerJsonSchema } from '../../../chaos/workers/worker-lines.ts';
+import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
+import { toJsonText } from '../../../platform/terminal/json.ts';
+import type { Io } from '../../io.ts';
+
+export async function printWorkerSchema(io: Io): Promise<ExitCode> {
+  await io.out(`${toJsonText(workerJsonSchema())}\n`);
+  return exitCodes.ok;
+}

@@ -1,0 +1,205 @@
+/** The work of `show`: read the lock, watch its lease, read its latest fences, render. */
+import type { Backend } from '../../../locks/backend.ts';
+import { exitCodes, FencepostError, LockChanged, type ExitCode } from '../../../domain/errors.ts';
+import type { FenceRecord } from '../../../domain/lock/fence.ts';
+import { partial, unknown, valueOf } from '../../../domain/known.ts';
+import type { RenewalSample } from '../../../domain/lock/lease.ts';
+import { judgeLiveness, sampleBefore } from '../../../domain/lock/liveness.ts';
+import type { LockDetail, LockRef } from '../../../domain/lock/lock.ts';
+import { lockNow } from '../../../domain/lock/lock-now.ts';
+import { fillOwnerLink, type FilledLink, type OwnerLink } from '../../../domain/lock/owner-link.ts';
+import { toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
+import { detailJson, fenceRecordJson } from '../../../reports/locks/json.ts';
+import { serverWarnings } from '../../../reports/locks/list.ts';
+import { lowestSentence } from '../../../locks/recordings/recorded-grants.ts';
+import {
+  showText,
+  type ShownHistory,
+  type ShownLock,
+  type ShownRecording,
+} from '../../../reports/locks/show.ts';
+import { freesItselfIn, soonMs } from '../../../locks/release/guards/owner.ts';
+import { changeSentence } from '../../../locks/watch/change-words.ts';
+import type { Io } from '../../io.ts';
+import { leaseWatch } from '../../lease-watch.ts';
+import { namedLock } from '../../lock-name.ts';
+import { lockRef, type LockRefOptions } from '../../lock-ref.ts';
+import { perhapsMeant } from '../../near-lock.ts';
+import { cleanCommand, planReleaseCommand, releaseCommand } from '../../next-command.ts';
+import { paintFor, telling } from '../../output.ts';
+import { withTarget, type TargetOptions } from '../../target-options.ts';
+import { recordedFrom, recordedSentences } from '../history/recorded.ts';
+
+export interface ShowOptions extends TargetOptions, LockRefOptions {
+  /** Milliseconds, or a word. */
+  readonly observe: number | 'auto' | 'off';
+  /** File of `watch --record`. */
+  readonly recording?: string;
+  readonly output: string;
+}
+
+const shownRecords = 5;
+
+/**
+ * Shows one lock.
+ * @throws {LockChanged} `no-such-lock` when there is nothing of that name
+ * @throws {UsageError} `wrong-type` when the forced layout cannot be this record
+ */
+export async function showLock(word: string, given: ShowOptions, io: Io): Promise<ExitCode> {
+  const { name, options } = await namedLock(word, given, io);
+  return withTarget(options, io, async (backend, { context }) => {
+    const ref = lockRef(name, options);
+    const lock = await telling('reading the lock', io, () => backend.inspect(ref, io.signal));
+    if (lock === undefined) throw await noSuchLock(ref, backend, io);
+    const readAtMs = performance.now();
+    if (options.output === 'name') {
+      await io.out(`${lock.ref.name}\n`);
+      return exitCodes.ok;
+    }
+    const sample = await watchLease(backend, lock, options, io);
+    const recorded = await recordedHold(lock, backend.display, options);
+    const history = await telling('reading its history', io, () =>
+      latestFences(backend, ref, io.signal),
+    );
+    const links = linksOf(lock, context?.ownerLinks ?? []);
+    const now = lockNow(lock, sample, readAtMs, performance.now());
+    const shown = { lock: withHeldFor(now, recorded), sample, history, recorded, links };
+    const other = context?.release === undefined ? {} : ({ passwordOnlyLooks: true } as const);
+    await render(shown, backend, { ...options, ...other }, io);
+    return exitCodes.ok;
+  });
+}
+
+/** The links of the context, for each holder that is known. */
+function linksOf({ holders }: LockDetail, links: readonly OwnerLink[]): readonly FilledLink[] {
+  const known = valueOf(holders) ?? [];
+  return known.flatMap((holder) => links.map((link) => fillOwnerLink(link, holder)));
+}
+
+async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockChanged> {
+  // A replica may not have it yet, and a single node of several may never have it.
+  const { server } = await backend.probe(io.signal);
+  for (const warning of serverWarnings(server)) io.err(`${warning}\n`);
+  const meant = await perhapsMeant(ref.name, backend, io.signal);
+  return new LockChanged(`"${ref.name}": no such lock on ${backend.display}`, {
+    code: 'no-such-lock',
+    hint:
+      meant ??
+      'it was released, it expired, or the name is another; `fencepost ls` lists what is there',
+    definite: true,
+  });
+}
+
+/** What a recording tells of the grant that is there: undefined without one. */
+async function recordedHold(
+  { ref, holders, fence }: LockDetail,
+  target: string,
+  { recording }: ShowOptions,
+): Promise<ShownRecording | undefined> {
+  if (recording === undefined) return undefined;
+  const recorded = await recordedFrom(recording, ref, target);
+  const owners = new Set(valueOf(holders)?.map(({ owner }) => owner));
+  const hold = recorded.lock.holds.findLast(
+    (one) =>
+      owners.has(one.owner) &&
+      one.end === undefined &&
+      (fence.kind !== 'token' || one.fence === fence.token),
+  );
+  const flags = recorded.lock.anomalies.map((one) => changeSentence({ ...one, atMs: 0 }));
+  return {
+    seenAt: hold?.seenAt,
+    lowest: hold?.lowest && { ...hold.lowest, sentence: lowestSentence(hold.lowest) },
+    flags,
+    statements: recordedSentences(recorded),
+  };
+}
+
+/** A recording may know since when a lock is held where its record does not. */
+function withHeldFor(lock: LockDetail, recorded: ShownRecording | undefined): LockDetail {
+  if (lock.heldForMs.kind === 'known' || recorded?.seenAt === undefined) return lock;
+  const heldMs = Math.max(0, Date.now() - Date.parse(recorded.seenAt));
+  return { ...lock, heldForMs: partial(heldMs, `first recorded at ${recorded.seenAt}`) };
+}
+
+async function watchLease(
+  backend: Backend,
+  lock: LockDetail,
+  options: ShowOptions,
+  io: Io,
+): Promise<RenewalSample | undefined> {
+  if (options.observe === 'off' || lock.identity === undefined) return undefined;
+  const { observe } = options;
+  try {
+    return await telling('watching the lease', io, (say, tell) =>
+      backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell)),
+    );
+  } catch (error) {
+    if (!(error instanceof FencepostError) || error.exitCode !== exitCodes.target) throw error;
+    io.err('fencepost: the target failed during the observation; showing the last state read\n');
+    return sampleBefore(error);
+  }
+}
+
+/** The newest few fences. A history that cannot be read is a hole to name, not a reason to show nothing. */
+async function latestFences(
+  backend: Backend,
+  ref: LockRef,
+  signal: AbortSignal,
+): Promise<ShownHistory> {
+  const history = backend.history(ref, signal);
+  const records: FenceRecord[] = [];
+  let total = 0;
+  try {
+    for await (const record of history.records) {
+      total += 1;
+      records.push(record);
+      if (records.length > shownRecords) records.shift();
+    }
+  } catch (error) {
+    if (!(error instanceof FencepostError) || signal.aborted) throw error;
+    return { records, total, complete: unknown(error.message, error.remedy) };
+  }
+  return { records, total, complete: history.completeness() };
+}
+
+/** Where a release would be refused because the lock soon frees itself, waiting is what is told. */
+function nextCommands(
+  lock: LockDetail,
+  sample: RenewalSample | undefined,
+  options: ShowOptions,
+): Pick<ShownLock, 'releaseCommand' | 'cleanCommand' | 'freesItself'> {
+  const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
+  const command = releaseCommand(lock, options, ['--wait-expiry']);
+  return {
+    releaseCommand: planReleaseCommand(lock, options),
+    cleanCommand: lock.leftovers === undefined ? undefined : cleanCommand(lock, options),
+    freesItself:
+      leftMs === undefined || lock.identity === undefined ? undefined : { leftMs, command },
+  };
+}
+
+async function render(
+  seen: Pick<ShownLock, 'lock' | 'sample' | 'history' | 'recorded' | 'links'>,
+  backend: Backend,
+  options: ShowOptions,
+  io: Io,
+): Promise<void> {
+  const { lock, sample, history } = seen;
+  const liveness = lock.identity === undefined ? undefined : judgeLiveness(lock.evidence, sample);
+  if (options.output === 'text') {
+    const shown = { ...seen, liveness, ...nextCommands(lock, sample, options) };
+    const lines = await showText(shown, await paintFor(io), io.columns);
+    await io.out(lines.map((line) => `${line}\n`).join(''));
+    return;
+  }
+  const grants = {
+    complete: history.complete,
+    total: history.total,
+    records: history.records.map(fenceRecordJson),
+  };
+  const detail = detailJson(lock, backend.display, liveness, sample, grants);
+  const links = seen.links.length === 0 ? undefined : seen.links;
+  const document = { ...detail, links, recording: seen.recorded };
+  const form = options.output === 'json' ? toJsonText : toJsonLine;
+  await io.out(`${form(document)}\n`);
+}

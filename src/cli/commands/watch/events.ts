@@ -1,0 +1,77 @@
+/** `watch --events`: lines that applications write, as they come. */
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+import { systemReason, UsageError } from '../../../domain/errors.ts';
+import { LineSplitter } from '../../../domain/line-splitter.ts';
+
+const lookEveryMs = 500;
+
+/**
+ * Hands every line to `take`, also those to come, until `signal` is aborted or stdin (`-`) ends. A file
+ * that was replaced or cut is read from its beginning again.
+ * @throws {UsageError} `unreadable-events`
+ */
+export async function followEvents(
+  file: string,
+  take: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  if (file === '-') {
+    await takeAll(process.stdin, eventLines(), take, signal);
+    return;
+  }
+  let at = { ino: -1n, size: 0 };
+  let splitter = eventLines();
+  while (!signal.aborted) {
+    const { ino, size } = await sizeOf(file);
+    if (ino !== at.ino || size < at.size) [at, splitter] = [{ ino, size: 0 }, eventLines()];
+    if (size > at.size) {
+      // Only what is there now: the end of a line may come later, and is waited for.
+      const stream = createReadStream(file, { start: at.size, end: size - 1 });
+      await takeAll(stream, splitter, take, signal);
+      at = { ino, size };
+    }
+    await delay(lookEveryMs, undefined, { signal, ref: false }).catch(() => undefined);
+  }
+}
+
+async function takeAll(
+  stream: AsyncIterable<Buffer | string>,
+  splitter: LineSplitter,
+  take: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const decoder = new TextDecoder();
+  for await (const bytes of stream) {
+    if (signal.aborted) return;
+    const text = typeof bytes === 'string' ? bytes : decoder.decode(bytes, { stream: true });
+    for (const line of splitter.push(text)) take(line);
+  }
+}
+
+function eventLines(): LineSplitter {
+  return new LineSplitter(
+    undefined,
+    (reason) =>
+      new UsageError(`cannot read the events: ${reason}`, {
+        code: 'unreadable-events',
+        hint: 'one JSON object a line; see `fencepost check --schema`',
+        definite: true,
+      }),
+  );
+}
+
+async function sizeOf(file: string): Promise<{ readonly ino: bigint; readonly size: number }> {
+  try {
+    const { ino, size } = await stat(file, { bigint: true });
+    return { ino, size: Number(size) };
+  } catch (cause) {
+    throw new UsageError(`cannot read the events "${file}": ${systemReason(cause)}`, {
+      code: 'unreadable-events',
+      hint: 'name a file of history events, or - for stdin',
+      cause,
+      definite: true,
+    });
+  }
+}

@@ -1,0 +1,94 @@
+/** `watch --metrics`: the metrics of a watch, and the server that gives them to Prometheus. */
+import { Registry } from 'prom-client';
+import { systemCode } from '../../../domain/errors.ts';
+import { EventMetrics } from '../../../locks/metrics/event-metrics.ts';
+import { LockGroups } from '../../../locks/metrics/lock-groups.ts';
+import { ResourceMetrics } from '../../../locks/metrics/resource-metrics.ts';
+import { serveMetrics, type MetricsPlace } from '../../../locks/metrics/serve-metrics.ts';
+import { WatchMetrics, type ForcedRelease } from '../../../locks/metrics/watch-metrics.ts';
+import { auditLogFile, readChain } from '../../../locks/release/audit-log.ts';
+import { auditRecords } from '../../../locks/release/audit-records.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import type { Io } from '../../io.ts';
+import { followEvents } from './events.ts';
+import type { WatchOptions } from './options.ts';
+import type { WatchSink } from './sink.ts';
+import { readText, writtenByPrograms } from '../../../platform/files/bounded-text.ts';
+
+/** Serves until it is ended. @throws {UsageError} `metrics-address` */
+export async function openMetrics(
+  place: MetricsPlace,
+  options: WatchOptions,
+  io: Io,
+): Promise<WatchSink & { readonly url: string }> {
+  const registry = new Registry();
+  const groups = new LockGroups(options.metricsGroup ?? []);
+  const metrics = new WatchMetrics(registry, {
+    groups,
+    hottest: options.metricsTop,
+    forcedReleases: () => forcedReleases(auditLogFile(io.env)),
+  });
+  const events =
+    options.events === undefined
+      ? undefined
+      : new EventMetrics(registry, groups, options.metricsTop);
+  const end = new AbortController();
+  const resource = await resourceMetrics(registry, groups, options, end.signal);
+  const server = await serveMetrics(place, async () => {
+    await Promise.all([metrics.refresh(performance.now()), resource?.refresh()]);
+    events?.refresh();
+    return registry.metrics();
+  });
+  if (events !== undefined && options.events !== undefined) {
+    const take = (line: string): void => {
+      events.line(line);
+    };
+    followEvents(options.events, take, end.signal).catch((error: unknown) => {
+      const what = error instanceof Error ? error.message : String(error);
+      io.err(`fencepost: ${printable(what)}; no more events are counted\n`);
+    });
+  }
+  return {
+    url: `http://${place.host ?? 'localhost'}:${server.port}/metrics`,
+    take: ({ look, changes, memory }) => {
+      metrics.take(look, changes, memory);
+    },
+    trouble: (backend, reason) => {
+      metrics.reachable(backend.display, reason === undefined);
+    },
+    end: () => {
+      end.abort();
+      return server.close();
+    },
+  };
+}
+
+/** Asked once before the watch begins: a wrong URL or a missing log is told, not counted. */
+async function resourceMetrics(
+  registry: Registry,
+  groups: LockGroups,
+  { resource, connectTimeout }: WatchOptions,
+  signal: AbortSignal,
+): Promise<ResourceMetrics | undefined> {
+  if (resource === undefined) return undefined;
+  const { countStaleRefusals } = await import('../../../chaos/resource/attempt-log.ts');
+  const count = countStaleRefusals(resource, { connectTimeoutMs: connectTimeout, signal });
+  await count();
+  return new ResourceMetrics(registry, groups, count);
+}
+
+const released: ReadonlySet<string> = new Set(['released', 'taken-over-by', 'came-back']);
+
+/** Undefined where nothing was ever released from this machine: that is not the same as 0. */
+async function forcedReleases(file: string): Promise<readonly ForcedRelease[] | undefined> {
+  let text: string;
+  try {
+    text = await readText(file, writtenByPrograms);
+  } catch (error) {
+    if (systemCode(error, '') === 'ENOENT') return undefined;
+    throw error;
+  }
+  return auditRecords(readChain(text).lines).flatMap(({ target, lock, outcome }) =>
+    target !== undefined && released.has(outcome ?? '') ? [{ target, lock }] : [],
+  );
+}

@@ -1,0 +1,139 @@
+/** One lock of the live screen: shown in full, or released under the same guards as by `release`. */
+import { exitCodes, FencepostError, Interrupted } from '../../../domain/errors.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { urlsOfEnvironment } from '../../chosen-targets.ts';
+import { reportError } from '../../exit.ts';
+import { terminalSize } from '../../full-screen.ts';
+import type { Io } from '../../io.ts';
+import { paintFor } from '../../output.ts';
+import { clearTerminal, showPages } from '../../pages.ts';
+import { askKey, askLine } from '../../prompts.ts';
+import { ownerWord } from '../../../reports/locks/words.ts';
+import type { TargetOptions } from '../../target-options.ts';
+import type { ShowOptions } from '../show/run.ts';
+import type { ViewPlace } from './view.ts';
+
+/** The screen has watched the lease already: long enough for what changes from now on. */
+const observeMs = 2000;
+const verifyMs = 10_000;
+
+const goesBack = 'Enter or Esc goes back to the watch: ';
+
+/** `target` is its place among the targets. */
+export async function showOne(lock: LockSnapshot, target: number, place: ViewPlace): Promise<void> {
+  const { showLock } = await import('../show/run.ts');
+  const { io } = place;
+  await until(io, async () => {
+    let text = '';
+    const kept: Io = {
+      ...io,
+      columns: terminalSize().columns,
+      out: (more) => {
+        text += more;
+        return Promise.resolve();
+      },
+    };
+    const options: ShowOptions = {
+      ...sameTarget(target, place),
+      observe: observeMs,
+      output: 'text',
+    };
+    await clearTerminal(io);
+    await showLock(lock.ref.name, options, kept);
+    await showPages(text.trimEnd().split('\n'), goesBack, io);
+  });
+}
+
+/** Bound to the grant that the screen shows; the plan comes first, then reason and name are typed. */
+export async function releaseOne(
+  lock: LockSnapshot,
+  target: number,
+  place: ViewPlace,
+): Promise<void> {
+  const { runRelease } = await import('../release/run.ts');
+  const { io } = place;
+  const expect = lock.identity === undefined ? {} : { expect: lock.identity.expect };
+  await until(io, async () => {
+    await clearTerminal(io);
+    const paint = await paintFor(io);
+    await io.out(
+      `${paint.heading(releaseHeading(lock, target, place))}\nCtrl-C, Esc or an empty name cancels: nothing is deleted then.\n\n`,
+    );
+    let reason: string | undefined;
+    const askReason = async (): Promise<string | undefined> => {
+      reason = (await askLine('Why is it released (recorded; empty for none)? ', io)).trim();
+      return reason === '' ? undefined : reason;
+    };
+    const override: string[] = [];
+    for (;;) {
+      const code = await runRelease(
+        lock.ref.name,
+        {
+          ...sameTarget(target, place),
+          ...expect,
+          ...(reason === undefined ? { askReason } : reason === '' ? {} : { reason }),
+          override,
+          execute: true,
+          observe: 'auto',
+          verify: verifyMs,
+          output: 'text',
+        },
+        io,
+      );
+      if (code !== exitCodes.refused) break;
+      // In production a reason alone may be what was missing.
+      const explained = reason === undefined && (await askReason()) !== undefined;
+      const question = 'Overrule a guard (GUARD=REASON; empty for none)? ';
+      const overruled = (await askLine(question, io)).trim();
+      if (overruled !== '') override.push(overruled);
+      else if (!explained) break;
+    }
+    await askKey(`\n${goesBack}`, io);
+  });
+}
+
+function releaseHeading(lock: LockSnapshot, target: number, place: ViewPlace): string {
+  const [name = '', url = ''] = [place.names[target], place.backends[target]?.display];
+  const where = name === url ? url : `${name} (${url})`;
+  return `release ${lock.ref.name} on ${where}, owner ${ownerWord(lock, false)}`;
+}
+
+/** Runs it; tells its error, and waits until the person has read it. */
+async function until(io: Io, work: () => Promise<void>): Promise<void> {
+  try {
+    await work();
+  } catch (error) {
+    // Whoever cancels wants to go back, and the end of the program is told by itself.
+    if (io.signal.aborted || error instanceof Interrupted) return;
+    if (!(error instanceof FencepostError)) throw error;
+    reportError(error, io);
+    await askKey(`\n${goesBack}`, io).catch(ignoreInterrupted);
+  }
+}
+
+/** Ctrl-C or the end of input goes back as well. */
+function ignoreInterrupted(error: unknown): void {
+  if (!(error instanceof Interrupted)) throw error;
+}
+
+function sameTarget(target: number, { options, io }: ViewPlace): TargetOptions {
+  return {
+    ownName: true,
+    ...(options.config === undefined ? {} : { config: options.config }),
+    ...(options.conventions === undefined ? {} : { conventions: options.conventions }),
+    ...(options.passwordFile === undefined ? {} : { passwordFile: options.passwordFile }),
+    ...(options.askPassword === undefined ? {} : { askPassword: options.askPassword }),
+    connectTimeout: options.connectTimeout,
+    timeout: options.timeout,
+    ...oneTarget(options, target, io),
+  };
+}
+
+/** The one of several targets, named in the same way. */
+function oneTarget(options: TargetOptions, at: number, io: Io): Partial<TargetOptions> {
+  const { context, target } = options;
+  if (context?.[at] !== undefined) return { context: [context[at]] };
+  const url = (target ?? urlsOfEnvironment(io))?.[at];
+  // None named: the current context, which is the only one.
+  return url === undefined ? {} : { target: [url] };
+}

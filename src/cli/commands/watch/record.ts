@@ -1,0 +1,53 @@
+/** `watch --record`: the recording that the looks go to, and what it tells of the time before. */
+import type { Backend } from '../../../locks/backend.ts';
+import { knownFences } from '../../../locks/recordings/known-fences.ts';
+import { readRecording } from '../../../locks/recordings/read-recording.ts';
+import { Recorder } from '../../../locks/recordings/recorder.ts';
+import { nothingSeen, type Memory } from '../../../locks/watch/observation.ts';
+import type { Io } from '../../io.ts';
+import { version } from '../../version.ts';
+import type { WatchOptions } from './options.ts';
+import type { WatchSink } from './sink.ts';
+
+/** Begins to record. @throws {UsageError} `not-a-recording`, `unwritable-recording` */
+export async function openRecording(
+  file: string,
+  pattern: string | undefined,
+  { every }: WatchOptions,
+  io: Io,
+  backends: readonly Backend[],
+): Promise<WatchSink> {
+  const facts = {
+    tool: `fencepost ${version()}`,
+    targets: backends.map(({ display }) => display),
+    ...(pattern === undefined ? {} : { pattern }),
+    everyMs: every,
+  };
+  const recorder = await Recorder.open(file, facts, {
+    onProblem: (problem) => {
+      const what = problem === undefined ? 'is written again' : `cannot be written: ${problem}`;
+      io.err(`fencepost: the recording ${what}\n`);
+    },
+  });
+  return {
+    take: ({ look, changes }) => {
+      recorder.add(changes, look.at);
+    },
+    end: () => recorder.close(),
+  };
+}
+
+/** The last tokens recorded: what was put back while nobody looked shows at the first look. */
+export async function rememberedFrom(
+  file: string,
+  backends: readonly Backend[],
+): Promise<ReadonlyMap<Backend, Memory>> {
+  const recording = await readRecording(file, () => true);
+  const now = { monotonicMs: performance.now(), wallMs: Date.now() };
+  return new Map(
+    backends.map((backend) => {
+      const gone = knownFences(recording, backend.display, now);
+      return [backend, { ...nothingSeen, gone }];
+    }),
+  );
+}

@@ -1,0 +1,138 @@
+/** The work of `watch`: opens the targets, follows their locks, and hands each look to whoever shows it. */
+import { setMaxListeners } from 'node:events';
+import type { Backend, LockQuery } from '../../../locks/backend.ts';
+import { loadConventions } from '../../config/conventions-file.ts';
+import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
+import { parseText } from '../../../domain/text.ts';
+import { watchLocks, type WatchOneOptions } from '../../../locks/watch/watch-locks.ts';
+import type { Io } from '../../io.ts';
+import { openEach } from '../../target-options.ts';
+import { lineView } from './lines.ts';
+import type { WatchOptions } from './options.ts';
+import { openSinks, type WatchSinks } from './sinks.ts';
+import type { ViewPlace, WatchView } from './view.ts';
+
+/**
+ * Watches until the signal, the end of `--for`, or what ends the view.
+ * @throws {FencepostError} when a target cannot be listed at first
+ */
+export async function runWatch(
+  pattern: string | undefined,
+  options: WatchOptions,
+  io: Io,
+): Promise<ExitCode> {
+  const form = formOf(options, io);
+  if (options.convention !== undefined) {
+    const { checkConventionNames } = await import('../../config/catalogue.ts');
+    checkConventionNames(options.convention, await loadConventions(options.conventions, io.env));
+  }
+  const { backends, names } = await opened(options, io);
+  const end = new AbortController();
+  // Every request under way listens to it: more than ten are no leak.
+  setMaxListeners(0, end.signal);
+  const stop = (): void => {
+    end.abort('done');
+  };
+  let sinks: WatchSinks | undefined;
+  const timer = options.for === undefined ? undefined : setTimeout(stop, options.for);
+  io.signal.addEventListener('abort', stop);
+  try {
+    sinks = await openSinks(pattern, options, io, backends);
+    const view = await openView(form, { options, io, backends, names, stop });
+    await showAll(view, {
+      sinks,
+      backends,
+      query: queryOf(pattern, options),
+      options,
+      signal: end.signal,
+    });
+  } catch (error) {
+    // Ended as asked; a signal to the process is told as such.
+    if (!end.signal.aborted || io.signal.aborted) throw error;
+  } finally {
+    clearTimeout(timer);
+    io.signal.removeEventListener('abort', stop);
+    stop();
+    await sinks?.end();
+    await Promise.allSettled(backends.map((backend) => backend.close()));
+  }
+  return exitCodes.ok;
+}
+
+async function opened(
+  options: WatchOptions,
+  io: Io,
+): Promise<Pick<ViewPlace, 'backends' | 'names'>> {
+  const targets = (await openEach(options, io)).map((one) => {
+    if ('failure' in one) throw one.failure;
+    return one;
+  });
+  return {
+    backends: targets.map(({ backend }) => backend),
+    names: targets.map(({ backend, context }) => context?.name ?? backend.display),
+  };
+}
+
+type Form = NonNullable<WatchOptions['output']>;
+
+function formOf({ output }: WatchOptions, io: Io): Form {
+  const canDraw = io.outIsTerminal && io.inIsTerminal && io.env['TERM'] !== 'dumb';
+  if (output !== 'screen') return output ?? (canDraw ? 'screen' : 'jsonl');
+  if (canDraw) return output;
+  throw new UsageError('there is no terminal for a screen', {
+    code: 'no-terminal',
+    hint: 'use -o text or -o jsonl',
+    definite: true,
+  });
+}
+
+async function openView(form: Form, place: ViewPlace): Promise<WatchView> {
+  if (form !== 'screen') return lineView(form, place);
+  const { screenView } = await import('./screen.ts');
+  return screenView(place);
+}
+
+interface Work {
+  readonly sinks: WatchSinks;
+  readonly backends: readonly Backend[];
+  readonly query: LockQuery;
+  readonly options: WatchOptions;
+  readonly signal: AbortSignal;
+}
+
+async function showAll(view: WatchView, work: Work): Promise<void> {
+  const { sinks, backends, query, options, signal } = work;
+  const follow = (backend: Backend): WatchOneOptions => ({
+    query,
+    remembered: sinks.remembered(backend),
+    everyMs: options.every,
+    limit: options.limit,
+    ...(options.rate === undefined ? {} : { rereadsPerSecond: options.rate }),
+    visible: () => view.visible?.(backend) ?? [],
+    onTrouble: (reason) => {
+      sinks.trouble(backend, reason);
+      view.trouble(backend, reason);
+    },
+    onLimit: () => {
+      view.limited(backend);
+    },
+  });
+  try {
+    for await (const step of watchLocks(backends, follow, signal)) {
+      sinks.take(step);
+      await view.take(step);
+    }
+  } finally {
+    await view.end();
+  }
+}
+
+function queryOf(pattern: string | undefined, options: WatchOptions): LockQuery {
+  return {
+    pattern: pattern === undefined ? undefined : parseText(pattern),
+    ...(options.pattern === undefined ? {} : { lockPatterns: options.pattern }),
+    all: options.all ?? false,
+    conventions: options.convention,
+    ratePerSecond: options.rate,
+  };
+}

@@ -1,0 +1,246 @@
+/** `watch` as a live screen: what its keys do, and when it is drawn. */
+import { countWord } from '../../../domain/amount.ts';
+import type { Backend } from '../../../locks/backend.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import {
+  arranged,
+  isSame,
+  LiveLocks,
+  sortOrders,
+  type LiveLock,
+  type SortOrder,
+} from '../../../locks/watch/live-locks.ts';
+import { liveFrame, lockLines } from '../../../locks/watch/live-frame.ts';
+import type { Watched } from '../../../locks/watch/watch-locks.ts';
+import { openFullScreen, type FullScreen, type Key } from '../../full-screen.ts';
+import { paintFor } from '../../output.ts';
+import type { Paint } from '../../../platform/terminal/paint.ts';
+import { releaseOne, showOne } from './one.ts';
+import type { ViewPlace, WatchView } from './view.ts';
+
+/** Frames are at least this far apart, and never further than that. */
+const framesMs = { least: 250, most: 1000 } as const;
+
+export async function screenView(place: ViewPlace): Promise<WatchView> {
+  return new ScreenView(place, await paintFor(place.io));
+}
+
+class ScreenView implements WatchView {
+  readonly #place: ViewPlace;
+  readonly #paint: Paint;
+  readonly #live: LiveLocks;
+  readonly #screen: FullScreen;
+  readonly #ticker: NodeJS.Timeout;
+  readonly #troubles = new Map<number, string>();
+  readonly #limited = new Set<number>();
+  #locks: readonly LiveLock[] = [];
+  #selected: LiveLock | undefined;
+  #from = 0;
+  #order: SortOrder = 'attention';
+  #filter = '';
+  #typing = false;
+  #help = false;
+  #busy = false;
+  #drawnMs = 0;
+  #soon: NodeJS.Timeout | undefined;
+
+  constructor(place: ViewPlace, paint: Paint) {
+    this.#place = place;
+    this.#paint = paint;
+    this.#live = new LiveLocks(place.backends.length);
+    this.#screen = openFullScreen(place.io, {
+      key: (key) => {
+        this.#press(key);
+      },
+      redraw: () => {
+        setImmediate(() => {
+          this.#draw();
+        });
+      },
+    });
+    this.#ticker = setInterval(() => {
+      this.#draw();
+    }, framesMs.most);
+  }
+
+  take({ backend, changes, memory }: Watched): Promise<void> {
+    this.#live.take(this.#place.backends.indexOf(backend), memory, changes);
+    const waitMs = this.#drawnMs + framesMs.least - performance.now();
+    this.#soon ??= setTimeout(
+      () => {
+        this.#draw();
+      },
+      Math.max(0, waitMs),
+    );
+    return Promise.resolve();
+  }
+
+  trouble(backend: Backend, reason: string | undefined): void {
+    const at = this.#place.backends.indexOf(backend);
+    if (reason === undefined) this.#troubles.delete(at);
+    else this.#troubles.set(at, reason);
+    this.#draw();
+  }
+
+  limited(backend: Backend): void {
+    this.#limited.add(this.#place.backends.indexOf(backend));
+  }
+
+  *visible(backend: Backend): Iterable<string> {
+    const target = this.#place.backends.indexOf(backend);
+    for (const lock of this.#page()) if (lock.target === target) yield lock.key;
+  }
+
+  end(): Promise<void> {
+    clearInterval(this.#ticker);
+    clearTimeout(this.#soon);
+    this.#screen.close();
+    return Promise.resolve();
+  }
+
+  #page(): readonly LiveLock[] {
+    return this.#locks.slice(this.#from, this.#from + this.#lines());
+  }
+
+  /** Locks that the screen has lines for. */
+  #lines(): number {
+    return lockLines(this.#screen.size().rows, this.#live.events.length);
+  }
+
+  #draw(): void {
+    clearTimeout(this.#soon);
+    this.#soon = undefined;
+    if (this.#busy) return;
+    this.#drawnMs = performance.now();
+    this.#arrange();
+    const { columns, rows } = this.#screen.size();
+    const { names, options } = this.#place;
+    const lines = liveFrame({
+      columns,
+      rows,
+      paint: this.#paint,
+      targets: names,
+      troubles: this.#troubles,
+      notes:
+        this.#limited.size === 0
+          ? []
+          : [`only ${countWord(options.limit)} locks are followed (--limit)`],
+      locks: this.#locks,
+      total: this.#live.begun ? this.#live.count : undefined,
+      events: this.#live.events,
+      order: this.#order,
+      filter: this.#filter,
+      typing: this.#typing,
+      help: this.#help,
+      selected: this.#selected,
+      from: this.#from,
+      nowMs: this.#drawnMs,
+    });
+    this.#screen.draw(lines);
+  }
+
+  /** Puts the locks in order; the selection stays on its lock while that is there. */
+  #arrange(): void {
+    this.#locks = arranged(this.#live.all(), {
+      order: this.#order,
+      filter: this.#filter,
+      nowMs: this.#drawnMs,
+    });
+    const at = this.#locks.findIndex((lock) => isSame(this.#selected, lock));
+    this.#select(at === -1 ? 0 : at, at === -1);
+  }
+
+  /** `quiet`: nobody chose it. */
+  #select(at: number, quiet = false): void {
+    const last = this.#locks.length - 1;
+    const index = Math.max(0, Math.min(last, at));
+    const lines = this.#lines();
+    this.#selected = this.#locks[index];
+    const lowest = Math.max(0, index - lines + 1);
+    this.#from = quiet ? 0 : Math.min(Math.max(this.#from, lowest), index);
+  }
+
+  #press(key: Key): void {
+    if (this.#busy) return;
+    if (this.#typing) this.#type(key);
+    else if (typeof key === 'string') this.#move(key);
+    else this.#command(key.char);
+    this.#draw();
+  }
+
+  #type(key: Key): void {
+    if (typeof key !== 'string') this.#filter += key.char;
+    else if (key === 'backspace') this.#filter = this.#filter.replace(/.$/u, '');
+    else if (key === 'enter') this.#typing = false;
+    else if (key === 'escape') [this.#typing, this.#filter] = [false, ''];
+  }
+
+  #move(key: Exclude<Key, object>): void {
+    const at = this.#locks.findIndex((lock) => isSame(this.#selected, lock));
+    const page = this.#lines();
+    const to: Partial<Record<typeof key, number>> = {
+      up: at - 1,
+      down: at + 1,
+      'page-up': at - page,
+      'page-down': at + page,
+      home: 0,
+      end: this.#locks.length - 1,
+    };
+    const next = to[key];
+    if (next !== undefined) this.#select(next);
+    else if (key === 'enter') this.#open(showOne);
+    else if (key === 'escape') [this.#help, this.#filter] = [false, ''];
+  }
+
+  #command(char: string): void {
+    switch (char) {
+      case 'q':
+        this.#place.stop();
+        break;
+      case 'j':
+        this.#move('down');
+        break;
+      case 'k':
+        this.#move('up');
+        break;
+      case 'g':
+        this.#move('home');
+        break;
+      case 'G':
+        this.#move('end');
+        break;
+      case 's':
+        this.#order =
+          sortOrders[(sortOrders.indexOf(this.#order) + 1) % sortOrders.length] ?? 'name';
+        break;
+      case '/':
+        this.#typing = true;
+        break;
+      case '?':
+        this.#help = !this.#help;
+        break;
+      case 'r':
+        this.#open(releaseOne);
+        break;
+      default:
+    }
+  }
+
+  /** Leaves the screen for one lock, and comes back. Looking goes on meanwhile. */
+  #open(work: typeof showOne): void {
+    const lock = this.#selected;
+    if (lock === undefined) return;
+    const { io, stop } = this.#place;
+    this.#busy = true;
+    this.#screen
+      .away(() => work(lock.track.snapshot, lock.target, this.#place))
+      .catch((error: unknown) => {
+        io.err(`fencepost: ${printable(String(error))}\n`);
+        stop();
+      })
+      .finally(() => {
+        this.#busy = false;
+        this.#draw();
+      });
+  }
+}

@@ -1,0 +1,60 @@
+/** Where the looks of `watch` go besides its view: a recording, and metrics. */
+import type { Backend } from '../../../locks/backend.ts';
+import { UsageError } from '../../../domain/errors.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
+import { nothingSeen, type Memory } from '../../../locks/watch/observation.ts';
+import type { Io } from '../../io.ts';
+import type { WatchOptions } from './options.ts';
+import type { WatchSink } from './sink.ts';
+
+export interface WatchSinks extends WatchSink {
+  trouble(backend: Backend, reason: string | undefined): void;
+  /** What is known of a target before the first look. */
+  remembered(backend: Backend): Memory;
+}
+
+/**
+ * Opens what the options ask for, and nothing else. The caller ends it.
+ * @throws {UsageError} a recording that cannot be written, an address that cannot be had
+ */
+export async function openSinks(
+  pattern: string | undefined,
+  options: WatchOptions,
+  io: Io,
+  backends: readonly Backend[],
+): Promise<WatchSinks> {
+  const counted = ['events', 'resource'] as const;
+  const without = counted.find((name) => options[name] !== undefined);
+  if (without !== undefined && options.metrics === undefined) {
+    throw new UsageError(`--${without} counts events for --metrics, which was not given`, {
+      code: `${without}-without-metrics`,
+      hint: 'add --metrics :9464',
+      definite: true,
+    });
+  }
+  const sinks: WatchSink[] = [];
+  let memories: ReadonlyMap<Backend, Memory> = new Map();
+  if (options.record !== undefined) {
+    const { openRecording, rememberedFrom } = await import('./record.ts');
+    sinks.push(await openRecording(options.record, pattern, options, io, backends));
+    memories = await rememberedFrom(options.record, backends);
+  }
+  if (options.metrics !== undefined) {
+    const { openMetrics } = await import('./metrics.ts');
+    const metrics = await openMetrics(options.metrics, options, io);
+    io.err(`metrics at ${printable(metrics.url)}\n`);
+    sinks.push(metrics);
+  }
+  return {
+    take: (step) => {
+      for (const sink of sinks) sink.take(step);
+    },
+    trouble: (backend, reason) => {
+      for (const sink of sinks) sink.trouble?.(backend, reason);
+    },
+    remembered: (backend) => memories.get(backend) ?? nothingSeen,
+    end: async () => {
+      await Promise.all(sinks.map((sink) => sink.end()));
+    },
+  };
+}

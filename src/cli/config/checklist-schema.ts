@@ -1,0 +1,131 @@
+/**
+ * The form of `fencepost.checklist.yaml`. Text in, checklist out, or one error that tells everything
+ * wrong with its line and column.
+ */
+import { z } from 'zod';
+import type { CheckDescription } from '../../domain/audit/audit-report.ts';
+import {
+  pointIds,
+  type Answer,
+  type Checklist,
+  type PointId,
+  type PointSources,
+} from '../../domain/audit/checklist.ts';
+import { dayStartMs } from '../../domain/day.ts';
+import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
+import {
+  readYaml,
+  throwProblems,
+  type FileKind,
+  type Path,
+  type Problem,
+} from '../../platform/files/yaml-source.ts';
+
+const checklistFile: FileKind = { code: 'bad-checklist', consequence: 'nothing was judged' };
+const usualMaxAgeMs = 7 * 86_400_000;
+
+const dayShape = z.string().refine((day) => dayStartMs(day) !== undefined, {
+  error: 'write a day as 2027-01-31',
+});
+
+const answerShape = z.strictObject({
+  who: z.string().min(2).max(200),
+  when: dayShape,
+  expires: dayShape,
+  text: z.string().min(3).max(5000),
+  link: z.url().optional(),
+  satisfied: z.boolean().optional(),
+});
+
+const pointShape = z.strictObject({
+  checks: z.array(z.string()).max(100).optional(),
+  scenarios: z.array(z.string().min(1)).max(100).optional(),
+  maxAge: durationShape.optional(),
+  answer: answerShape.optional(),
+});
+
+const fileShape = z.strictObject({
+  version: z.literal(1),
+  service: z.string().min(1).max(200),
+  maxAge: durationShape.optional(),
+  points: z.record(z.string(), z.unknown()),
+});
+
+/**
+ * Parses and validates the text of a checklist.
+ * @param checks that may be named @param nowMs the present, since the epoch
+ * @throws {InputFileError} with every error found, each with line and column
+ */
+export function parseChecklist(
+  text: string,
+  file: string,
+  checks: readonly CheckDescription[],
+  nowMs: number,
+): Checklist {
+  const source = readYaml(text, file, checklistFile);
+  const problems: Problem[] = [];
+  const parsed = checkShape(fileShape, source.value, [], problems);
+  const points = new Map<PointId, PointSources>();
+  for (const [name, value] of Object.entries(parsed?.points ?? {})) {
+    const path = ['points', name];
+    const id = pointIds.find((one) => one === name);
+    if (id === undefined) {
+      problems.push({ path, atKey: true, ...unknownWord(name, pointIds, 'there is no point') });
+      continue;
+    }
+    const point = checkShape(pointShape, value, path, problems);
+    if (point === undefined) continue;
+    checkIds(point.checks ?? [], checks, path, problems);
+    checkDays(point.answer, path, nowMs, problems);
+    points.set(id, toSources(point, parsed?.maxAge ?? usualMaxAgeMs));
+  }
+  throwProblems(problems, source, checklistFile);
+  return { file, service: parsed?.service ?? '', points };
+}
+
+function toSources(
+  { checks = [], scenarios = [], maxAge, answer }: z.output<typeof pointShape>,
+  maxAgeMs: number,
+): PointSources {
+  return {
+    checks,
+    scenarios,
+    maxAgeMs: maxAge ?? maxAgeMs,
+    answer: answer === undefined ? undefined : toAnswer(answer),
+  };
+}
+
+function toAnswer({ link, satisfied, ...answer }: z.output<typeof answerShape>): Answer {
+  return { ...answer, link, satisfied: satisfied ?? true };
+}
+
+function checkIds(
+  named: readonly string[],
+  checks: readonly CheckDescription[],
+  base: Path,
+  problems: Problem[],
+): void {
+  const ids = checks.map(({ id }) => id);
+  for (const [at, id] of named.entries()) {
+    if (ids.includes(id)) continue;
+    problems.push({ path: [...base, 'checks', at], ...unknownWord(id, ids, 'there is no check') });
+  }
+}
+
+function checkDays(
+  answer: z.output<typeof answerShape> | undefined,
+  base: Path,
+  nowMs: number,
+  problems: Problem[],
+): void {
+  if (answer === undefined) return;
+  const { when, expires } = answer;
+  if ((dayStartMs(when) ?? 0) > nowMs) {
+    const path = [...base, 'answer', 'when'];
+    problems.push({ path, message: `"${when}" has not come yet`, hint: 'the day it was signed' });
+  }
+  if (expires <= when) {
+    const path = [...base, 'answer', 'expires'];
+    problems.push({ path, message: `"${expires}" is not after "${when}", when it was signed` });
+  }
+}

@@ -1,0 +1,101 @@
+/** Finds the config file and gives the contexts that were named. */
+import { stat } from 'node:fs/promises';
+import type { OwnConventions } from '../../locks/conventions/convention-set.ts';
+import { UsageError } from '../../domain/errors.ts';
+import { globMatcher } from '../../domain/glob.ts';
+import { nearestName } from '../../domain/nearest.ts';
+import { stringToText } from '../../domain/text.ts';
+import type { Context, Contexts } from './contexts-schema.ts';
+import { placeOf, readUserFile, usualPlace, type Environment, type UserFile } from './user-file.ts';
+
+const configFile: UserFile = {
+  what: 'config file',
+  flag: '--config',
+  variable: 'FENCEPOST_CONFIG',
+  usual: 'config.yaml',
+  code: 'config-file',
+};
+
+/** What the config file gives, and where it is. */
+export interface ContextsFile extends Contexts {
+  /** Where it is, or would be. */
+  readonly file: string;
+  readonly exists: boolean;
+  /** What others than its owner may do to it. */
+  readonly exposure: Exposure;
+}
+
+export type Exposure = 'private' | 'readable' | 'writable';
+
+/**
+ * The file that was named, else that of FENCEPOST_CONFIG, else `~/.config/fencepost/config.yaml`
+ * (XDG_CONFIG_HOME); no contexts where there is no file.
+ * @throws {UsageError} the file cannot be read @throws {InputFileError} it is not as it should be
+ */
+export async function loadContexts(
+  named: string | undefined,
+  env: Environment,
+): Promise<ContextsFile> {
+  const found = await readUserFile(configFile, named, env);
+  if (found === undefined) {
+    const file = usualPlace(configFile, env);
+    return { file, exists: false, exposure: 'private', byName: new Map(), current: undefined };
+  }
+  const { file, text } = found;
+  const { parseContexts } = await import('./contexts-schema.ts');
+  const contexts = parseContexts(text, file);
+  return { ...contexts, file, exists: true, exposure: await exposureOf(file) };
+}
+
+/** Where a new file would be written. */
+export function contextsPlace(named: string | undefined, env: Environment): string {
+  return placeOf(configFile, named, env);
+}
+
+/** Whoever may write the file decides which command gives the password. */
+async function exposureOf(file: string): Promise<Exposure> {
+  // Nothing to warn of: Windows has no such modes, and a file that is just gone is nobody's.
+  const facts = process.platform === 'win32' ? undefined : await stat(file).catch(() => undefined);
+  if (facts === undefined) return 'private';
+  const foreign = facts.uid !== 0 && facts.uid !== process.getuid?.();
+  if (foreign || (facts.mode & 0o022) !== 0) return 'writable';
+  return (facts.mode & 0o044) === 0 ? 'private' : 'readable';
+}
+
+/** @throws {UsageError} `unknown-context`, with the nearest name or all of them */
+export function contextNamed(name: string, { byName, file }: ContextsFile): Context {
+  const context = byName.get(name);
+  if (context !== undefined) return context;
+  const known = [...byName.keys()];
+  const near = nearestName(name, known);
+  const all =
+    known.length === 0
+      ? `write it into ${file} with \`fencepost context add\`, or name a file with --config`
+      : `known: ${known.join(', ')}`;
+  throw new UsageError(`there is no context "${name}"`, {
+    code: 'unknown-context',
+    hint: near === undefined ? all : `did you mean "${near}"?`,
+    definite: true,
+  });
+}
+
+/**
+ * Refuses patterns of a context that fit no convention: with a misspelt one, locks would go
+ * unrecognised without a word.
+ * @throws {UsageError} `unknown-convention`
+ */
+export async function checkPatterns(
+  patterns: readonly string[],
+  own: OwnConventions,
+): Promise<void> {
+  const { allConventions } = await import('./catalogue.ts');
+  const ids = allConventions(own).map(({ id }) => id);
+  const wrong = patterns.find((one) => !ids.map(stringToText).some(globMatcher([one])));
+  if (wrong === undefined) return;
+  const near = nearestName(wrong, ids);
+  throw new UsageError(`the context’s "${wrong}" fits no lock layout that is known`, {
+    code: 'unknown-convention',
+    hint: near === undefined ? '`fencepost conventions` lists them all' : `did you mean "${near}"?`,
+    definite: true,
+  });
+}

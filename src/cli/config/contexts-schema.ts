@@ -1,0 +1,223 @@
+/**
+ * The form of `config.yaml`: named targets. Text in, contexts out, or one error that tells
+ * everything wrong with its line and column. Strict: what is not known is refused.
+ */
+import { z } from 'zod';
+import { UsageError } from '../../domain/errors.ts';
+import { checkOwnerLink, type OwnerLink } from '../../domain/lock/owner-link.ts';
+import type { HookedServer } from '../../domain/run/server-command.ts';
+import { parseTarget, type Endpoint, type Target } from '../../domain/target.ts';
+import { checkShape } from '../../platform/files/shapes.ts';
+import { readYaml, throwProblems, type FileKind, type Problem } from '../../platform/files/yaml-source.ts';
+import { problemOf, type LockNames } from './lock-names.ts';
+
+/** Where a password is: the file itself holds none. */
+export type PasswordPlace =
+  | { readonly env: string }
+  | { readonly file: string }
+  /** Run by `sh -c`; the first line that it prints is the password. */
+  | { readonly command: string };
+
+/** Locks by a glob over their names, and the key in which their resource reads the fence floor. */
+export interface FenceKey {
+  readonly locks: string;
+  /** `{name}` stands for the name of the lock. */
+  readonly key: string;
+}
+
+/** One named target. */
+export interface Context {
+  readonly name: string;
+  readonly target: Target;
+  /** Undefined: nowhere. */
+  readonly password: PasswordPlace | undefined;
+  /** The account that releases, where it is another. */
+  readonly release:
+    { readonly username: string; readonly password: PasswordPlace | undefined } | undefined;
+  /** Globs over ids of conventions: records are read in these only. Undefined: in all. */
+  readonly conventions: readonly string[] | undefined;
+  /** Names that make a plain record a lock. Undefined: the usual ones. */
+  readonly patterns: readonly string[] | undefined;
+  /** The first whose glob fits counts. */
+  readonly fenceKeys: readonly FenceKey[];
+  readonly ownerLinks: readonly OwnerLink[];
+  /** What the locks of resources are called; the first whose glob fits counts. */
+  readonly lockNames: readonly LockNames[];
+  /** A release wants the grant, a reason and the typed name. */
+  readonly production: boolean;
+  readonly chaosAllowed: boolean;
+  /** Commands by which faults may end, start and promote its servers. */
+  readonly servers: readonly HookedServer[];
+}
+
+export interface Contexts {
+  readonly byName: ReadonlyMap<string, Context>;
+  /** Name of the context that is meant where none is named. */
+  readonly current: string | undefined;
+}
+
+const configFile: FileKind = { code: 'bad-config', consequence: 'nothing was asked' };
+
+const placeHint = '{ env: NAME }, { file: PATH } or { command: COMMAND }';
+
+const targetShape = z.string().transform((url, context): Target => {
+  try {
+    const target = parseTarget(url);
+    if (target.password === undefined) return target;
+    const params = { hint: `say where it is: password: ${placeHint}` };
+    context.addIssue({ code: 'custom', message: 'the URL has a password in it', params });
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const { message, hint } = error;
+    context.addIssue({ code: 'custom', message, params: { hint } });
+  }
+  return z.NEVER;
+});
+
+const word = z.string().min(1);
+const name = z.string().min(1).max(200);
+
+const placeShape = z.union([
+  z.strictObject({ env: word }),
+  z.strictObject({ file: word }),
+  z.strictObject({ command: word }),
+]);
+
+/** Whatever else stands there may be the password itself: it is not shown. */
+const passwordShape = z.unknown().transform((value, context): PasswordPlace => {
+  const place = placeShape.safeParse(value);
+  if (place.success) return place.data;
+  const params = { hint: placeHint };
+  context.addIssue({ code: 'custom', message: 'only where the password is stands here', params });
+  return z.NEVER;
+});
+
+const ownerLinksShape = z.record(name, word).transform((links, context): readonly OwnerLink[] => {
+  const found = Object.entries(links).map(([key, template]) => ({ name: key, template }));
+  for (const link of found) {
+    try {
+      checkOwnerLink(link);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      const { message, hint } = error;
+      context.addIssue({ code: 'custom', message, path: [link.name], params: { hint } });
+    }
+  }
+  return found;
+});
+
+const lockNamesShape = z.record(name, word).transform((found, context): readonly LockNames[] => {
+  const names = Object.entries(found).map(([resources, lock]) => ({ resources, lock }));
+  for (const one of names) {
+    const message = problemOf(one);
+    if (message === undefined) continue;
+    const params = { hint: "write 'order:*': 'lock:{sha256}', or {name}, {sha1}, {md5}" };
+    context.addIssue({ code: 'custom', message, path: [one.resources], params });
+  }
+  return names;
+});
+
+const globs = z.array(z.string().min(1).max(100)).min(1).max(200);
+
+const addressShape = z.string().transform((text, context): Endpoint => {
+  const [, bracketed, plain, digits] =
+    /^(?:\[([^\]\s]+)\]|([^:[\]\s]+)):(\d{1,5})$/.exec(text) ?? [];
+  const host = bracketed ?? plain;
+  const port = Number(digits);
+  if (host !== undefined && port >= 1 && port <= 65_535) return { host, port };
+  const params = { hint: 'write HOST:PORT, as the target or its Sentinel or Cluster names it' };
+  context.addIssue({ code: 'custom', message: `"${text}" is no address of a server`, params });
+  return z.NEVER;
+});
+
+const command = z.string().min(1).max(4000).optional();
+
+const serverShape = z.strictObject({
+  address: addressShape,
+  kill: command,
+  stop: command,
+  start: command,
+  promote: command,
+});
+
+const contextShape = z.strictObject({
+  target: targetShape,
+  username: name.optional(),
+  password: passwordShape.optional(),
+  release: z.strictObject({ username: name, password: passwordShape.optional() }).optional(),
+  conventions: globs.optional(),
+  patterns: globs.optional(),
+  fenceKeys: z.record(name, word).optional(),
+  ownerLinks: ownerLinksShape.optional(),
+  lockNames: lockNamesShape.optional(),
+  production: z.boolean().optional(),
+  chaos: z.enum(['allowed', 'forbidden']).optional(),
+  servers: z.record(name, serverShape).optional(),
+});
+
+const fileShape = z.strictObject({
+  version: z.literal(1),
+  current: z.string().optional(),
+  contexts: z.record(z.string(), z.unknown()).nullable(),
+});
+const contextName = /^[A-Za-z0-9][A-Za-z0-9._-]{0,60}$/;
+
+/**
+ * Parses and validates the text of a config file.
+ * @param file as it shall be named in errors
+ * @throws {InputFileError} with every error found, each with line and column
+ */
+export function parseContexts(text: string, file: string): Contexts {
+  const source = readYaml(text, file, configFile);
+  const problems: Problem[] = [];
+  const parsed = checkShape(fileShape, source.value, [], problems);
+  const byName = new Map<string, Context>();
+  for (const [key, value] of Object.entries(parsed?.contexts ?? {})) {
+    const found = checkContext(key, value, problems);
+    if (found !== undefined) byName.set(key, found);
+  }
+  const current = parsed?.current;
+  if (current !== undefined && parsed?.contexts?.[current] === undefined) {
+    const message = `the current context "${current}" is not among the contexts`;
+    problems.push({ path: ['current'], message, hint: 'name another, or take the line out' });
+  }
+  throwProblems(problems, source, configFile);
+  return { byName, current };
+}
+
+/** One entry of the file, as plain YAML gives it. What is wrong with it goes to `problems`. */
+export function checkContext(
+  key: string,
+  value: unknown,
+  problems: Problem[],
+): Context | undefined {
+  const path = ['contexts', key];
+  if (!contextName.test(key)) {
+    const message = `"${key}" is no name for a context`;
+    problems.push({ path, atKey: true, message, hint: 'letters, digits, ".", "_" and "-"' });
+  }
+  const found = checkShape(contextShape, value, path, problems);
+  return found === undefined ? undefined : toContext(key, found);
+}
+
+function toContext(key: string, found: z.output<typeof contextShape>): Context {
+  const { target, username, release } = found;
+  return {
+    name: key,
+    target: username === undefined ? target : { ...target, username },
+    password: found.password,
+    release: release && { username: release.username, password: release.password },
+    conventions: found.conventions,
+    patterns: found.patterns,
+    fenceKeys: Object.entries(found.fenceKeys ?? {}).map(([locks, at]) => ({ locks, key: at })),
+    ownerLinks: found.ownerLinks ?? [],
+    lockNames: found.lockNames ?? [],
+    production: found.production ?? false,
+    chaosAllowed: found.chaos === 'allowed',
+    servers: Object.entries(found.servers ?? {}).map(([server, { address, ...hooks }]) => ({
+      name: server,
+      endpoint: address,
+      hooks,
+    })),
+  };
+}

@@ -1,0 +1,157 @@
+/**
+ * Changes the config file for the `context` command: one entry or the current name at a time; what
+ * else stands in it stays, comments too.
+ */
+import { isCollection, isMap, parseDocument, YAMLMap, type Document } from 'yaml';
+import { FencepostError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
+import type { Problem } from '../../platform/files/yaml-source.ts';
+import { replaceFile } from '../../platform/files/replace-file.ts';
+import { checkContext, parseContexts, type PasswordPlace } from './contexts-schema.ts';
+
+/** An entry as it is written. Undefined fields are left out. */
+export interface ContextEntry {
+  readonly target: string;
+  readonly username?: string | undefined;
+  readonly password?: PasswordPlace | undefined;
+  readonly release?:
+    { readonly username: string; readonly password?: PasswordPlace | undefined } | undefined;
+  readonly conventions?: readonly string[] | undefined;
+  readonly patterns?: readonly string[] | undefined;
+  readonly fenceKeys?: Readonly<Record<string, string>> | undefined;
+  readonly ownerLinks?: Readonly<Record<string, string>> | undefined;
+  readonly production?: true | undefined;
+  readonly chaos?: 'allowed' | undefined;
+}
+
+/**
+ * Adds a context, or replaces it. The first one of a file becomes the current one only on request.
+ * @throws {UsageError} `bad-context`, `context-exists`, `unwritable-config`
+ * @throws {InputFileError} the file as it is has errors
+ */
+export async function addContext(
+  file: string,
+  name: string,
+  entry: ContextEntry,
+  how: { readonly replace: boolean; readonly use: boolean },
+): Promise<void> {
+  checkEntry(name, entry);
+  await edit(file, (document, known) => {
+    if (known.includes(name) && !how.replace) {
+      throw new UsageError(`there is a context "${name}" already`, {
+        code: 'context-exists',
+        hint: 'add --force to replace it, or choose another name',
+        definite: true,
+      });
+    }
+    contextsIn(document).set(name, entryNode(document, entry));
+    if (how.use) setCurrent(document, name);
+  });
+}
+
+/**
+ * Takes a context out. True: it was the current one, and none is now.
+ * @throws {UsageError} `unknown-context`, `unwritable-config` @throws {InputFileError} as `addContext`
+ */
+export async function removeContext(file: string, name: string): Promise<boolean> {
+  let wasCurrent = false;
+  await edit(file, (document, known) => {
+    requireKnown(name, known);
+    contextsIn(document).delete(name);
+    wasCurrent = document.get('current') === name;
+    if (wasCurrent) document.delete('current');
+  });
+  return wasCurrent;
+}
+
+/** @throws {UsageError} `unknown-context`, `unwritable-config` @throws {InputFileError} as `addContext` */
+export async function useContext(file: string, name: string): Promise<void> {
+  await edit(file, (document, known) => {
+    requireKnown(name, known);
+    setCurrent(document, name);
+  });
+}
+
+/** Checked again here: between the look at the file and its change another may have changed it. */
+function requireKnown(name: string, known: readonly string[]): void {
+  if (known.includes(name)) return;
+  throw new UsageError(`there is no context "${name}" any more`, {
+    code: 'unknown-context',
+    hint: '`fencepost context ls` lists those there are',
+    definite: true,
+  });
+}
+
+function checkEntry(name: string, entry: ContextEntry): void {
+  const problems: Problem[] = [];
+  checkContext(name, plain(entry), problems);
+  const [first] = problems;
+  if (first === undefined) return;
+  throw new UsageError(first.message, {
+    code: 'bad-context',
+    ...(first.hint === undefined ? {} : { hint: first.hint }),
+    definite: true,
+  });
+}
+
+/** Without its undefined fields. */
+function plain(entry: ContextEntry): unknown {
+  return JSON.parse(JSON.stringify(entry));
+}
+
+const emptyFile = 'version: 1\ncontexts:\n';
+
+async function edit(
+  file: string,
+  change: (document: Document, known: readonly string[]) => void,
+): Promise<void> {
+  try {
+    await replaceFile(file, (before = emptyFile) => {
+      const known = [...parseContexts(before, file).byName.keys()];
+      const document = parseDocument(before, { version: '1.2' });
+      change(document, known);
+      const after = document.toString({ lineWidth: 0 });
+      // What cannot be read again must not be written.
+      parseContexts(after, file);
+      return after;
+    });
+  } catch (error) {
+    if (error instanceof FencepostError || systemCode(error, '') === '') throw error;
+    throw new UsageError(`cannot change the config file "${file}": ${systemReason(error)}`, {
+      code: 'unwritable-config',
+      hint: 'nothing was changed; --config names another file',
+      cause: error,
+      definite: true,
+    });
+  }
+}
+
+function contextsIn(document: Document): YAMLMap {
+  const found = document.get('contexts');
+  if (isMap(found) && found.items.length > 0) return found;
+  const made = new YAMLMap();
+  // Comments of an empty map stay with the new one.
+  if (isMap(found) && found.commentBefore != null) made.commentBefore = found.commentBefore;
+  document.set('contexts', made);
+  return made;
+}
+
+/** In one line where it is short, as people write it. */
+function entryNode(document: Document, entry: ContextEntry): YAMLMap {
+  const node = document.createNode(plain(entry));
+  if (!isMap(node)) throw new TypeError('an entry is a map');
+  for (const short of ['password', 'release', 'conventions', 'patterns']) {
+    const field: unknown = node.get(short, true);
+    if (isCollection(field)) field.flow = true;
+  }
+  return node;
+}
+
+/** Stands before the contexts: a file is read from above. */
+function setCurrent(document: Document, name: string): void {
+  if (document.has('current') || !isMap(document.contents)) {
+    document.set('current', name);
+    return;
+  }
+  const pair = document.createPair('current', name);
+  document.contents.items.splice(1, 0, pair);
+}

@@ -1,0 +1,61 @@
+/**
+ * Readable names of resources, and the names that their locks have on the server: many services hash
+ * one into the other to keep keys short. `{name}` is the readable name; `{sha256}`, `{sha1}` and `{md5}`
+ * are its digests in hex, `{sha256:32}` the first 32 digits of one.
+ */
+import { createHash } from 'node:crypto';
+import { globMatcher } from '../../domain/glob.ts';
+import { parseText } from '../../domain/text.ts';
+
+/** Resources by a glob over their names, and what the lock of each is called. */
+export interface LockNames {
+  readonly resources: string;
+  readonly lock: string;
+}
+
+const digits = { sha256: 64, sha1: 40, md5: 32 } as const;
+type Digest = keyof typeof digits;
+const placeholder = /\{(name|sha256|sha1|md5)(?::([1-9]\d?))?\}/g;
+
+/** Why it cannot be used, or undefined. */
+export function problemOf({ resources, lock }: LockNames): string | undefined {
+  if (/[{}]/.test(lock.replace(placeholder, ''))) return `"${lock}" has an unknown { }`;
+  const many = /[*?[]/.test(resources);
+  return many && lock.search(placeholder) < 0
+    ? `"${lock}" is one lock for all resources "${resources}"`
+    : undefined;
+}
+
+/**
+ * What the lock of a resource is called, by the first glob that fits its name. Undefined: nothing is said
+ * of it, or it is the name of such a lock already.
+ */
+export function lockOfResource(resource: string, names: readonly LockNames[]): string | undefined {
+  if (names.some(({ lock }) => madeBy(lock).test(resource))) return undefined;
+  const found = names.find(({ resources }) =>
+    globMatcher([resources], 'exact')(parseText(resource)),
+  );
+  return found?.lock.replace(placeholder, (_all, kind: 'name' | Digest, length?: string) => {
+    if (kind === 'name') return resource;
+    const hex = createHash(kind).update(resource).digest('hex');
+    return length === undefined ? hex : hex.slice(0, Number(length));
+  });
+}
+
+/** Fits whatever the template makes. */
+function madeBy(template: string): RegExp {
+  let pattern = '';
+  let end = 0;
+  for (const found of template.matchAll(placeholder)) {
+    const [all, kind = '', length] = found;
+    const hex = kind in digits ? digits[kind as Digest] : undefined;
+    pattern += literal(template.slice(end, found.index));
+    pattern += hex === undefined ? '.+' : `[0-9a-f]{${Math.min(hex, Number(length ?? hex))}}`;
+    end = found.index + all.length;
+  }
+  return new RegExp(`^${pattern}${literal(template.slice(end))}$`, 'su');
+}
+
+function literal(text: string): string {
+  return text.replace(/[.*+?^${}()|[\]\\/]/gu, '\\$&');
+}

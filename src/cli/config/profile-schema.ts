@@ -1,0 +1,128 @@
+/**
+ * The form of a profile: what the locks are for, and moved thresholds. Text in, profile out, or one
+ * error that tells everything wrong with its line and column.
+ */
+import { z } from 'zod';
+import type { CheckDescription } from '../../domain/audit/audit-report.ts';
+import {
+  fenceSources,
+  purposes,
+  versionNumber,
+  type Profile,
+  type Threshold,
+} from '../../domain/audit/profile.ts';
+import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
+import {
+  readYaml,
+  throwProblems,
+  type FileKind,
+  type Path,
+  type Problem,
+} from '../../platform/files/yaml-source.ts';
+
+const profileFile: FileKind = { code: 'bad-profile', consequence: 'nothing was asked' };
+
+const groupShape = z
+  .strictObject({
+    names: z.array(z.string().min(1).max(500)).min(1).max(100),
+    purpose: z.enum(purposes),
+    fenceSource: z.enum(fenceSources),
+    checkedBy: z.string().min(1).max(500).optional(),
+  })
+  .transform(({ checkedBy, ...group }) => ({ ...group, checkedBy }));
+
+const fileShape = z.strictObject({
+  version: z.literal(1),
+  lease: durationShape.optional(),
+  thresholds: z.record(z.string(), z.record(z.string(), z.unknown())).optional(),
+  locks: z.array(z.unknown()).max(500).optional(),
+});
+
+/** `85%`, or a share of 1. */
+const shareShape = z.union([z.string(), z.number()]).transform((value, context) => {
+  const percent = /^(\d{1,3}(?:\.\d+)?)\s?%$/.exec(String(value))?.[1];
+  const share = percent === undefined ? Number(value) : Number(percent) / 100;
+  if (share > 0 && share <= 1) return share;
+  const params = { hint: 'write 85%, or 0.85' };
+  context.addIssue({ code: 'custom', message: `"${value}" is no share`, params });
+  return z.NEVER;
+});
+
+const versionShape = z.union([z.string(), z.number()]).transform((value, context) => {
+  const number = versionNumber(String(value));
+  if (!Number.isNaN(number)) return number;
+  const params = { hint: "write '7.2', in quotes" };
+  context.addIssue({ code: 'custom', message: `"${value}" is no version`, params });
+  return z.NEVER;
+});
+
+const valueShapes: Readonly<Record<Threshold['unit'], z.ZodType<number>>> = {
+  duration: durationShape,
+  share: shareShape,
+  count: z.number().positive(),
+  version: versionShape,
+};
+
+/**
+ * Parses and validates the text of a profile.
+ * @param checks whose thresholds it may move
+ * @throws {InputFileError} with every error found, each with line and column
+ */
+export function parseProfile(
+  text: string,
+  file: string,
+  checks: readonly CheckDescription[],
+): Profile {
+  const source = readYaml(text, file, profileFile);
+  const problems: Problem[] = [];
+  const parsed = checkShape(fileShape, source.value, [], problems);
+  const groups = (parsed?.locks ?? []).flatMap((value, at) => {
+    const group = checkShape(groupShape, value, ['locks', at], problems);
+    return group === undefined ? [] : [group];
+  });
+  const overrides = readThresholds(parsed?.thresholds ?? {}, checks, problems);
+  throwProblems(problems, source, profileFile);
+  return { file, leaseMs: parsed?.lease, overrides, groups };
+}
+
+function readThresholds(
+  given: Readonly<Record<string, Readonly<Record<string, unknown>>>>,
+  checks: readonly CheckDescription[],
+  problems: Problem[],
+): ReadonlyMap<Threshold, number> {
+  const overrides = new Map<Threshold, number>();
+  const movable = checks.filter(({ thresholds = [] }) => thresholds.length > 0);
+  for (const [id, values] of Object.entries(given)) {
+    const path = ['thresholds', id];
+    const check = movable.find((one) => one.id === id);
+    if (check === undefined) {
+      const known = movable.map((one) => one.id);
+      problems.push({
+        path,
+        atKey: true,
+        ...unknownWord(id, known, 'no threshold can be moved of'),
+      });
+    } else readValues(values, check.thresholds ?? [], path, problems, overrides);
+  }
+  return overrides;
+}
+
+function readValues(
+  values: Readonly<Record<string, unknown>>,
+  known: readonly Threshold[],
+  base: Path,
+  problems: Problem[],
+  overrides: Map<Threshold, number>,
+): void {
+  for (const [name, value] of Object.entries(values)) {
+    const path = [...base, name];
+    const threshold = known.find((one) => one.name === name);
+    if (threshold === undefined) {
+      const names = known.map((one) => one.name);
+      problems.push({ path, atKey: true, ...unknownWord(name, names, 'unknown threshold') });
+      continue;
+    }
+    const parsed = checkShape(valueShapes[threshold.unit], value, path, problems);
+    if (parsed !== undefined) overrides.set(threshold, parsed);
+  }
+}

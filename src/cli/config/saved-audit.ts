@@ -1,0 +1,66 @@
+/** Audits that were kept as JSON (`fencepost audit -o json`), read again for the checklist. */
+import { z } from 'zod';
+import { severities } from '../../domain/audit/audit-report.ts';
+import type { KeptAudit } from '../../domain/audit/checklist.ts';
+import { systemReason, UsageError } from '../../domain/errors.ts';
+import { readText, writtenByPrograms } from '../../platform/files/bounded-text.ts';
+
+const checkShape = z.object({
+  id: z.string(),
+  severity: z.enum(severities),
+  state: z.enum(['pass', 'fail', 'unknown', 'not-applicable', 'waived']),
+  found: z.string().optional(),
+  wanted: z.string().optional(),
+  reason: z.string().optional(),
+  waiver: z.object({ owner: z.string(), expires: z.string(), reason: z.string() }).optional(),
+});
+
+const auditShape = z.object({
+  target: z.string(),
+  at: z.iso.datetime(),
+  failOn: z.enum(severities),
+  checks: z.array(checkShape),
+});
+
+/** As `audit` writes one target, and several. */
+const fileShape = z.union([
+  auditShape.extend({ schemaVersion: z.literal(1) }).transform((audit) => [audit]),
+  z
+    .object({ schemaVersion: z.literal(1), audits: z.array(auditShape) })
+    .transform(({ audits }) => audits),
+]);
+
+/** The audits of one file. @throws {UsageError} `audit-file`: it cannot be read, or is no audit */
+export async function readKeptAudits(file: string): Promise<readonly KeptAudit[]> {
+  const text = await readText(file, writtenByPrograms).catch((cause: unknown) => {
+    throw wrong(`cannot read the audit "${file}": ${systemReason(cause)}`, cause);
+  });
+  const parsed = fileShape.safeParse(parseJson(text));
+  if (!parsed.success) throw wrong(`"${file}" is not an audit as JSON`, parsed.error);
+  return parsed.data.map(({ checks, ...audit }) => ({
+    ...audit,
+    checks: checks.map((check) => ({ ...check, text: words(check) })),
+  }));
+}
+
+function words({ state, found, wanted, reason, waiver }: z.output<typeof checkShape>): string {
+  const seen = found ?? reason ?? '';
+  if (waiver !== undefined) {
+    return `waived until ${waiver.expires} by ${waiver.owner}: "${waiver.reason}"; ${seen}`;
+  }
+  return state === 'fail' ? `${seen}, want ${wanted ?? '?'}` : seen;
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // Said by the caller, with the file's name.
+    return undefined;
+  }
+}
+
+function wrong(message: string, cause: unknown): UsageError {
+  const hint = 'write one by `fencepost audit -o json > audit.json`';
+  return new UsageError(message, { code: 'audit-file', hint, cause, definite: true });
+}

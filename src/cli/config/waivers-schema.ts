@@ -1,0 +1,70 @@
+/**
+ * The form of a waiver file. Text in, waivers out, or one error that tells everything wrong with its
+ * line and column.
+ */
+import { z } from 'zod';
+import type { CheckDescription } from '../../domain/audit/audit-report.ts';
+import { dayStartMs, daysUntil } from '../../domain/day.ts';
+import type { Waiver } from '../../domain/audit/waiver.ts';
+import { checkShape, unknownWord } from '../../platform/files/shapes.ts';
+import { readYaml, throwProblems, type FileKind, type Problem } from '../../platform/files/yaml-source.ts';
+
+const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'nothing was asked' };
+
+/** What is excused for longer is no exception, but how things are. */
+const longestDays = 180;
+
+const waiverShape = z.strictObject({
+  id: z.string().min(1),
+  scope: z.string().min(1).max(500),
+  reason: z.string().min(3).max(2000),
+  owner: z.string().min(2).max(200),
+  expires: z.string(),
+});
+
+const fileShape = z.strictObject({
+  version: z.literal(1),
+  waivers: z.array(z.unknown()).max(1000),
+});
+
+/**
+ * Parses and validates the text of a waiver file.
+ * @param checks that may be waived @param nowMs the present, since the epoch
+ * @throws {InputFileError} with every error found, each with line and column
+ */
+export function parseWaivers(
+  text: string,
+  file: string,
+  checks: readonly CheckDescription[],
+  nowMs: number,
+): readonly Waiver[] {
+  const source = readYaml(text, file, waiverFile);
+  const problems: Problem[] = [];
+  const parsed = checkShape(fileShape, source.value, [], problems);
+  const ids = checks.map(({ id }) => id);
+  const waivers = (parsed?.waivers ?? []).flatMap((value, at) => {
+    const path = ['waivers', at];
+    const waiver = checkShape(waiverShape, value, path, problems);
+    if (waiver === undefined) return [];
+    if (!ids.includes(waiver.id)) {
+      problems.push({ path: [...path, 'id'], ...unknownWord(waiver.id, ids, 'there is no check') });
+    }
+    const wrong = wrongExpiry(waiver.expires, nowMs);
+    if (wrong !== undefined) problems.push({ path: [...path, 'expires'], ...wrong });
+    return [{ ...waiver, place: `${file}:${source.positionOf(path).line}` }];
+  });
+  throwProblems(problems, source, waiverFile);
+  return waivers;
+}
+
+function wrongExpiry(expires: string, nowMs: number): Omit<Problem, 'path'> | undefined {
+  if (dayStartMs(expires) === undefined) {
+    return { message: `"${expires}" is no day`, hint: 'write it as 2027-01-31' };
+  }
+  const days = daysUntil(expires, nowMs);
+  if (days <= longestDays) return undefined;
+  return {
+    message: `"${expires}" is ${days} days from now`,
+    hint: `a waiver lasts ${longestDays} days at most: mend it, or look at it again by then`,
+  };
+}

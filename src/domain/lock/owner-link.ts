@@ -1,0 +1,72 @@
+/** Links from a lock's owner to where a team looks at it: its pod, its log, its trace. */
+import { UsageError } from '../errors.ts';
+import { valueOf } from '../known.ts';
+import type { Holder } from './holder.ts';
+import { textToBytes } from '../text.ts';
+
+/** A template such as `https://logs.internal/search?q={host}`, by the name that the team gave it. */
+export interface OwnerLink {
+  readonly name: string;
+  readonly template: string;
+}
+
+/** A link as it can be opened, or what of the owner is not known to make it. */
+export type FilledLink =
+  | { readonly name: string; readonly url: string }
+  | { readonly name: string; readonly missing: string };
+
+/**
+ * Refuses what would make no link, or one whose server the lock's owner could choose.
+ * @throws {UsageError} `bad-owner-link`
+ */
+export function checkOwnerLink({ name, template }: OwnerLink): void {
+  const [, authority] = /^https?:\/\/([^/?#]*)/.exec(template) ?? [];
+  if (authority === undefined || authority === '' || /[\s\p{C}]/u.test(template)) {
+    throw bad(`the link "${name}" is no web address`, 'write https://HOST/…');
+  }
+  if (/[{}@]/.test(authority)) {
+    throw bad(
+      `the link "${name}" has a placeholder or an @ in the name of its server`,
+      'whoever holds the lock would choose the server: put {host}, {pid} and {owner} behind it',
+    );
+  }
+  const wrong = /\{[^{}]*\}?|\}/.exec(template.replace(/\{(?:host|pid|owner)\}/g, ''));
+  if (wrong === null) return;
+  throw bad(
+    `the link "${name}" has an unknown placeholder ${wrong[0]}`,
+    'known: {host}, {pid}, {owner}; a brace of the address itself is written %7B or %7D',
+  );
+}
+
+/** Fills a link for one holder, every value percent-encoded byte by byte. */
+export function fillOwnerLink({ name, template }: OwnerLink, holder: Holder): FilledLink {
+  const place = valueOf(holder.place);
+  const values: Readonly<Record<string, string | undefined>> = {
+    host: place?.host,
+    pid: place?.pid?.toString(),
+    owner: holder.owner === '' ? undefined : holder.owner,
+  };
+  const words = [...template.matchAll(/\{(\w+)\}/g)].map(([, word = '']) => word);
+  const missing = words.find((word) => values[word] === undefined);
+  if (missing !== undefined) return { name, missing };
+  const url = template.replace(/\{(\w+)\}/g, (_, word: string) =>
+    percentEncode(values[word] ?? ''),
+  );
+  return { name, url };
+}
+
+/** `text` is a server's `Text` or plain digits: its bytes are what is encoded. */
+function percentEncode(text: string): string {
+  return [...textToBytes(text)].map(encodeByte).join('');
+}
+
+function encodeByte(byte: number): string {
+  const char = String.fromCharCode(byte);
+  return /[A-Za-z0-9._~-]/.test(char)
+    ? char
+    : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+}
+
+function bad(message: string, hint: string): UsageError {
+  return new UsageError(message, { code: 'bad-owner-link', hint, definite: true });
+}

@@ -1,0 +1,186 @@
+/**
+ * What the judge takes for granted about a history, as a check of its own: where it does not hold,
+ * verdicts that rest on it are inconclusive, never held and never violated.
+ */
+import type { CheckResult } from '../../domain/run/verdict.ts';
+import { fields } from '../model/event-fields.ts';
+import type { EventTable } from '../model/event-table.ts';
+import type { Grant, HistoryFacts, LockHistory, Operation } from '../model/history.ts';
+import { lastSeq } from './witness.ts';
+
+export const assumptionsName = 'assumptions';
+
+export interface Assumptions {
+  readonly result: CheckResult;
+  /** Why no verdict at all can be trusted. */
+  readonly broken: string | undefined;
+  /** Locks whose verdicts cannot be trusted, with the reason. */
+  readonly brokenLocks: ReadonlyMap<string, string>;
+}
+
+interface Break {
+  readonly seq: number;
+  readonly reason: string;
+}
+
+/** Longest history in which instants are exact numbers: 2^53 ns, 104 days. */
+const longestNs = 2 ** 53;
+
+/** What was found on some of the locks, as plain data. */
+export interface AssumptionsFound {
+  readonly brokenLocks: ReadonlyMap<string, string>;
+  readonly notRetired: Break | undefined;
+}
+
+/** Looks at one lock after the other, and concludes at the end. */
+export class AssumptionsCheck {
+  readonly #facts: HistoryFacts;
+  readonly #brokenLocks = new Map<string, string>();
+  #notRetired: Break | undefined;
+
+  constructor(facts: HistoryFacts) {
+    this.#facts = facts;
+  }
+
+  add(lock: LockHistory): void {
+    // Scenario workers follow the worker protocol. Other programs may overlap and retry requests.
+    const isScenario = this.#facts.header.scenario !== undefined;
+    const overlap = isScenario ? brokenConcurrency : ambiguousGrant;
+    const reason = overlap(lock.operations) ?? brokenClocks(lock.clocks) ?? sharedPermitOwner(lock);
+    if (reason !== undefined) this.#brokenLocks.set(lock.name, reason);
+    if (isScenario) this.#keepEarlier(notRetired(lock.operations));
+  }
+
+  get found(): AssumptionsFound {
+    return { brokenLocks: this.#brokenLocks, notRetired: this.#notRetired };
+  }
+
+  /** What another found on the locks that come next. */
+  join(other: AssumptionsFound): void {
+    for (const [lock, reason] of other.brokenLocks) this.#brokenLocks.set(lock, reason);
+    this.#keepEarlier(other.notRetired);
+  }
+
+  #keepEarlier(found: Break | undefined): void {
+    if (found === undefined) return;
+    if (this.#notRetired === undefined || found.seq < this.#notRetired.seq)
+      this.#notRetired = found;
+  }
+
+  /** The result is `held` or `inconclusive`. */
+  conclude(): Assumptions {
+    const { table, pairingProblem: pairing } = this.#facts;
+    const broken = brokenSequence(table) ?? tooLong(table);
+    const first = [...this.#brokenLocks.values()][0];
+    const note = broken ?? pairing ?? first ?? this.#notRetired?.reason;
+    return {
+      result: {
+        invariant: assumptionsName,
+        verdict: note === undefined ? 'held' : 'inconclusive',
+        witness: [],
+        exercised: table.length,
+        note: note ?? 'every completion has its invocation, and no operation is ambiguous',
+      },
+      broken: broken ?? pairing,
+      brokenLocks: this.#brokenLocks,
+    };
+  }
+}
+
+/** A gap in the sequence means that events are missing (a truncated or edited history). */
+function brokenSequence(table: EventTable): string | undefined {
+  for (let row = 0; row < table.length; row += 1) {
+    const seq = table.seq(row);
+    if (seq !== row) return `seq is not dense: event ${row} carries seq ${seq}`;
+  }
+  return undefined;
+}
+
+function tooLong({ lastNs }: EventTable): string | undefined {
+  return [...lastNs.values()].some((atNs) => atNs >= longestNs)
+    ? 'the history spans more than 104 days: cut it'
+    : undefined;
+}
+
+/** One operation at a time a worker; its renewals run beside them, one at a time as well. */
+function brokenConcurrency(operations: readonly Operation[]): string | undefined {
+  const last = new Map<number, Operation>();
+  const lastRenewal = new Map<number, Operation>();
+  for (const operation of operations) {
+    const { invoke } = operation;
+    const worker = invoke.id(fields.worker);
+    const lane = invoke.action === 'renew' ? lastRenewal : last;
+    const before = lane.get(worker);
+    // After an unknown outcome the worker is free again: it gave up at the completion.
+    if (before !== undefined && invoke.seq < (before.complete?.seq ?? Infinity)) {
+      return `event ${invoke.seq}: worker ${invoke.worker} began an operation while "${before.invoke.op}" was open`;
+    }
+    lane.set(worker, operation);
+  }
+  return undefined;
+}
+
+/** An operation that begins during its worker's successful acquire may belong to either grant. */
+function ambiguousGrant(operations: readonly Operation[]): string | undefined {
+  const acquiring = new Map<number, readonly Operation[]>();
+  for (const operation of operations) {
+    const { invoke, outcome } = operation;
+    const acquires = invoke.action === 'acquire';
+    if (invoke.action === 'renew' || (acquires && outcome !== 'ok')) continue;
+    const worker = invoke.id(fields.worker);
+    const open = (acquiring.get(worker) ?? []).filter((one) => invoke.seq < lastSeq(one));
+    const rival = open.find((one) => !haveDifferentOwners(one, operation));
+    if (rival !== undefined) {
+      return `event ${invoke.seq}: worker ${invoke.worker} began an operation while its acquire "${rival.invoke.op}" was open; give each concurrent task its own worker or owner`;
+    }
+    if (acquires) acquiring.set(worker, [...open, operation]);
+  }
+  return undefined;
+}
+
+function haveDifferentOwners(a: Operation, b: Operation): boolean {
+  const [left, right] = [a.invoke.id(fields.owner), b.invoke.id(fields.owner)];
+  return left !== 0 && right !== 0 && left !== right;
+}
+
+function brokenClocks(clocks: ReadonlySet<string>): string | undefined {
+  if (clocks.size < 2) return undefined;
+  return `its events are on several clocks (${[...clocks].sort().join(', ')}), which have no common time`;
+}
+
+/** Which of two permits a release gives back is known only while each has an owner of its own. */
+function sharedPermitOwner({ grants }: LockHistory): string | undefined {
+  const last = new Map<string, Grant>();
+  for (const grant of grants) {
+    if (grant.sharing === undefined || grant.sharing.limit === Infinity) continue;
+    const owner = grant.owner ?? grant.worker;
+    const before = last.get(owner);
+    if (before !== undefined && before.endNs > grant.grantedNs) {
+      return `event ${grant.proof.invoke.seq}: ${owner} took a permit before it gave the last one back: each needs an owner of its own`;
+    }
+    last.set(owner, grant);
+  }
+  return undefined;
+}
+
+/**
+ * After an unknown outcome a worker goes on under a new id, unless a confirm cleared it up. No
+ * verdict rests on this (an unknown operation stays open for ever), but the run broke its rule.
+ */
+function notRetired(operations: readonly Operation[]): Break | undefined {
+  const uncertain = new Map<string, Operation>();
+  for (const operation of operations) {
+    const { invoke, outcome } = operation;
+    if (uncertain.size === 0 && outcome !== 'unknown') continue;
+    const { action, worker } = invoke;
+    const before = uncertain.get(worker);
+    const settles = action === 'confirm' || action === 'release';
+    if (before !== undefined && !settles && action !== 'renew') {
+      const reason = `event ${invoke.seq}: worker ${worker} went on after an unknown outcome (event ${before.invoke.seq})`;
+      return { seq: invoke.seq, reason };
+    }
+    if (action === 'confirm' && outcome !== 'unknown') uncertain.delete(worker);
+    else if (outcome === 'unknown' && action !== 'renew') uncertain.set(worker, operation);
+  }
+  return undefined;
+}

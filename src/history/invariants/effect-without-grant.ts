@@ -1,0 +1,77 @@
+/** No work counts whose worker had no grant at the time: never asked, not yet granted, or released. */
+import type { Checker } from './checker.ts';
+import { count, perLock, type Findings } from './conclude.ts';
+import type { Attempt, LockHistory, Operation } from '../model/history.ts';
+import { lastSeq } from './witness.ts';
+
+type Violation = NonNullable<Findings['violation']>;
+
+export const noEffectWithoutGrant: Checker = {
+  name: 'no-effect-without-grant',
+  title: 'work counts only under a grant that was given and not released',
+  check: (history, spec) => perLock(history, spec, judge),
+};
+
+function judge(lock: LockHistory): Findings {
+  const faults = lock.attempts.flatMap((attempt) => {
+    const fault = ungranted(attempt);
+    return fault === undefined ? [] : [{ fault, sure: isSure(lock, attempt) }];
+  });
+  const counted = lock.attempts.filter(({ fate }) => fate === 'counted').length;
+  const possible = faults.find(({ sure }) => !sure);
+  return {
+    violation: faults.find(({ sure }) => sure)?.fault,
+    doubt: possible && `possible violation: ${possible.fault.note}`,
+    exercised: counted,
+    held: `${count(counted, 'accepted step')}, each under a grant`,
+    idle: 'no work was accepted',
+  };
+}
+
+/** Not sure: the work may not have counted, or a grant may exist whose reply was lost. */
+function isSure(lock: LockHistory, { fate, operation }: Attempt): boolean {
+  if (fate !== 'counted' || operation.grant !== undefined) return fate === 'counted';
+  const { worker } = operation.invoke;
+  return lock.acquires.every(
+    (one) =>
+      one.outcome !== 'unknown' ||
+      one.invoke.worker !== worker ||
+      // Granted or not: the work began before it.
+      one.startNs > operation.startNs ||
+      surelyNotGranted(lock, one, lastSeq(operation)),
+  );
+}
+
+/** The service's own list of grants was read to its end after the work, and has none of this owner. */
+function surelyNotGranted(
+  { observations }: LockHistory,
+  { invoke: { owner } }: Operation,
+  workSeq: number,
+): boolean {
+  const service = observations.filter(({ resource }) => resource === undefined);
+  // A list with fences is the service's own; one without is what somebody happened to see.
+  return (
+    owner !== undefined &&
+    service.some(({ fact, seq }) => fact === 'read-to-end' && seq > workSeq) &&
+    service.some(({ fact, fence }) => fact === 'grant' && fence !== undefined) &&
+    !service.some((fact) => fact.owner === owner)
+  );
+}
+
+function ungranted({ operation, seq, fate }: Attempt): Violation | undefined {
+  if (fate !== 'counted' && fate !== 'maybe') return undefined;
+  const { grant, invoke, startNs } = operation;
+  const what = `${invoke.worker}'s ${invoke.business ?? invoke.action}`;
+  if (grant === undefined) return { witness: [seq], note: `${what} counted without any grant` };
+  if (startNs < grant.startNs) {
+    return { witness: [seq, grant.proof.invoke.seq], note: `${what} began before its grant` };
+  }
+  const { release } = grant;
+  if (release === undefined || startNs <= release.startNs || release.outcome === 'fail') {
+    return undefined;
+  }
+  return {
+    witness: [release.invoke.seq, invoke.seq, seq],
+    note: `${what} began after ${grant.worker} had released the lock`,
+  };
+}

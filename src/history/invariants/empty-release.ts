@@ -1,0 +1,116 @@
+/**
+ * A release that matched nothing tells its worker that the lock was no longer its own. Each is told
+ * with its cause; and none may be taken for a failure of the work, which is then done a second time.
+ */
+import type { ObservationRow } from '../model/event-rows.ts';
+import { tellsLoss } from '../model/build-grants.ts';
+import type { Checker } from './checker.ts';
+import { count, perLock, type Findings } from './conclude.ts';
+import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import { lastSeq } from './witness.ts';
+
+export const noRerunAfterEmptyRelease: Checker = {
+  name: 'no-rerun-after-empty-release',
+  title: 'a release that matched nothing has a cause, and its work is not done again for it',
+  onRequest: true,
+  check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock)),
+};
+
+function judge(history: HistoryIndex, lock: LockHistory): Findings {
+  const empty = lock.releases.filter(({ complete }) => tellsLoss(complete));
+  const ends = endsByOwner(lock);
+  const causes = new Map<string, number>();
+  for (const release of empty) {
+    const cause = causeOf(history, lock, release, ends);
+    causes.set(cause, (causes.get(cause) ?? 0) + 1);
+  }
+  const told = [...causes].map(([cause, times]) => `${times} ${cause}`).join(', ');
+  return {
+    violation: secondRun(lock, empty),
+    exercised: empty.length,
+    held: `${count(empty.length, 'release')} matched nothing, and no work was done again for it`,
+    idle: 'every release found its record',
+    remarks: empty.length === 0 ? [] : [`causes: ${told}`],
+  };
+}
+
+/** How the service says that each owner's hold ended. */
+function endsByOwner({ observations }: LockHistory): ReadonlyMap<string, ObservationRow> {
+  const ends = new Map<string, ObservationRow>();
+  for (const row of observations) {
+    const { fact, owner } = row;
+    if (owner === undefined || (fact !== 'expiry' && fact !== 'removal')) continue;
+    if (!ends.has(owner)) ends.set(owner, row);
+  }
+  return ends;
+}
+
+/** The same effect, begun again by the worker whose release had matched nothing. */
+function secondRun(lock: LockHistory, empty: readonly Operation[]): Findings['violation'] {
+  const done = new Map<string, { readonly seq: number; readonly grant: Grant | undefined }>();
+  const ended = new Map(
+    empty.flatMap((release) =>
+      release.grant === undefined ? [] : [[release.grant, release] as const],
+    ),
+  );
+  for (const { operation, fate } of lock.attempts) {
+    const { invoke, grant, startNs } = operation;
+    const { worker, effectId } = invoke;
+    if (effectId === undefined) continue;
+    const key = `${worker} ${effectId}`;
+    const before = done.get(key);
+    const release = before?.grant === undefined ? undefined : ended.get(before.grant);
+    if (before !== undefined && release !== undefined && startNs > release.replyNs) {
+      return {
+        witness: [before.seq, lastSeq(release), invoke.seq],
+        note: `${worker} did ${effectId} again after its release had matched nothing`,
+      };
+    }
+    if (fate === 'counted' || fate === 'repeated') done.set(key, { seq: invoke.seq, grant });
+  }
+  return undefined;
+}
+
+/** Why the record was not there, as far as the service, the faults and the other grants tell. */
+function causeOf(
+  history: HistoryIndex,
+  lock: LockHistory,
+  release: Operation,
+  ends: ReadonlyMap<string, ObservationRow>,
+): string {
+  const { grant, invoke } = release;
+  if (grant === undefined) return 'wrong owner';
+  if (invoke.owner !== undefined && invoke.owner !== grant.owner) return 'wrong owner';
+  const next = lock.grants[grant.index + 1];
+  const taken = next !== undefined && next.grantedNs < release.replyNs;
+  const end = grant.owner === undefined ? undefined : ends.get(grant.owner);
+  const why = endedBy(history, end, grant);
+  if (!taken) return why ?? 'unknown';
+  return why === undefined ? 'changed hands' : `${why} and changed hands`;
+}
+
+const removals: Readonly<Record<string, string>> = {
+  evict: 'evicted',
+  'remove-record': 'deleted by hand',
+  'revoke-lease': 'its lease was revoked',
+  'expire-session': 'its session was ended',
+};
+
+function endedBy(
+  history: HistoryIndex,
+  end: ObservationRow | undefined,
+  grant: Grant,
+): string | undefined {
+  const fault = history.faults.find(
+    (one) =>
+      one.phase === 'begin' &&
+      Object.hasOwn(removals, one.fault) &&
+      history.timeOf(one) >= grant.startNs &&
+      (end === undefined || history.timeOf(one) <= history.timeOf(end)),
+  );
+  if (end?.cause === 'expired') return 'expired';
+  if (fault !== undefined) return removals[fault.fault];
+  if (end?.cause === 'session-ended') return 'its session ended';
+  if (end?.cause === 'removed-early' || end?.cause === 'force-released') return 'deleted';
+  return undefined;
+}

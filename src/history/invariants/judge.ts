@@ -1,0 +1,156 @@
+/**
+ * Judges a history: our own assumptions first, then each invariant, each on its own. Locks are
+ * independent of each other, and looked at one after the other.
+ */
+import type { History } from '../../domain/run/event.ts';
+import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { CheckResult } from '../../domain/run/verdict.ts';
+import { AssumptionsCheck, type Assumptions, type AssumptionsFound } from './assumptions.ts';
+import type { IndexOptions } from '../model/build-grants.ts';
+import { openIndex, tableOf, type TableHistory, type VisitLocks } from '../model/build-index.ts';
+import { invariantName } from './conclude.ts';
+import type { HistoryFacts, HistoryIndex, LockHistory } from '../model/history.ts';
+import { findChecker } from './registry.ts';
+
+export type JudgeOptions = IndexOptions;
+
+/** `judgeTable` for a history that was not read from a file. */
+export function judge(
+  history: History,
+  invariants: readonly InvariantSpec[],
+  options: JudgeOptions = {},
+): readonly CheckResult[] {
+  return judgeTable(tableOf(history), invariants, options);
+}
+
+/**
+ * One result for the assumptions, then one for each invariant and lock, in the order given. Never
+ * throws over a history: a checker that fails, or whose assumptions are broken, is inconclusive.
+ * Unknown invariant names are the caller's to refuse (see `parseInvariant`); here they are
+ * inconclusive as well.
+ */
+export function judgeTable(
+  history: TableHistory,
+  invariants: readonly InvariantSpec[],
+  options: JudgeOptions = {},
+): readonly CheckResult[] {
+  const { facts, visitLocks } = openIndex(history, options);
+  return joinFound(facts, invariants, [judgeLocks(facts, visitLocks, invariants)]);
+}
+
+/** What was found on some of the locks, as plain data: several threads may have judged. */
+export interface Found {
+  readonly assumptions: AssumptionsFound;
+  /** By invariant, in the order given. */
+  readonly invariants: readonly InvariantFound[];
+}
+
+interface InvariantFound {
+  readonly results: readonly CheckResult[];
+  /** Why the invariant cannot be judged at all. */
+  readonly failure: string | undefined;
+}
+
+/** Judges these locks only. */
+export function judgeLocks(
+  facts: HistoryFacts,
+  visitLocks: VisitLocks,
+  invariants: readonly InvariantSpec[],
+): Found {
+  const assumptions = new AssumptionsCheck(facts);
+  const judges = invariants.map((spec) => new InvariantJudge(facts, spec));
+  visitLocks((lock) => {
+    assumptions.add(lock);
+    for (const one of judges) one.add(lock);
+  });
+  return { assumptions: assumptions.found, invariants: judges.map(({ found }) => found) };
+}
+
+/** The results over all locks from what was found on some and on the others, in the order of the locks. */
+export function joinFound(
+  facts: HistoryFacts,
+  invariants: readonly InvariantSpec[],
+  parts: readonly Found[],
+): readonly CheckResult[] {
+  const assumptions = new AssumptionsCheck(facts);
+  for (const part of parts) assumptions.join(part.assumptions);
+  const concluded = assumptions.conclude();
+  const results = invariants.flatMap((spec, at) =>
+    resultsOf(
+      facts,
+      spec,
+      parts.flatMap((part) => part.invariants[at] ?? []),
+    ),
+  );
+  return [concluded.result, ...results.map((result) => distrust(result, concluded))];
+}
+
+function resultsOf(
+  facts: HistoryFacts,
+  spec: InvariantSpec,
+  parts: readonly InvariantFound[],
+): readonly CheckResult[] {
+  const judged = parts.some(({ results, failure }) => results.length > 0 || failure !== undefined)
+    ? parts
+    : [new InvariantJudge(facts, spec).withoutLocks()];
+  const failed = judged.find(({ failure }) => failure !== undefined);
+  if (failed?.failure === undefined) return judged.flatMap(({ results }) => results);
+  const invariant = invariantName(spec);
+  return [{ invariant, verdict: 'inconclusive', witness: [], exercised: 0, note: failed.failure }];
+}
+
+/** One invariant on one lock after the other. */
+class InvariantJudge {
+  readonly #facts: HistoryFacts;
+  readonly #spec: InvariantSpec;
+  readonly #results: CheckResult[] = [];
+  #failure: string | undefined;
+
+  constructor(facts: HistoryFacts, spec: InvariantSpec) {
+    this.#facts = facts;
+    this.#spec = spec;
+  }
+
+  add(lock: LockHistory): void {
+    this.#check(new Map([[lock.name, lock]]));
+  }
+
+  /** What the invariant says of a history that names no lock. */
+  withoutLocks(): InvariantFound {
+    this.#check(new Map());
+    return this.found;
+  }
+
+  get found(): InvariantFound {
+    return { results: this.#results, failure: this.#failure };
+  }
+
+  #check(locks: HistoryIndex['locks']): void {
+    if (this.#failure !== undefined) return;
+    const checker = findChecker(this.#spec.name);
+    if (checker === undefined) {
+      this.#failure = `no checker is called "${this.#spec.name}"`;
+      return;
+    }
+    try {
+      this.#results.push(...checker.check({ ...this.#facts, locks }, this.#spec));
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      this.#failure = `the checker failed: ${reason}`;
+    }
+  }
+}
+
+/** A verdict that rests on a broken assumption is none: events may be missing, or mean another thing. */
+function distrust(result: CheckResult, assumptions: Assumptions): CheckResult {
+  const reason = assumptions.broken ?? assumptions.brokenLocks.get(result.lock ?? '');
+  if (reason === undefined) return result;
+  const what = result.verdict === 'violated' ? `possible violation (${result.note}); ` : '';
+  return {
+    ...result,
+    ...(result.needsServerEvidence === true ? { needsServerEvidence: false } : {}),
+    verdict: 'inconclusive',
+    witness: [],
+    note: `${what}an assumption does not hold: ${reason}`,
+  };
+}

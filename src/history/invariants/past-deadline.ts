@@ -1,0 +1,77 @@
+/**
+ * No step is begun past the holder's deadline, counted by the judge and not by the holder: from the
+ * *send* of the acquire, or of the last renewal or confirmation that was answered by then, plus the
+ * lease, less a margin, on the worker's monotonic clock. A client that counts from the reply begins
+ * work on time that the server has already given to somebody else.
+ */
+import type { Action } from '../../domain/run/event.ts';
+import { isBusiness } from '../model/attempts.ts';
+import type { Checker } from './checker.ts';
+import { count, formatNs, perLock, type Findings } from './conclude.ts';
+import type { Grant, LockHistory, Operation } from '../model/history.ts';
+import { bothSeqs } from './witness.ts';
+
+export const noStepPastDeadline: Checker = {
+  name: 'no-step-past-deadline',
+  title: 'no step is begun past the lease as counted from the request that got it, less a margin',
+  // Much the same as no-work-after-known-loss where holders count well, and not where they do not.
+  onRequest: true,
+  check: (history, spec) =>
+    perLock(history, spec, (lock) => judge(lock, Number(spec.options['marginMs'] ?? 0) * 1e6)),
+};
+
+const extending: readonly Action[] = ['renew', 'confirm'];
+
+/** What the worker says when it checked its deadline and began nothing. */
+const keptBack = 'self-check';
+
+function judge(lock: LockHistory, marginNs: number): Findings {
+  const renewed = new Map<Grant, Operation[]>();
+  let violation: Findings['violation'];
+  let [onTime, refrained] = [0, 0];
+  for (const operation of lock.operations) {
+    const { grant, invoke, complete, outcome } = operation;
+    if (grant === undefined) continue;
+    if (outcome === 'ok' && extending.includes(invoke.action)) {
+      const list = renewed.get(grant);
+      if (list === undefined) renewed.set(grant, [operation]);
+      else list.push(operation);
+    }
+    if (!isBusiness(invoke.action)) continue;
+    const source = latestSource(grant, renewed.get(grant) ?? [], operation.startNs);
+    const deadlineNs = endOf(source, grant) - marginNs;
+    const late = operation.startNs - deadlineNs;
+    if (late <= 0) onTime += 1;
+    else if (complete?.code === keptBack) refrained += 1;
+    else violation ??= begunLate(operation, source, late);
+  }
+  return {
+    violation,
+    exercised: refrained,
+    held: `${count(refrained, 'step')} due past the deadline and not begun, ${onTime} on time`,
+    idle: `no step was due past a deadline; ${count(onTime, 'step')} on time`,
+  };
+}
+
+/** What the holder may count from: answered before the step began, and asked for last. */
+function latestSource(grant: Grant, renewals: readonly Operation[], startNs: number): Operation {
+  return renewals.findLast(({ replyNs }) => replyNs <= startNs) ?? grant.proof;
+}
+
+/** End of the lease that `source` got; Infinity when nobody knows its length. */
+function endOf(source: Operation, grant: Grant): number {
+  const leaseMs = source.complete?.grantedTtlMs ?? source.invoke.leaseMs ?? grant.leaseMs;
+  return leaseMs === undefined ? Infinity : source.startNs + leaseMs * 1e6;
+}
+
+function begunLate(
+  { invoke }: Operation,
+  source: Operation,
+  lateNs: number,
+): NonNullable<Findings['violation']> {
+  const what = `${invoke.worker} began ${invoke.business ?? invoke.action}`;
+  return {
+    witness: [...bothSeqs(source), invoke.seq],
+    note: `${what} ${formatNs(lateNs)} past the lease of its ${source.invoke.action}, counted from the request`,
+  };
+}

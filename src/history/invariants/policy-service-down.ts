@@ -1,0 +1,92 @@
+/**
+ * What workers do while they cannot reach the lock service: `refuse` lets nothing count that has no
+ * grant in force; `degrade` lets work go on, guarded by the resource alone, and tells for how long.
+ */
+import { count, formatNs, type Findings } from './conclude.ts';
+import type { Attempt, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import { isBusy } from './false-busy.ts';
+
+/** A stretch in which the service was out of reach: of one worker, or of all. */
+interface Outage {
+  readonly worker: string | undefined;
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
+export function judgeServiceDown(
+  history: HistoryIndex,
+  lock: LockHistory,
+  declared: 'refuse' | 'degrade',
+): Findings {
+  const outages = outagesOf(history);
+  const during = (one: Operation): Outage | undefined =>
+    outages.find(
+      ({ worker, fromNs, toNs }) =>
+        (worker ?? one.invoke.worker) === one.invoke.worker &&
+        one.startNs >= fromNs &&
+        one.startNs <= toNs,
+    );
+  const refused = lock.acquires.filter((one) => isWithoutAnswer(one) && during(one) !== undefined);
+  const bare = lock.attempts.filter(
+    ({ operation }) => during(operation) !== undefined && !hasGrant(operation),
+  );
+  const counted = bare.filter(({ fate }) => fate === 'counted');
+  if (declared === 'degrade') return degraded(counted, (one) => during(one)?.toNs ?? one.replyNs);
+  const [first] = counted;
+  const open = bare.find(({ fate }) => fate === 'maybe');
+  return {
+    violation: first && {
+      witness: [first.seq],
+      note: `${nameOf(first)} counted without a grant in force while the lock service was out of reach`,
+    },
+    doubt: open && `possible violation: nobody knows what became of ${nameOf(open)}`,
+    exercised: refused.length + bare.length,
+    held: `${count(refused.length, 'acquire')} without an answer and ${count(bare.length, 'step')} without a grant in force: nothing counted`,
+    idle:
+      outages.length === 0
+        ? 'the lock service was never out of reach'
+        : 'nobody wanted anything while the lock service was out of reach',
+  };
+}
+
+function degraded(counted: readonly Attempt[], endOf: (one: Operation) => number): Findings {
+  const timeNs = counted.reduce((longest, { operation }) => {
+    return Math.max(longest, endOf(operation) - operation.startNs);
+  }, 0);
+  return {
+    exercised: counted.length,
+    held: `degraded for ${formatNs(timeNs)}: ${count(counted.length, 'step')} counted by the resource's word alone`,
+    idle: 'no work went on while the lock service was out of reach',
+  };
+}
+
+const cutsOff: readonly string[] = ['cut', 'lose-quorum'];
+
+function outagesOf(history: HistoryIndex): readonly Outage[] {
+  return history.faults.flatMap((begin) => {
+    if (begin.phase !== 'begin' || !cutsOff.includes(begin.fault)) return [];
+    const end = history.faults.find(
+      ({ phase, faultId }) => phase === 'end' && faultId === begin.faultId,
+    );
+    return [
+      {
+        worker: begin.fault === 'cut' ? begin.target : undefined,
+        fromNs: history.timeOf(begin),
+        toNs: end === undefined ? history.endNs : history.timeOf(end),
+      },
+    ];
+  });
+}
+
+function isWithoutAnswer(one: Operation): boolean {
+  return one.outcome !== 'ok' && !isBusy(one);
+}
+
+/** Begun while its worker could know that the lock was its own. */
+function hasGrant({ grant, startNs }: Operation): boolean {
+  return grant !== undefined && startNs >= grant.grantedNs && startNs <= grant.endNs;
+}
+
+function nameOf({ operation: { invoke } }: Attempt): string {
+  return `${invoke.worker}'s ${invoke.business ?? invoke.action}`;
+}

@@ -1,0 +1,312 @@
+/**
+ * How workers wait for a lock, held against what is declared: whether and how long, how many at once,
+ * and whether there is time left for the work once it is theirs. A slow answer looks like a wait: only
+ * what met another holder can be one, and only what takes longer than any request surely is.
+ */
+import { count, formatNs, type Findings } from './conclude.ts';
+import { isBusy } from './false-busy.ts';
+import type { Attempt, Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
+import { bothSeqs, lastSeq } from './witness.ts';
+
+/** A request is usually answered by then. */
+const promptNs = 250e6;
+/** One request may take as long: clients give it up then. */
+const requestNs = 2e9;
+/** Who asks so soon after a release may have been woken by it. */
+const herdNs = 100e6;
+
+/** An acquire that found the lock busy: refused, or held up while somebody else had it. */
+interface Try {
+  readonly operation: Operation;
+  readonly fromNs: number;
+  readonly tookNs: number;
+  /** Who surely held it meanwhile. */
+  readonly holder: Grant | undefined;
+}
+
+function triesOf(history: HistoryIndex, lock: LockHistory): readonly Try[] {
+  const holds = lock.exclusiveHolds();
+  return lock.acquires.flatMap((operation) => {
+    const { complete, invoke, startNs: fromNs } = operation;
+    const toNs = complete === undefined ? history.endNs : history.timeOf(complete);
+    const tookNs = toNs - fromNs;
+    const holder = holds.firstMeeting(fromNs, toNs, ({ worker }) => worker !== invoke.worker);
+    const heldUp = holder !== undefined && tookNs > promptNs;
+    return heldUp || isBusy(operation) ? [{ operation, fromNs, tookNs, holder }] : [];
+  });
+}
+
+/** Granted or refused: the service had it in its line. Without an answer nobody knows. */
+function isAnswered({ operation }: Try): boolean {
+  return operation.outcome === 'ok' || isBusy(operation);
+}
+
+/** A request that only tries once, and is slow, is no wait. */
+function isNoSlowTry({ operation, tookNs }: Try): boolean {
+  return operation.invoke.waitMs !== 0 || tookNs > requestNs;
+}
+
+export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: number): Findings {
+  const waits = triesOf(history, lock);
+  const longest = waits.reduce((most, { tookNs }) => Math.max(most, tookNs), 0);
+  const long = waits.filter(({ tookNs }) => tookNs > boundNs + promptNs);
+  // One that was never completed may have ended with its worker, at any time.
+  const late = long.find(
+    ({ operation, tookNs }) => operation.complete !== undefined && tookNs > boundNs + requestNs,
+  );
+  const words = ({ operation, tookNs }: Try, verb: string): string =>
+    `${operation.invoke.worker} ${verb} ${formatNs(tookNs)}; declared are ${formatNs(boundNs)}`;
+  const [maybe] = long;
+  return {
+    violation: late && { witness: bothSeqs(late.operation), note: words(late, 'waited') },
+    doubt: maybe && `possible violation: ${words(maybe, 'may have waited')}`,
+    exercised: waits.length,
+    held: `${count(waits.length, 'acquire')} found it busy and waited ${formatNs(longest)} at most`,
+    idle: 'nobody found the lock busy',
+  };
+}
+
+export function judgeWaiters(history: HistoryIndex, lock: LockHistory, most: number): Findings {
+  const waits = triesOf(history, lock).filter(({ tookNs }) => tookNs > promptNs);
+  const sure = crowdOf(waits.filter(isAnswered), requestNs, most);
+  const { peak } = crowdOf(waits.filter(isNoSlowTry), promptNs, most);
+  return {
+    violation: sure.tooMany && {
+      witness: [sure.tooMany.invoke.seq],
+      note: `${sure.tooMany.invoke.worker} is one more than the ${most} declared: ${sure.peak} waited at once`,
+    },
+    doubt:
+      peak > most
+        ? `possible violation: ${peak} may have waited at once; declared are ${most}`
+        : undefined,
+    exercised: waits.length,
+    held: `${peak} waited at once, of ${most} declared`,
+    idle: 'nobody waited for the lock',
+    remarks: [`at most ${count(herdOf(lock).most, 'acquire')} within 100 ms after a release`],
+  };
+}
+
+/** How many waited at once, each from `arrivedNs` after it asked, and the first beyond `most`. */
+function crowdOf(
+  waits: readonly Try[],
+  arrivedNs: number,
+  most: number,
+): { readonly peak: number; readonly tooMany: Operation | undefined } {
+  const edges = waits
+    .filter(({ tookNs }) => tookNs > arrivedNs)
+    .flatMap(({ operation, fromNs, tookNs }) => [
+      { atNs: fromNs + arrivedNs, more: 1, operation },
+      { atNs: fromNs + tookNs, more: -1, operation },
+    ])
+    .sort((a, b) => a.atNs - b.atNs || a.more - b.more);
+  let [now, peak] = [0, 0];
+  let tooMany: Operation | undefined;
+  for (const { more, operation } of edges) {
+    now += more;
+    peak = Math.max(peak, now);
+    if (now > most) tooMany ??= operation;
+  }
+  return { peak, tooMany };
+}
+
+export function judgeHerd(history: HistoryIndex, lock: LockHistory, bound: number): Findings {
+  const { most, after } = herdOf(lock);
+  return {
+    violation:
+      after !== undefined && most > bound
+        ? {
+            witness: bothSeqs(after),
+            note: `${count(most, 'acquire')} within 100 ms after a release; declared are ${bound}`,
+          }
+        : undefined,
+    exercised: after === undefined ? 0 : triesOf(history, lock).length,
+    held: `at most ${count(most, 'acquire')} within 100 ms after a release`,
+    idle: 'nobody released a lock that others had found busy',
+  };
+}
+
+/** The most acquires that were begun within 100 ms after one release, and that release. */
+function herdOf({ releases, acquires }: LockHistory): {
+  readonly most: number;
+  readonly after: Operation | undefined;
+} {
+  const starts = acquires.map(({ startNs }) => startNs).sort((a, b) => a - b);
+  // One without an answer may have ended it at any time, or never.
+  const ends = releases
+    .filter(({ replyNs }) => replyNs < Infinity)
+    .sort((a, b) => a.replyNs - b.replyNs);
+  let [from, to, most] = [0, 0, 0];
+  let after = ends[0];
+  for (const release of ends) {
+    while ((starts[from] ?? Infinity) < release.replyNs) from += 1;
+    while ((starts[to] ?? Infinity) <= release.replyNs + herdNs) to += 1;
+    if (to - from > most) [most, after] = [to - from, release];
+  }
+  return { most, after };
+}
+
+type BusyRule = 'skip' | 'queue' | 'retry';
+
+export function judgeBusy(history: HistoryIndex, lock: LockHistory, declared: BusyRule): Findings {
+  const tries = triesOf(history, lock);
+  const nextOf = nextAcquires(lock);
+  const breaches = tries.flatMap((one) => {
+    const note = breach(declared, one, nextOf.get(one.operation));
+    return note === undefined ? [] : [{ witness: bothSeqs(one.operation), note }];
+  });
+  const open = declared === 'skip' ? tries.find(mayHaveWaited) : undefined;
+  const refused = tries.filter(({ operation }) => isBusy(operation)).length;
+  const slowest = tries.reduce((most, { tookNs }) => Math.max(most, tookNs), 0);
+  return {
+    violation: breaches[0],
+    doubt:
+      open &&
+      `possible violation: ${open.operation.invoke.worker} got it after ${formatNs(open.tookNs)}, and may have waited`,
+    exercised: tries.length,
+    held:
+      `${count(tries.length, 'acquire')} met a holder, ${refused} refused, the slowest after ${formatNs(slowest)}; ` +
+      `at most ${count(mostTries(lock), 'attempt')} for a grant`,
+    idle: 'nobody found the lock busy',
+  };
+}
+
+/** For each acquire the same worker's next one, however that ended. */
+function nextAcquires({ acquires }: LockHistory): ReadonlyMap<Operation, Operation> {
+  const latest = new Map<string, Operation>();
+  const next = new Map<Operation, Operation>();
+  for (const one of acquires) {
+    const before = latest.get(one.invoke.worker);
+    if (before !== undefined) next.set(before, one);
+    latest.set(one.invoke.worker, one);
+  }
+  return next;
+}
+
+/** Granted after another's hold, and not at once: by one slow request, or by waiting. */
+function mayHaveWaited(one: Try): boolean {
+  return one.operation.outcome === 'ok' && one.tookNs <= requestNs && isNoSlowTry(one);
+}
+
+function breach(declared: BusyRule, one: Try, next: Operation | undefined): string | undefined {
+  if (declared === 'skip') return notSkipped(one, next);
+  const { worker } = one.operation.invoke;
+  if (!isBusy(one.operation)) return undefined;
+  if (declared === 'retry') {
+    return next === undefined ? `${worker} was refused and did not try again` : undefined;
+  }
+  return one.tookNs <= promptNs ? `${worker} was refused at once and did not queue` : undefined;
+}
+
+function notSkipped(one: Try, next: Operation | undefined): string | undefined {
+  const { operation, tookNs, holder } = one;
+  const { worker } = operation.invoke;
+  if (isAnswered(one) && tookNs > requestNs) {
+    return `${worker} waited ${formatNs(tookNs)}; declared is to skip`;
+  }
+  if (!isBusy(operation) || holder === undefined || next === undefined) return undefined;
+  return next.startNs < holder.endNs
+    ? `${worker} asked again while ${holder.worker} held it; declared is to skip`
+    : undefined;
+}
+
+/** Acquires that a worker needed for one grant, counted since the one before. */
+function mostTries({ acquires }: LockHistory): number {
+  const since = new Map<string, number>();
+  let most = 0;
+  for (const { invoke, outcome } of acquires) {
+    const tries = (since.get(invoke.worker) ?? 0) + 1;
+    since.set(invoke.worker, outcome === 'ok' ? 0 : tries);
+    if (outcome === 'ok') most = Math.max(most, tries);
+  }
+  return most;
+}
+
+export interface Work {
+  /** What it needs: with less left it must not be begun. */
+  readonly needsNs: number;
+  /** Who finds the lock busy leaves it: the next acquire is for other work. */
+  readonly skipped: boolean;
+}
+
+export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): Findings {
+  const { needsNs: workNs, skipped } = work;
+  const asked = skipped ? undefined : firstAsked(lock);
+  const workOf = attemptsByGrant(lock);
+  let violation: Findings['violation'];
+  let [late, onTime] = [0, 0];
+  for (const grant of lock.grants) {
+    const deadlineNs = (asked?.get(grant.proof) ?? grant.startNs) + boundNs;
+    const leftNs = deadlineNs - grant.grantedNs;
+    const steps = workOf.get(grant) ?? [];
+    const [begun] = steps;
+    if (leftNs >= workNs) onTime += 1;
+    else late += 1;
+    const past = steps.find(({ operation }) => operation.startNs > deadlineNs + promptNs);
+    const wrong = leftNs < workNs ? begun : past;
+    if (wrong === undefined) continue;
+    const left = leftNs > 0 ? `${formatNs(leftNs)} left` : 'no time left';
+    const why = leftNs < workNs ? `with ${left} for the work` : "past its caller's deadline";
+    violation ??= {
+      witness: [grant.proof.invoke.seq, lastSeq(grant.proof), wrong.operation.invoke.seq],
+      note: `${grant.worker} began to work ${why}`,
+    };
+  }
+  return {
+    violation,
+    exercised: late + onTime,
+    held: `${count(onTime, 'grant')} in time, ${late} too late for the work, which was not begun`,
+    idle: 'nobody got the lock',
+  };
+}
+
+/** For each acquire that was granted, when its worker began to want it: its first try since the last grant. */
+function firstAsked({ acquires }: LockHistory): ReadonlyMap<Operation, number> {
+  const open = new Map<string, number>();
+  const asked = new Map<Operation, number>();
+  for (const one of acquires) {
+    const { worker } = one.invoke;
+    const firstNs = open.get(worker) ?? one.startNs;
+    open.set(worker, firstNs);
+    if (one.outcome !== 'ok') continue;
+    asked.set(one, firstNs);
+    open.delete(worker);
+  }
+  return asked;
+}
+
+/** Business steps that were sent, by the grant under which they were. */
+function attemptsByGrant({ attempts }: LockHistory): ReadonlyMap<Grant, readonly Attempt[]> {
+  const found = new Map<Grant, Attempt[]>();
+  for (const attempt of attempts) {
+    const { grant, complete } = attempt.operation;
+    if (grant === undefined || complete?.code === 'self-check') continue;
+    const list = found.get(grant);
+    if (list === undefined) found.set(grant, [attempt]);
+    else list.push(attempt);
+  }
+  return found;
+}
+
+export function judgeWork({ grants }: LockHistory, boundNs: number): Findings {
+  const done = grants
+    .flatMap((grant) =>
+      grant.release === undefined
+        ? []
+        : [{ grant, release: grant.release, tookNs: grant.release.startNs - grant.grantedNs }],
+    )
+    .sort((a, b) => a.tookNs - b.tookNs);
+  const p99 = done[Math.ceil(done.length * 0.99) - 1];
+  const few = done.length < 100 ? ' (the longest: fewer than 100)' : '';
+  return {
+    violation:
+      p99 !== undefined && p99.tookNs > boundNs
+        ? {
+            witness: [lastSeq(p99.grant.proof), p99.release.invoke.seq],
+            note: `${p99.grant.worker} held it for ${formatNs(p99.tookNs)}; declared are ${formatNs(boundNs)}`,
+          }
+        : undefined,
+    exercised: done.length,
+    held: `99 of 100 holds took ${formatNs(p99?.tookNs ?? 0)} at most${few}`,
+    idle: 'nobody released the lock',
+  };
+}

@@ -1,0 +1,123 @@
+/**
+ * The shipped invariants, by name: an explicit list. A new checker is one file and one line here.
+ *
+ * Nearly all of them decide by sorts and sweeps. A lost reply leaves two worlds, with its operation and
+ * without, and several leave many; yet no search through them is needed. An operation that did happen can only
+ * add a conflict (a second effect, an older write after a newer one) and never takes one away. So what is
+ * violated without any lost operation is violated whatever happened, and what is violated only with some of
+ * them is possible: inconclusive. test/unit/history/invariants/lost-replies.ts tries all worlds.
+ *
+ * Only an answer that says "others were in the way" is the other way round: a lost acquire may explain it. For
+ * exclusive locks a sweep still decides that; for read/write locks and semaphores order-search.ts searches,
+ * within a bound. Both are compared with a search through every order (`npm run soak`).
+ */
+import { UsageError } from '../../domain/errors.ts';
+import { nearestName } from '../../domain/nearest.ts';
+import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { Checker } from './checker.ts';
+import { noEffectWithoutGrant } from './effect-without-grant.ts';
+import { noRerunAfterEmptyRelease } from './empty-release.ts';
+import { effectAtMostOnce, orderClosedOnce, stockReleasedOnce } from './effects.ts';
+import { noFalseBusy } from './false-busy.ts';
+import { fairness } from './fairness.ts';
+import { fenceStrictlyGrows } from './fence-strictly-grows.ts';
+import { noForeignRelease } from './foreign-release.ts';
+import { noForeignRenewal } from './foreign-renewal.ts';
+import { holdCount } from './hold-count.ts';
+import { noWorkAfterKnownLoss } from './known-loss.ts';
+import { noStepPastDeadline } from './past-deadline.ts';
+import { mutualExclusion } from './mutual-exclusion.ts';
+import { paidOrderNeverClosed } from './paid-order.ts';
+import { declaredPolicy } from './policy.ts';
+import { progress } from './progress.ts';
+import { staleCheckpointRefused } from './stale-checkpoint.ts';
+import { noStaleWriteAccepted } from './stale-write.ts';
+import { takeover } from './takeover.ts';
+
+export const checkers: readonly Checker[] = [
+  mutualExclusion,
+  fenceStrictlyGrows,
+  noStaleWriteAccepted,
+  noForeignRelease,
+  noForeignRenewal,
+  effectAtMostOnce,
+  orderClosedOnce,
+  stockReleasedOnce,
+  paidOrderNeverClosed,
+  staleCheckpointRefused,
+  noEffectWithoutGrant,
+  noWorkAfterKnownLoss,
+  noStepPastDeadline,
+  takeover,
+  progress,
+  noFalseBusy,
+  holdCount,
+  fairness,
+  noRerunAfterEmptyRelease,
+  declaredPolicy,
+];
+
+const byName: ReadonlyMap<string, Checker> = new Map(
+  checkers.map((checker) => [checker.name, checker]),
+);
+
+/** The checker of that name, or undefined (a scenario's own SQL or command invariant). */
+export function findChecker(name: string): Checker | undefined {
+  return byName.get(name);
+}
+
+/** Every name that may be written, levels included: `mutual-exclusion:effect`. */
+export function invariantNames(): readonly string[] {
+  return checkers.flatMap(({ name, levels }) =>
+    levels === undefined ? [name] : levels.map((level) => `${name}:${level}`),
+  );
+}
+
+/** Levels of each invariant, by name; empty where it has none. What a scenario may ask for. */
+export const invariantLevels: Readonly<Record<string, readonly string[]>> = Object.fromEntries(
+  checkers.map(({ name, levels }) => [name, levels ?? []]),
+);
+
+/**
+ * Reads `NAME` or `NAME:LEVEL`.
+ * @throws {UsageError} `unknown-invariant`, with the nearest name
+ */
+export function parseInvariant(text: string): InvariantSpec {
+  const [name = '', level] = text.split(':', 2);
+  const checker = byName.get(name);
+  const levels = checker?.levels ?? [];
+  if (checker === undefined || (level !== undefined && !levels.includes(level))) {
+    const near = nearestName(text, [...byName.keys(), ...invariantNames()]);
+    throw new UsageError(`unknown invariant "${text}"`, {
+      code: 'unknown-invariant',
+      hint:
+        near === undefined ? `known: ${invariantNames().join(', ')}` : `did you mean "${near}"?`,
+      definite: true,
+    });
+  }
+  const chosen = level ?? levels[0];
+  return { name, ...(chosen === undefined ? {} : { level: chosen }), options: {} };
+}
+
+/**
+ * What `NAME` or `NAME:LEVEL` asks for. A name alone stands for all levels but belief: whoever asks for mutual
+ * exclusion means that of the work as well.
+ * @throws {UsageError} as `parseInvariant`
+ */
+export function invariantsCalled(text: string): readonly InvariantSpec[] {
+  const one = parseInvariant(text);
+  const checker = byName.get(text);
+  return checker === undefined ? [one] : specsOf(checker);
+}
+
+/** What `check` judges when nothing is named: everything but what must be asked for. */
+export function defaultInvariants(): readonly InvariantSpec[] {
+  return checkers.filter(({ onRequest }) => onRequest !== true).flatMap(specsOf);
+}
+
+function specsOf({ name, levels }: Checker): readonly InvariantSpec[] {
+  if (levels === undefined) return [{ name, options: {} }];
+  return levels
+    .filter((level) => level !== 'belief')
+    .map((level) => ({ name, level, options: {} }));
+}

@@ -1,0 +1,158 @@
+/**
+ * Refusals of read/write locks and semaphores: each needs enough others in its way. Nearly always some were
+ * surely there. For the rest it depends on who may have held together and what became of lost acquires: no
+ * sweep tells, so an order is searched for.
+ */
+import { sharingOf } from '../model/build-grants.ts';
+import { count, type Findings } from './conclude.ts';
+import { fields } from '../model/event-fields.ts';
+import type { LockHistory, Operation } from '../model/history.ts';
+import { IntervalList } from '../model/interval-list.ts';
+import { isExplained, isInTheWay, type Refusal, type Share, type Stay } from './order-search.ts';
+import { findCrowd, findIntrusion, permitLimit, sharedHolds } from '../model/shared-holds.ts';
+import { bothSeqs } from './witness.ts';
+
+/** A refusal, and the operation that it was. */
+interface Refused extends Refusal {
+  readonly operation: Operation;
+}
+
+/** @param refused acquires that others were in the way of */
+export function judgeSharedRefusals(lock: LockHistory, refused: readonly Operation[]): Findings {
+  const refusals = refused.map((operation) => ({
+    ...shareOf(operation),
+    at: { from: operation.startNs, to: operation.replyNs },
+    operation,
+  }));
+  const surelyOut = crowdOverTime(lock);
+  const open = refusals.filter(
+    // Closed intervals: to touch is to meet.
+    (one) =>
+      surelyOut.firstMeeting(one.at.from - 1, one.at.to + 1, (crowd) => isKeptOut(one, crowd)) ===
+      undefined,
+  );
+  return {
+    ...(open.length === 0 ? {} : searched(lock, open)),
+    exercised: refusals.length,
+    held: `${count(refusals.length, 'refusal')}, each with possible holders in its way`,
+    idle: 'no acquire was refused',
+  };
+}
+
+function searched(
+  lock: LockHistory,
+  refusals: readonly Refused[],
+): Pick<Findings, 'violation' | 'doubt'> {
+  const holds = sharedHolds(lock, ({ endNs }) => endNs);
+  const permits = holds.filter((hold) => hold.permits > 0);
+  if (
+    findIntrusion(holds) !== undefined ||
+    findCrowd(permits, permitLimit(lock)).holds.length > 0
+  ) {
+    return { doubt: 'who held the lock contradicts itself, so its refusals cannot be judged' };
+  }
+  const stays = staysOf(lock);
+  const inOrder = refusals.toSorted((a, b) => a.at.to - b.at.to);
+  const all = isExplained(stays, inOrder);
+  if (all === undefined) {
+    return { doubt: `too much overlaps to search all orders for ${refusals.length} refusals` };
+  }
+  return all ? {} : unexplained(lock, stays, inOrder);
+}
+
+/** The first refusal that has no explanation together with those before it. */
+function unexplained(
+  lock: LockHistory,
+  stays: readonly Stay[],
+  refusals: readonly Refused[],
+): Pick<Findings, 'violation' | 'doubt'> {
+  let [explained, not] = [0, refusals.length];
+  while (not - explained > 1) {
+    const middle = (explained + not) >> 1;
+    const found = isExplained(stays, refusals.slice(0, middle));
+    if (found === undefined) break;
+    if (found) explained = middle;
+    else not = middle;
+  }
+  const first = refusals[not - 1];
+  if (first === undefined) return {};
+  const { operation } = first;
+  const note = `${operation.invoke.worker} was refused although nobody in its way can have held the lock`;
+  const queued = lock.acquires.find((one) => one !== operation && waitedBeside(one, first));
+  return queued === undefined
+    ? { violation: { witness: bothSeqs(operation), note } }
+    : {
+        doubt: `possible violation: ${note}; right only if the lock keeps a queue, and ${queued.invoke.worker} stood in it`,
+      };
+}
+
+/** Whether this acquire was waiting, for what the other could not have beside it. */
+function waitedBeside(one: Operation, wanted: Refused): boolean {
+  const end = one.complete?.timeNs ?? Infinity;
+  const together = one.startNs <= wanted.at.to && end >= wanted.at.from;
+  return together && (wanted.limit < Infinity || isInTheWay([shareOf(one)], wanted));
+}
+
+function shareOf({ invoke }: Operation): Share {
+  const { permits, limit } = sharingOf(invoke) ?? { permits: 0, limit: Infinity };
+  return { identity: `${invoke.worker} ${invoke.owner ?? ''}`, permits, limit };
+}
+
+/** Grants, and acquires that may have been granted. */
+function staysOf(lock: LockHistory): readonly Stay[] {
+  const limit = permitLimit(lock);
+  const holds = sharedHolds(lock, ({ endNs }) => endNs);
+  const known = lock.grants.map((grant, at) => ({
+    identity: holds[at]?.identity ?? '',
+    permits: grant.sharing?.permits ?? 0,
+    limit,
+    begin: { from: grant.startNs, to: grant.grantedNs },
+    end: {
+      from: grant.endNs,
+      to: grant.release?.outcome === 'ok' ? grant.release.replyNs : Infinity,
+    },
+  }));
+  // A confirm that came later has made a grant of its acquire.
+  const confirmed = new Set(lock.grants.map(({ ownerId, startNs }) => `${ownerId} ${startNs}`));
+  const lost = lock.acquires.filter(
+    ({ outcome, invoke, startNs }) =>
+      outcome === 'unknown' && !confirmed.has(`${invoke.id(fields.owner)} ${startNs}`),
+  );
+  return [
+    ...known,
+    ...lost.map((one) => {
+      const ever = { from: one.startNs, to: Infinity };
+      return { ...shareOf(one), limit, begin: ever, end: ever };
+    }),
+  ];
+}
+
+/** How many surely held the lock at once: those who had all of it, and the permits of the others. */
+interface Crowd {
+  readonly whole: number;
+  readonly permits: number;
+}
+
+/** As `isInTheWay` says of the holders themselves; of thousands at once a list each would not fit in memory. */
+function isKeptOut({ permits, limit }: Share, crowd: Crowd): boolean {
+  if (permits === 0) return crowd.whole + crowd.permits > 0;
+  return crowd.whole > 0 || crowd.permits + permits > limit;
+}
+
+/** The crowd from one change to the next. */
+function crowdOverTime(lock: LockHistory): IntervalList<Crowd> {
+  const holds = sharedHolds(lock, ({ endNs }) => endNs).filter((one) => one.endNs > one.startNs);
+  const changes = holds
+    .flatMap(({ startNs, endNs, permits }) => [
+      { atNs: startNs, permits, by: 1 },
+      { atNs: endNs, permits, by: -1 },
+    ])
+    .sort((a, b) => a.atNs - b.atNs);
+  let [whole, out] = [0, 0];
+  const stretches = changes.map(({ atNs, permits, by }, at) => {
+    if (permits === 0) whole += by;
+    else out += by * permits;
+    return { from: atNs, to: changes[at + 1]?.atNs ?? Infinity, value: { whole, permits: out } };
+  });
+  return new IntervalList(stretches);
+}

@@ -1,0 +1,159 @@
+/** Indexes a history for the checkers: pairs operations, sorts facts by lock, builds the grants. */
+import type { History, HistoryHeader } from '../../domain/run/event.ts';
+import { attemptsOf } from './attempts.ts';
+import { buildGrants, sharingOf, type IndexOptions } from './build-grants.ts';
+import { arrange, type Arrangement } from './arrange-table.ts';
+import { fields } from './event-fields.ts';
+import { rowOf, type FaultRow, type NoticeRow, type ObservationRow } from './event-rows.ts';
+import { EventTable, wordIds } from './event-table.ts';
+import type { Grant, HistoryFacts, HistoryIndex, LockHistory } from './history.ts';
+import { exclusiveHolds } from './holds.ts';
+import type { IntervalList } from './interval-list.ts';
+import { OperationRow } from './operation-row.ts';
+import { pairRows } from './pair-rows.ts';
+import { putInOrder } from './row-order.ts';
+
+/** A history as the judge takes it. */
+export interface TableHistory {
+  readonly header: HistoryHeader;
+  /** Its rows are in order. */
+  readonly table: EventTable;
+}
+
+/** The table of a history that was not read from a file. */
+export function tableOf({ header, events }: History): TableHistory {
+  const table = new EventTable();
+  for (const event of events) table.add(event);
+  putInOrder(table);
+  return { header, table };
+}
+
+/** Everything at once: for pictures, which show all locks. Breaks of its rules are for assumptions.ts. */
+export function buildIndex(history: TableHistory, options: IndexOptions = {}): HistoryIndex {
+  const { facts, visitLocks } = openIndex(history, options);
+  const locks = new Map<string, LockHistory>();
+  visitLocks((lock) => locks.set(lock.name, lock));
+  return { ...facts, locks };
+}
+
+/**
+ * Builds one lock after the other and shows it: a million operations need not be there at once. No iterator,
+ * whose loop would hold each lock until the next is built: twice the memory, and slower to clean up.
+ */
+export type VisitLocks = (visit: (lock: LockHistory) => void) => void;
+
+export interface OpenIndex {
+  readonly facts: HistoryFacts;
+  readonly visitLocks: VisitLocks;
+}
+
+/** What is known before any lock is looked at, and the locks one by one. */
+export function openIndex(history: TableHistory, options: IndexOptions = {}): OpenIndex {
+  const ground = layGround(history.table);
+  const facts = factsOf(history, ground);
+  return { facts, visitLocks: locksIn(facts, ground, options) };
+}
+
+/** What is found on all rows at once, as plain data: several threads may build on it. */
+export interface Groundwork extends Arrangement {
+  /** By row of an invocation: the row of its completion, or -1. */
+  readonly completions: Int32Array;
+  readonly pairingProblem: string | undefined;
+  readonly endNs: number;
+}
+
+export function layGround(table: EventTable): Groundwork {
+  const { completions, problem } = pairRows(table);
+  // Of the header's clock, which events do not name.
+  const endNs = table.lastNs.get(0) ?? 0;
+  return { ...arrange(table), completions, pairingProblem: problem, endNs };
+}
+
+export function factsOf(
+  { header, table }: TableHistory,
+  { pairingProblem, endNs }: Groundwork,
+): HistoryFacts {
+  const timeOf = ({ timeNs }: { readonly timeNs: number }): number => timeNs;
+  return { header, table, faults: faultsOf(table), pairingProblem, endNs, timeOf };
+}
+
+/** The locks from place `from` to before `to`. */
+export function locksIn(
+  facts: HistoryFacts,
+  { rows, completions, lockIds, lockStarts }: Groundwork,
+  options: IndexOptions,
+  from = 0,
+  to = lockIds.length,
+): VisitLocks {
+  return (visit) => {
+    const show = (lock: number): void => {
+      const name = facts.table.texts.text(lockIds[lock] ?? 0) ?? '';
+      const own = rows.subarray(lockStarts[lock], lockStarts[lock + 1]);
+      visit(lockOf(facts, name, { rows: own, completions }, options));
+    };
+    for (let lock = from; lock < to; lock += 1) show(lock);
+  };
+}
+
+function faultsOf(table: EventTable): readonly FaultRow[] {
+  return [...table.kept.keys()]
+    .sort((a, b) => a - b)
+    .map((row) => rowOf(table, row))
+    .filter((event) => event.kind === 'fault');
+}
+
+function lockOf(
+  facts: HistoryFacts,
+  name: string,
+  { rows, completions }: Pick<Groundwork, 'rows' | 'completions'>,
+  options: IndexOptions,
+): LockHistory {
+  const { header, table } = facts;
+  const operations: OperationRow[] = [];
+  const observations: ObservationRow[] = [];
+  const notices: NoticeRow[] = [];
+  const timeline: (OperationRow | NoticeRow | ObservationRow)[] = [];
+  const clocks = new Set<string>();
+  const acquires: OperationRow[] = [];
+  const renewals: OperationRow[] = [];
+  const releases: OperationRow[] = [];
+  const business: OperationRow[] = [];
+  const byAction = new Map([
+    [wordIds.acquire, acquires],
+    [wordIds.renew, renewals],
+    [wordIds.release, releases],
+    [wordIds.write, business],
+    [wordIds.effect, business],
+    [wordIds.checkpoint, business],
+  ]);
+  let lastClock = -1;
+  let shared = false;
+  for (const row of rows) {
+    const kind = table.id(fields.kind, row);
+    const clock = table.id(fields.clock, row);
+    if (clock !== lastClock) clocks.add(table.texts.text(clock) ?? header.clock);
+    lastClock = clock;
+    if (kind === wordIds.invoke) {
+      const operation = new OperationRow(table, row, completions[row] ?? -1);
+      shared ||= sharingOf(operation) !== undefined;
+      operations.push(operation);
+      timeline.push(operation);
+      byAction.get(table.id(fields.action, row))?.push(operation);
+      continue;
+    }
+    const event = rowOf(table, row);
+    if (event.kind === 'observation') observations.push(event);
+    else if (event.kind === 'notice') notices.push(event);
+    else continue;
+    timeline.push(event);
+  }
+  const grants = buildGrants(timeline, facts.timeOf, options);
+  // After the grants: an attempt takes its token from its grant where it names none.
+  const attempts = attemptsOf(business, observations);
+  let holds: IntervalList<Grant> | undefined;
+  return {
+    ...{ name, operations, acquires, renewals, releases, grants, shared, attempts },
+    ...{ observations, notices, clocks },
+    exclusiveHolds: () => (holds ??= exclusiveHolds(grants)),
+  };
+}

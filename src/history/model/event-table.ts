@@ -1,0 +1,297 @@
+/**
+ * The events of a history, each a row of a few numbers in one long array: two million of them take a tenth
+ * of a gigabyte, and all that is asked of one lies side by side. Faults and notices are few, and kept as
+ * they are as well.
+ */
+import type { FaultEvent, HistoryEvent, NoticeEvent } from '../../domain/run/event.ts';
+import {
+  fieldNames,
+  fields,
+  fieldTypes,
+  highBit,
+  lowBit,
+  words,
+  type FieldName,
+} from './event-fields.ts';
+import type { RawEvent } from '../format/history-schema.ts';
+import { formWidth, RowForms } from './row-forms.ts';
+import { idOfNumber, TextIds, type TextRoom } from './text-ids.ts';
+
+/** A fault or notice as it was read; `seq` and `source` may be missing. */
+export type KeptEvent = Extract<RawEvent | FaultEvent | NoticeEvent, { kind: 'fault' | 'notice' }>;
+
+const allWords = Object.values(words).flat();
+
+/** A whole number that may be long: a bigint only where a number would not be exact. */
+export type ExactNumber = number | bigint;
+
+/** Ids of words, the same in every table: they are the first texts of each. */
+export const wordIds = Object.fromEntries(allWords.map((word, at) => [word, at + 1])) as Readonly<
+  Record<(typeof allWords)[number], number>
+>;
+
+const billion = 1_000_000_000n;
+/** Stands for a value that has no room in the row: it is in `odd`. */
+const elsewhere = -(2 ** 31);
+const halfRange = 2 ** 32;
+/** Of an instant: the nanoseconds within its second, below two bits more of the seconds. */
+const nanosecondBits = 2 ** 30 - 1;
+/** More nanoseconds than a second has. */
+const oddInstant = -1;
+
+/**
+ * Rows are added at the end: draft its fields, then `commit`. In the order of their coming until
+ * row-order.ts has put them in the order of `seq`.
+ */
+export class EventTable {
+  readonly texts: TextIds;
+  readonly forms: RowForms;
+  /** The numbers of all rows. */
+  cells: Int32Array = new Int32Array(0);
+  /** By row: where in the cells it begins. */
+  starts: Int32Array = new Int32Array(0);
+  length = 0;
+  /** By row: nanoseconds since the first event on its clock. Empty until the rows are in order. */
+  times: Float64Array = new Float64Array(0);
+  /** By clock: the latest of its times. */
+  lastNs: ReadonlyMap<number, number> = new Map<number, number>();
+  /** By row. */
+  kept: Map<number, KeptEvent> = new Map<number, KeptEvent>();
+  /** Numbers that have no room in a row: fractions, and very long ones. See `oddKey`. */
+  odd: Map<number, ExactNumber> = new Map<number, ExactNumber>();
+  /** Where the next row begins. */
+  end = 0;
+  /** Two numbers for each field of the next row. */
+  readonly #draft = new Int32Array(2 * formWidth);
+
+  /** @param texts those of another table, whose words are the same @param forms likewise */
+  constructor(texts = textsWithWords(), forms = new RowForms()) {
+    this.texts = texts;
+    this.forms = forms;
+  }
+
+  setId(field: number, id: number): void {
+    this.#draft[2 * field] = id;
+  }
+
+  setNumber(field: number, value: number): void {
+    // Also false for -0.
+    const fits = Object.is(value | 0, value) && value !== elsewhere;
+    this.#draft[2 * field] = fits ? value : elsewhere;
+    if (!fits) this.odd.set(oddKey(this.end, field), value);
+  }
+
+  /** `nanoseconds` from 0 to a second. */
+  setInstant(field: number, seconds: number, nanoseconds: number): void {
+    const high = Math.floor(seconds / halfRange);
+    this.#draft[2 * field] = seconds | 0;
+    if (high >= -2 && high <= 1) this.#draft[2 * field + 1] = nanoseconds | (high << 30);
+    else {
+      this.#draft[2 * field + 1] = oddInstant;
+      this.odd.set(oddKey(this.end, field), BigInt(seconds) * billion + BigInt(nanoseconds));
+    }
+  }
+
+  /** @param value a whole number; one that is not exact as a number is a bigint */
+  setDecimal(field: number, value: ExactNumber): void {
+    const high = typeof value === 'bigint' ? Number(value >> 32n) : Math.floor(value / halfRange);
+    const fits = high > elsewhere && high < -elsewhere;
+    this.#draft[2 * field] = fits ? high : elsewhere;
+    this.#draft[2 * field + 1] =
+      typeof value === 'bigint' ? Number(BigInt.asIntN(32, value)) : value | 0;
+    if (!fits) this.odd.set(oddKey(this.end, field), value);
+  }
+
+  /** Ends the row: it has the fields of these bits. Returns its form. */
+  commitFields(low: number, high: number): number {
+    const form = this.forms.draftedAs(low, high, this.#draft);
+    this.commit(form);
+    return form;
+  }
+
+  /** Ends the row, which is of that form. */
+  commit(form: number): void {
+    const sources = this.forms.sources[form];
+    if (sources === undefined) throw new Error(`no form ${form}`);
+    const begin = this.end;
+    if (begin + sources.length >= this.cells.length) this.cells = longer(this.cells);
+    if (this.length >= this.starts.length) this.starts = longer(this.starts);
+    const { cells } = this;
+    cells[begin] = form;
+    for (let at = 0; at < sources.length; at += 1) {
+      cells[begin + at + 1] = this.#draft[sources[at] ?? 0] ?? 0;
+    }
+    this.starts[this.length] = begin;
+    this.end = begin + sources.length + 1;
+    this.length += 1;
+  }
+
+  /** Leaves the next row for an event that `addAt` brings later. */
+  leaveRow(): number {
+    if (this.length >= this.starts.length) this.starts = longer(this.starts);
+    this.length += 1;
+    return this.length - 1;
+  }
+
+  addAt(row: number, event: RawEvent): void {
+    const { length } = this;
+    this.length = row;
+    this.add(event);
+    this.length = length;
+  }
+
+  /** Adds one event as a row. */
+  add(event: RawEvent | HistoryEvent): void {
+    let [low, high] = [0, 0];
+    const isKept = event.kind === 'fault' || event.kind === 'notice';
+    if (isKept) this.kept.set(this.length, event);
+    for (const name of fieldNames) {
+      const value = (event as Partial<Record<FieldName, unknown>>)[name];
+      // Only the others have a word for their kind.
+      if (value === undefined || (isKept && name === 'kind')) continue;
+      const field = fields[name];
+      this.#set(field, value);
+      low |= lowBit(field);
+      high |= highBit(field);
+    }
+    this.commitFields(low, high);
+  }
+
+  #set(field: number, value: unknown): void {
+    if (typeof value === 'string') this.setId(field, this.#idOf(field, value));
+    else if (typeof value !== 'bigint') this.setNumber(field, Number(value));
+    else if (fieldTypes[field] !== 'instant') this.setDecimal(field, value);
+    else {
+      const nanoseconds = ((value % billion) + billion) % billion;
+      this.setInstant(field, Number((value - nanoseconds) / billion), Number(nanoseconds));
+    }
+  }
+
+  #idOf(field: number, text: string): number {
+    const isNumber = fieldTypes[field] === 'operation' && countedOperation.test(text);
+    return isNumber ? idOfNumber(Number(text)) : this.texts.idOf(text);
+  }
+
+  /** The form of a row. */
+  formOf(row: number): number {
+    return this.cells[this.starts[row] ?? 0] ?? 0;
+  }
+
+  #placeOf(field: number, begin: number): number {
+    return this.forms.places[(this.cells[begin] ?? 0) * formWidth + field] ?? 0;
+  }
+
+  has(field: number, row: number): boolean {
+    return this.#placeOf(field, this.starts[row] ?? 0) !== 0;
+  }
+
+  /** Of a text or word: equal for equal ones, 0 for none. */
+  id(field: number, row: number): number {
+    const begin = this.starts[row] ?? 0;
+    const place = this.#placeOf(field, begin);
+    return place > 0 ? (this.cells[begin + place] ?? 0) : -place;
+  }
+
+  text(field: number, row: number): string | undefined {
+    return this.texts.text(this.id(field, row));
+  }
+
+  number(field: number, row: number): number | undefined {
+    const begin = this.starts[row] ?? 0;
+    const place = this.#placeOf(field, begin);
+    if (place === 0) return undefined;
+    const value = this.cells[begin + place] ?? 0;
+    return value === elsewhere ? Number(this.odd.get(oddKey(begin, field))) : value;
+  }
+
+  boolean(field: number, row: number): boolean | undefined {
+    const value = this.number(field, row);
+    return value === undefined ? undefined : value === 1;
+  }
+
+  /** Its `seq`; of an event that carries none, its place in the history. */
+  seq(row: number): number {
+    return this.number(fields.seq, row) ?? row;
+  }
+
+  decimal(field: number, row: number): bigint | undefined {
+    const value = this.exact(field, row);
+    return typeof value === 'number' ? BigInt(value) : value;
+  }
+
+  /** A decimal that is compared more often than shown. */
+  exact(field: number, row: number): ExactNumber | undefined {
+    const begin = this.starts[row] ?? 0;
+    const place = this.#placeOf(field, begin);
+    if (place === 0) return undefined;
+    const high = this.cells[begin + place] ?? 0;
+    if (high === elsewhere) return this.odd.get(oddKey(begin, field));
+    const low = this.cells[begin + place + 1] ?? 0;
+    const near = high * halfRange + (low >>> 0);
+    return Number.isSafeInteger(near) ? near : (BigInt(high) << 32n) | BigInt(low >>> 0);
+  }
+
+  instant(field: number, row: number): bigint | undefined {
+    if (!this.has(field, row)) return undefined;
+    const seconds = this.seconds(field, row);
+    const nanoseconds = this.nanoseconds(field, row);
+    const near = seconds * 1e9 + nanoseconds;
+    if (Number.isSafeInteger(near)) return BigInt(near);
+    return BigInt(seconds) * billion + BigInt(nanoseconds);
+  }
+
+  /** Nanoseconds from that instant to the one in the field. */
+  since(seconds: number, nanoseconds: number, field: number, row: number): number {
+    const apart = this.seconds(field, row) - seconds;
+    return apart * 1e9 + (this.nanoseconds(field, row) - nanoseconds);
+  }
+
+  /** Whole seconds of an instant; 0 for none. */
+  seconds(field: number, row: number): number {
+    const begin = this.starts[row] ?? 0;
+    const place = this.#placeOf(field, begin);
+    if (place === 0) return 0;
+    const rest = this.cells[begin + place + 1] ?? 0;
+    if (rest === oddInstant) return this.#oddParts(begin, field).seconds;
+    return ((this.cells[begin + place] ?? 0) >>> 0) + (rest >> 30) * halfRange;
+  }
+
+  /** Nanoseconds within the second of an instant. */
+  nanoseconds(field: number, row: number): number {
+    const begin = this.starts[row] ?? 0;
+    const place = this.#placeOf(field, begin);
+    if (place === 0) return 0;
+    const rest = this.cells[begin + place + 1] ?? 0;
+    return rest === oddInstant ? this.#oddParts(begin, field).nanoseconds : rest & nanosecondBits;
+  }
+
+  #oddParts(begin: number, field: number): { seconds: number; nanoseconds: number } {
+    const value = BigInt(this.odd.get(oddKey(begin, field)) ?? 0);
+    const nanoseconds = ((value % billion) + billion) % billion;
+    return {
+      seconds: Number((value - nanoseconds) / billion),
+      nanoseconds: Number(nanoseconds),
+    };
+  }
+}
+
+/** Where a value is kept that belongs to a field of the row that begins there. */
+function oddKey(begin: number, field: number): number {
+  return begin * formWidth + field;
+}
+
+/** What the reader of lines takes for the number of an operation. */
+const countedOperation = /^(0|[1-9]\d{0,8})$/;
+
+/** What a table begins with. */
+export function textsWithWords(room?: TextRoom): TextIds {
+  const texts = new TextIds(room);
+  for (const word of allWords) texts.idOf(word);
+  return texts;
+}
+
+function longer(column: Int32Array): Int32Array<ArrayBuffer> {
+  const grown = new Int32Array(Math.max(2 ** 10, 2 * column.length));
+  grown.set(column);
+  return grown;
+}

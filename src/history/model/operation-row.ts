@@ -1,0 +1,36 @@
+/** An operation as the row of its invocation: of a million, each is one small object. */
+import type { Outcome } from '../../domain/run/event.ts';
+import { fields } from './event-fields.ts';
+import { CompleteRow, InvokeRow } from './event-rows.ts';
+import { wordIds, type EventTable } from './event-table.ts';
+import type { Grant, Operation } from './history.ts';
+
+export class OperationRow extends InvokeRow implements Operation {
+  readonly complete: CompleteRow | undefined;
+  grant: Grant | undefined;
+
+  /** @param completion its row; -1 where none came */
+  constructor(table: EventTable, row: number, completion: number) {
+    super(table, row);
+    this.complete = completion < 0 ? undefined : new CompleteRow(table, completion);
+    this.grant = undefined;
+  }
+
+  get invoke(): InvokeRow {
+    return this;
+  }
+
+  get outcome(): Outcome {
+    return this.complete?.outcome ?? 'unknown';
+  }
+
+  get startNs(): number {
+    return this.timeNs;
+  }
+
+  get replyNs(): number {
+    const { complete } = this;
+    const known = complete !== undefined && complete.id(fields.outcome) !== wordIds.unknown;
+    return known ? complete.timeNs : Infinity;
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * The story of one lock from the events of its users: grants, renewals, how each hold ended, what the
+ * resource accepted and refused, and each interval in which two attempts worked at once.
+ */
+import { isBusiness } from '../model/attempts.ts';
+import type { ObservationRow } from '../model/event-rows.ts';
+import type { Grant, HistoryFacts, LockHistory, Operation } from '../model/history.ts';
+import { grantName } from '../invariants/witness.ts';
+import { fateIn, grantOfRow, readBooks, type Books } from './ledger.ts';
+
+export interface TimelineEntry {
+  /** Nanoseconds since the first event; undefined: seen by a clock that the events do not have. */
+  readonly atNs: number | undefined;
+  readonly what: string;
+  /** Something that must not be, such as work of two at once. */
+  readonly flag: boolean;
+}
+
+/** Two attempts worked under one exclusive lock at once. */
+export interface WorkOverlap {
+  readonly first: string;
+  readonly second: string;
+  readonly fromNs: number;
+  readonly toNs: number;
+  /** Work of the older attempt in it, by what became of it. */
+  readonly counted: number;
+  readonly refused: number;
+}
+
+export interface LockTimeline {
+  /** In the order of their times. */
+  readonly entries: readonly TimelineEntry[];
+  readonly overlaps: readonly WorkOverlap[];
+}
+
+/** A pair a grant is enough for an incident; a thousand say nothing more. */
+const mostOverlaps = 1000;
+
+/**
+ * Tells the lock. Times beyond the last event end with it.
+ * @param seen what others saw of it, to be told in its place
+ */
+export function tellLock(
+  lock: LockHistory,
+  facts: Pick<HistoryFacts, 'endNs' | 'timeOf'>,
+  seen: readonly TimelineEntry[] = [],
+): LockTimeline {
+  const books = readBooks(lock);
+  const timeOf = (row: ObservationRow): number | undefined =>
+    row.clock === undefined ? facts.timeOf(row) : undefined;
+  const alone = books.alone.map((row) => ({
+    row,
+    atNs: timeOf(row),
+    grant: grantOfRow(row, lock),
+  }));
+  const overlaps = overlapsOf(lock, { endNs: facts.endNs, books, alone });
+  const entries = [
+    ...seen,
+    ...lock.grants.flatMap((grant, at) => grantEntries(grant, lock.grants[at - 1])),
+    ...lock.operations.flatMap((operation) => workEntry(operation, books)),
+    ...alone.map(rowEntry),
+    ...lock.observations.flatMap((fact) =>
+      fact.fact === 'removal' || fact.fact === 'expiry'
+        ? [
+            entry(
+              facts.timeOf(fact),
+              `record of ${fact.owner ?? '?'} ended: ${fact.cause ?? fact.fact} (${fact.witness})`,
+            ),
+          ]
+        : [],
+    ),
+    ...overlaps.map(({ fromNs, first, second }) =>
+      entry(fromNs, `${first} and ${second} work at once from here`, true),
+    ),
+  ];
+  const place = ({ atNs = Infinity }: TimelineEntry): number => atNs;
+  // Not by the difference: that of two unknown times is no number.
+  entries.sort((a, b) => (place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : 0));
+  return { entries, overlaps };
+}
+
+function entry(atNs: number | undefined, what: string, flag = false): TimelineEntry {
+  return { atNs, what, flag };
+}
+
+function grantEntries(grant: Grant, before: Grant | undefined): readonly TimelineEntry[] {
+  const name = grantName(grant);
+  const took = before !== undefined && before.worker !== grant.worker;
+  const lease = grant.leaseMs === undefined ? '' : `, lease ${grant.leaseMs} ms`;
+  const entries = [
+    entry(
+      grant.grantedNs,
+      `granted to ${name}${lease}${took ? `, after ${grantName(before)}` : ''}`,
+    ),
+    ...grant.renewals.map((renewal) => entry(renewal.replyNs, `renewed by ${name}`)),
+  ];
+  if (grant.release !== undefined)
+    entries.push(entry(grant.release.startNs, `released by ${name}`));
+  else if (grant.validUntilNs < Infinity) {
+    entries.push(entry(grant.validUntilNs, `lease of ${name} over, not released`));
+  }
+  if (grant.lossNs < Infinity) entries.push(entry(grant.lossNs, `${name} told of its loss`));
+  return entries;
+}
+
+function workEntry(operation: Operation, { rowOf }: Books): readonly TimelineEntry[] {
+  const { invoke, complete, outcome, replyNs, startNs } = operation;
+  if (!isBusiness(invoke.action)) return [];
+  const step = stepWords(invoke.worker, invoke.business ?? invoke.action, invoke);
+  if (outcome === 'unknown') {
+    const row = rowOf.get(operation);
+    const late = row === undefined ? '' : `; the resource says ${decisionWords(row)}`;
+    return [entry(startNs, `${step}: no answer${late}`, row?.accepted === false)];
+  }
+  const code = complete?.code === undefined ? '' : ` ${complete.code}`;
+  const refused = outcome === 'fail';
+  return [entry(replyNs, `${step} ${refused ? 'REFUSED' : 'accepted'}${code}`, refused)];
+}
+
+/** An attempt that the resource wrote down, and nobody else. */
+interface LoneRow {
+  readonly row: ObservationRow;
+  readonly atNs: number | undefined;
+  readonly grant: Grant | undefined;
+}
+
+function rowEntry({ row, atNs, grant }: LoneRow): TimelineEntry {
+  const who = grant?.worker ?? (row.witness === 'ledger' ? row.owner : row.process) ?? '?';
+  const step = stepWords(who, row.business ?? 'work', row);
+  return entry(atNs, `${step} ${decisionWords(row)} (${row.witness})`, row.accepted === false);
+}
+
+function decisionWords({ accepted, cause }: ObservationRow): string {
+  const reason = cause === undefined ? '' : ` ${cause}`;
+  return `${accepted === false ? 'REFUSED' : 'accepted'}${reason}`;
+}
+
+function stepWords(
+  who: string,
+  what: string,
+  about: { readonly subject: string | undefined; readonly fence: bigint | undefined },
+): string {
+  const subject = about.subject === undefined ? '' : ` ${about.subject}`;
+  return `${who}: ${what}${subject}${about.fence === undefined ? '' : ` with fence ${about.fence}`}`;
+}
+
+interface Work {
+  readonly grant: Grant;
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
+interface WorkFacts {
+  readonly endNs: number;
+  readonly books: Books;
+  readonly alone: readonly LoneRow[];
+}
+
+/**
+ * How long the attempt of a grant worked: until it let go or was told of the loss, else until its own
+ * deadline, for it may be dead by then; and as long as something shows it at work.
+ */
+function workOf(grant: Grant, lock: LockHistory, { endNs, alone }: WorkFacts): Work {
+  const told = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
+  const believed = told === Infinity ? grant.validUntilNs : told;
+  const signs = [
+    ...lock.attempts
+      .filter(({ operation }) => operation.grant === grant)
+      .map(({ operation: { startNs, replyNs } }) => (replyNs === Infinity ? startNs : replyNs)),
+    ...alone.flatMap((one) => (one.grant === grant && one.atNs !== undefined ? [one.atNs] : [])),
+  ];
+  const lastSign = signs.reduce((last, sign) => Math.max(last, sign), 0);
+  const toNs = Math.max(believed === Infinity ? endNs : believed, lastSign);
+  return { grant, fromNs: grant.grantedNs, toNs };
+}
+
+function overlapsOf(lock: LockHistory, facts: WorkFacts): readonly WorkOverlap[] {
+  const work = lock.grants
+    .filter(({ sharing }) => sharing === undefined)
+    .map((grant) => workOf(grant, lock, facts))
+    .sort((a, b) => a.fromNs - b.fromNs);
+  const overlaps: WorkOverlap[] = [];
+  for (const [at, first] of work.entries()) {
+    for (const second of work.slice(at + 1)) {
+      if (second.fromNs >= first.toNs || overlaps.length >= mostOverlaps) break;
+      const toNs = Math.min(first.toNs, second.toNs);
+      const fates = fatesWithin(first.grant, { fromNs: second.fromNs, toNs }, lock, facts);
+      overlaps.push({
+        first: grantName(first.grant),
+        second: grantName(second.grant),
+        fromNs: second.fromNs,
+        toNs,
+        counted: fates.filter((fate) => fate === 'counted').length,
+        refused: fates.filter((fate) => fate === 'refused').length,
+      });
+    }
+  }
+  return overlaps;
+}
+
+/** What became of the work that was done under a grant in that time. */
+function fatesWithin(
+  grant: Grant,
+  { fromNs, toNs }: Pick<Work, 'fromNs' | 'toNs'>,
+  lock: LockHistory,
+  { books, alone }: WorkFacts,
+): readonly string[] {
+  return [
+    ...lock.attempts
+      .filter(({ operation: one }) => one.grant === grant)
+      .filter(({ operation: { startNs, replyNs } }) => startNs <= toNs && replyNs > fromNs)
+      .map((attempt) => fateIn(books, attempt)),
+    ...alone
+      .filter((one) => one.grant === grant && (one.atNs ?? -1) >= fromNs && (one.atNs ?? 0) <= toNs)
+      .map(({ row }) => (row.accepted === false ? 'refused' : 'counted')),
+  ];
+}

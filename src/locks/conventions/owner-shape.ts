@@ -1,0 +1,107 @@
+/**
+ * What an owner value looks like: random enough to name one holder, or a constant that every
+ * holder writes alike; and whether it tells where its owner runs. A judgement from the outside.
+ */
+import type { OwnerPlace } from '../../domain/lock/holder.ts';
+import { known, unknown, type Known } from '../../domain/known.ts';
+import type { LockNote } from '../../domain/lock/lock.ts';
+import { stringToText, type Text } from '../../domain/text.ts';
+import { payloadOf } from './serialized.ts';
+
+/** What a random token never is, and other layouts write for every holder alike. */
+const constants: readonly (readonly [RegExp, string])[] = [
+  [/^$/, 'is empty'],
+  [/^[[{]/, 'is a document, not a token'],
+  [/^(?:true|false|ok|yes|no|null|locked?)$/i, 'is a constant word'],
+  [/^[+-]?\d+(?:\.\d+)?$/, 'is a number or a time'],
+  [/^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/, 'is a time'],
+];
+const anyConstant = new RegExp(constants.map(([shape]) => shape.source).join('|'), 'i');
+
+/** A number or a document: what a cache or a counter holds, and no token does. */
+export function looksLikeData(value: Text): boolean {
+  return /^(?:[[{<]|[+-]?\d+(?:\.\d+)?$)/.test(value);
+}
+
+/**
+ * Why this value cannot tell two holders apart, or undefined when it looks random.
+ * A word, a host name, a number, a time or a JSON document may be the same for the next holder.
+ */
+export function weakness(value: Text): string | undefined {
+  const payload = payloadOf(value);
+  if (payload === undefined) return textWeakness(value);
+  return payload.hasRandomBytes || payload.strings.some(isEmbeddedToken)
+    ? undefined
+    : 'is serialized data with no recognizable random token';
+}
+
+/** A few bytes of framing may be printable and stick to the text, even to a number. */
+function isEmbeddedToken(text: string): boolean {
+  return !/^\D{0,3}[\d.]+\D{0,3}$/.test(text) && textWeakness(text) === undefined;
+}
+
+/** Whether the value could identify a holder: a token, `worker-3`, `host:4711` or a pod name. */
+export function looksLikeOwner(value: Text): boolean {
+  if (value.length > 128 || looksLikeData(value) || /^(?:user|player)/i.test(value)) return false;
+  return processName.test(value) || weakness(value) === undefined;
+}
+
+const processName =
+  /^[a-z][\w.-]*-[a-z]*\d[\w.-]*$|^[\w.-]+:\d{4,}$|^[a-z]+\d[\da-f]*$|^\d+@|^(?:node|worker|host|pod|server|instance)/;
+
+function textWeakness(value: string): string | undefined {
+  if (anyConstant.test(value)) {
+    return constants.find(([shape]) => shape.test(value))?.[1] ?? 'is a constant';
+  }
+  return hasRandomRun(value) ? undefined : value.length < 16 ? 'is short' : 'looks like a name';
+}
+
+/**
+ * For layouts whose release compares the record itself (revisions, czxid): the owner value is only
+ * a name, and other holders may write the same one.
+ */
+export function sharedOwnerNote(compared: string): LockNote {
+  return {
+    code: 'owner-not-unique',
+    severity: 'info',
+    text: `the owner value is a name, not a token: other holders may write the same; a release compares ${compared}`,
+  };
+}
+
+/**
+ * A UUID, or a run of twelve characters with the mix that generated ids have: four digits, or
+ * capitals among small letters. Hyphens end a run: `app-7d4b9c6f5-x2x9z` names a pod, not a grant.
+ */
+function hasRandomRun(value: string): boolean {
+  if (value.length < 16) return false;
+  // Asked for each of a million values: what cannot match is not tried.
+  if (value.includes('-') && uuid.test(value)) return true;
+  return (value.match(longRun) ?? []).some(
+    (run) => fourDigits.test(run) || (mixedCase.test(run) && (run.length >= 20 || /\d/.test(run))),
+  );
+}
+
+const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/i;
+const longRun = /[A-Za-z0-9+/_=]{12,}/g;
+const fourDigits = /(?:\d[^\d]*){4}/;
+const mixedCase = /[A-Z].*[a-z].*[A-Z]|[a-z].*[A-Z].*[a-z]/;
+
+const address =
+  /(?<![\d.])((?:\d{1,3}\.){3}\d{1,3})(?::(\d{1,5}))?(?![\d.])|@([A-Za-z][A-Za-z0-9.-]*)(?::|$)/;
+
+/** As documents call it: `{"host": "batch-7", …}`. */
+const hostField = /"(?:host|hostname|hostName)"\s*:\s*"([^"\\]{1,253})"/;
+
+const namesNoHost = unknown('the owner value names no host');
+/** `batch-7:1234` may name one: to say that it does not would be a guess. */
+const noHostSeen = unknown('no host is recognised in the owner value');
+const tokenAlone = /^(?:[\w+/=]{12,}|[0-9a-f-]{32,})$/i;
+
+/** The host that the value names: an IPv4 address, `@host`, or the host of a document. */
+export function placeInValue(value: Text): Known<OwnerPlace> {
+  // Most values are tokens: no need for the other expressions.
+  if (tokenAlone.test(value)) return namesNoHost;
+  const match = address.exec(value);
+  const host = match?.[1] ?? match?.[3] ?? hostField.exec(value)?.[1];
+  return host === undefined ? noHostSeen : known({ host: stringToText(host), source: 'value' });
+}

@@ -1,0 +1,40 @@
+/** When a lock library renews, and how long a lease must be observed before silence is evidence. */
+import { formatDuration } from '../../domain/duration.ts';
+import { known, partial, unknown, type Known } from '../../domain/known.ts';
+import type { Recognition } from '../../domain/lock/lock.ts';
+
+/** Declared only for libraries that renew automatically by default. */
+export interface RenewalSchedule {
+  /** The library renews when this fraction of the lease has elapsed. */
+  readonly afterFraction: number;
+  /** A longer lease may have been set by the caller, in which case the library never renews it. */
+  readonly maxLeaseMs?: number;
+}
+
+export const everyThird: RenewalSchedule = { afterFraction: 1 / 3 };
+export const everyHalf: RenewalSchedule = { afterFraction: 1 / 2 };
+export const redissonWatchdog: RenewalSchedule = { ...everyThird, maxLeaseMs: 30_000 };
+
+/**
+ * Time until a renewal is overdue: halfway between the library's renewal point and expiry. Without
+ * `grantedMs`, the TTL is a lower bound of the lease, which can only make the result longer.
+ */
+export function overdueAfterMs(
+  schedule: RenewalSchedule | undefined,
+  { confidence, forced }: Pick<Recognition, 'confidence' | 'forced'>,
+  { ttlMs, grantedMs }: { readonly ttlMs: number; readonly grantedMs: number | undefined },
+): Known<number> {
+  if (schedule === undefined || (confidence !== 'high' && !forced)) {
+    return unknown('the client’s renewal schedule is unknown, and some renew just before expiry');
+  }
+  const { afterFraction, maxLeaseMs = Infinity } = schedule;
+  const leaseMs = grantedMs ?? ttlMs;
+  if (leaseMs > maxLeaseMs) {
+    return unknown(`this library may never renew a lease over ${formatDuration(maxLeaseMs)}`);
+  }
+  const overdueTtlMs = (leaseMs * (1 - afterFraction)) / 2;
+  const waitMs = Math.max(0, Math.ceil(Math.min(ttlMs, leaseMs) - overdueTtlMs));
+  return grantedMs === undefined
+    ? partial(waitMs, 'the lease length is not stored: it is at least the observed TTL')
+    : known(waitMs);
+}

@@ -1,0 +1,156 @@
+/**
+ * Polls the TTL of one grant and detects renewals. Each reading bounds the lease's deadline on the
+ * local monotonic clock. A renewal is a reading that lies beyond the bounds of the earlier ones.
+ */
+import { formatDuration } from '../domain/duration.ts';
+import { TargetError } from '../domain/errors.ts';
+import { known, unknown, valueOf, type Known } from '../domain/known.ts';
+import type { LeaseObservation, RenewalSample } from '../domain/lock/lease.ts';
+import { ObservationFailed } from '../domain/lock/liveness.ts';
+
+/** The longest window that `auto` chooses. */
+export const autoLimitMs = 20_000;
+
+/** Covers a TTL that is rounded down and a server that removes expired leases periodically. */
+const expiryMarginMs = 2000;
+
+type Ending = Pick<RenewalSample, 'outcome' | 'note'>;
+
+export interface LeaseReading {
+  readonly observation: LeaseObservation;
+  readonly earliestDeadlineMs: number;
+  readonly latestDeadlineMs: number;
+  /** The same owner rewrote its record, as a reentrant acquire does. */
+  readonly rewritten?: boolean;
+  /** Set when further polling is pointless. */
+  readonly end: Ending | undefined;
+}
+
+export interface LeaseSource {
+  /** What `inspect` read. `maxTtlMs` includes the server's rounding. */
+  readonly inspected: { readonly maxTtlMs: number; readonly epoch: string | undefined };
+  /** Allowance for rounding and clock slew. */
+  readonly toleranceMs: number;
+  /** A record can expire on a replica while it is still renewed on the primary. */
+  readonly isReplica?: boolean;
+  readonly minWindowMs: number;
+  readonly minIntervalMs: number;
+  /** See `RenewalSample.neededMs`. */
+  neededMs(ttlMs: number): Known<number>;
+  read(): Promise<LeaseReading>;
+  pause(ms: number): Promise<void>;
+}
+
+export const gone: Ending = { outcome: 'gone', note: 'the lock was released or expired' };
+export const changedHands: Ending = {
+  outcome: 'changed-hands',
+  note: 'another grant took its place',
+};
+
+/** @throws {TargetError} the server stopped answering; an `ObservationFailed` after the first poll */
+export async function sampleTtl(
+  source: LeaseSource,
+  forMs: number | 'auto',
+  onProgress?: (elapsedMs: number, totalMs: number) => void,
+): Promise<RenewalSample> {
+  const readings = new Readings(source);
+  const first = await source.read();
+  readings.add(first);
+  const startMs = performance.now();
+  const ttlMs = first.observation.ttlMs ?? 0;
+  const neededMs = source.neededMs(ttlMs);
+  const autoMs = Math.min(autoLimitMs, valueOf(neededMs) ?? unscheduledWindowMs(source, ttlMs));
+  const totalMs = Math.max(source.minWindowMs, forMs === 'auto' ? autoMs : forMs);
+  const intervalMs = Math.min(1000, Math.max(source.minIntervalMs, totalMs / 40));
+  let windowMs = 0;
+  for (;;) {
+    onProgress?.(Math.min(windowMs, totalMs), totalMs);
+    if (windowMs >= totalMs || readings.isDecided(forMs))
+      return readings.result(windowMs, neededMs);
+    await source.pause(Math.min(intervalMs, totalMs - windowMs));
+    // Measured before the request: a slow reply must not count as observed silence.
+    const sentAfterMs = performance.now() - startMs;
+    try {
+      readings.add(await source.read());
+    } catch (error) {
+      if (!(error instanceof TargetError)) throw error;
+      readings.discard(`observation stopped early: ${error.message}`);
+      throw new ObservationFailed(error, readings.result(windowMs, neededMs));
+    }
+    windowMs = sentAfterMs;
+  }
+}
+
+/**
+ * With an unknown schedule, a renewal can come at any time, so the window includes the expiry.
+ * On a replica it ends earlier, because an expiry there does not show that the lock is free.
+ */
+function unscheduledWindowMs({ isReplica }: LeaseSource, ttlMs: number): number {
+  return isReplica === true ? Math.max(ttlMs / 2, ttlMs - 1000) : ttlMs + expiryMarginMs;
+}
+
+class Readings {
+  readonly #toleranceMs: number;
+  readonly #observations: LeaseObservation[] = [];
+  #epoch: string | undefined;
+  /** The latest deadline consistent with every reading since the last renewal. */
+  #deadlineMs: number;
+  #renewals = 0;
+  #end: Ending | undefined;
+
+  constructor({ inspected, toleranceMs }: LeaseSource) {
+    this.#toleranceMs = toleranceMs;
+    this.#epoch = inspected.epoch;
+    this.#deadlineMs = performance.now() + inspected.maxTtlMs;
+  }
+
+  add(next: LeaseReading): void {
+    const { epoch, ttlMs = 0 } = next.observation;
+    this.#observations.push(next.observation);
+    this.#epoch ??= epoch;
+    // etcd keeps reporting a TTL of 0 between the expiry of a lease and its revocation.
+    const moved = ttlMs > 0 && next.earliestDeadlineMs > this.#deadlineMs + this.#toleranceMs;
+    if (epoch !== this.#epoch) {
+      this.discard(
+        `the server restarted or the leader changed (${this.#epoch ?? '?'} → ${epoch ?? '?'}), so TTLs cannot be compared`,
+      );
+    } else if (next.end !== undefined) {
+      this.#end = next.end;
+    } else if (moved || next.rewritten === true) {
+      this.#renewals += 1;
+      this.#deadlineMs = next.latestDeadlineMs;
+    } else {
+      this.#deadlineMs = Math.min(this.#deadlineMs, next.latestDeadlineMs);
+    }
+  }
+
+  discard(note: string): void {
+    this.#end = { outcome: 'discarded', note };
+  }
+
+  /** One renewal is enough, unless the caller chose the window. */
+  isDecided(forMs: number | 'auto'): boolean {
+    return this.#end !== undefined || (forMs === 'auto' && this.#renewals > 0);
+  }
+
+  result(windowMs: number, neededMs: Known<number>): RenewalSample {
+    const { outcome, note } = this.#ending(formatDuration(windowMs));
+    const counted = outcome !== 'discarded' && outcome !== 'not-applicable';
+    const renewals = counted ? known(this.#renewals) : unknown(note);
+    return { windowMs, neededMs, observations: this.#observations, renewals, outcome, note };
+  }
+
+  #ending(window: string): Ending {
+    const end = this.#end;
+    // A renewal seen before an interruption remains evidence.
+    if (this.#renewals > 0 && (end === undefined || end.outcome === 'discarded')) {
+      const times = this.#renewals === 1 ? 'once' : `${this.#renewals} times`;
+      const then = end === undefined ? '' : `; then ${end.note}`;
+      return { outcome: 'renewed', note: `renewed ${times} in ${window}${then}` };
+    }
+    const ttl = (at: number): string =>
+      formatDuration(Math.max(0, this.#observations.at(at)?.ttlMs ?? 0));
+    const note = `TTL fell from ${ttl(0)} to ${ttl(-1)} without a renewal in ${window}`;
+    return end ?? { outcome: 'not-renewed', note };
+  }
+}

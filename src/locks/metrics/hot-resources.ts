@@ -1,0 +1,72 @@
+/**
+ * Resources that are most waited for, by the names that applications give their locks: a few beside the
+ * groups, in which one busy account is lost.
+ */
+import { Gauge, type Registry } from 'prom-client';
+import { parseText } from '../../domain/text.ts';
+
+interface Heat {
+  acquires: number;
+  failed: number;
+  waitedS: number;
+  heldS: number | undefined;
+}
+
+/** Names that are counted; whoever was not heard of for longest makes way. */
+const mostCounted = 20_000;
+const longestName = 200;
+
+export class HotResources {
+  readonly #most: number;
+  readonly #heats = new Map<string, Heat>();
+  readonly #gauges: Readonly<Record<keyof Heat, Gauge>>;
+
+  /** @param most so many are told */
+  constructor(registry: Registry, most: number) {
+    this.#most = most;
+    const gauge = (name: string, help: string): Gauge =>
+      new Gauge({
+        name: `fencepost_hot_resource_${name}`,
+        help: `${help}, of those most waited for since the start.`,
+        labelNames: ['resource'],
+        registers: [registry],
+      });
+    this.#gauges = {
+      acquires: gauge('acquires', 'Acquires'),
+      failed: gauge('failed_acquires', 'Acquires that gave no lock'),
+      waitedS: gauge('waited_seconds', 'Time spent on acquires'),
+      heldS: gauge('held_seconds', 'Time held, as the holders knew'),
+    };
+  }
+
+  acquired(lock: string, waitedS: number, granted: boolean): void {
+    const heat = this.#heats.get(lock) ?? { acquires: 0, failed: 0, waitedS: 0, heldS: undefined };
+    heat.acquires += 1;
+    heat.failed += granted ? 0 : 1;
+    heat.waitedS += waitedS;
+    this.#heats.delete(lock);
+    this.#heats.set(lock, heat);
+    const [oldest] = this.#heats.keys();
+    if (this.#heats.size > mostCounted && oldest !== undefined) this.#heats.delete(oldest);
+  }
+
+  held(lock: string, seconds: number): void {
+    const heat = this.#heats.get(lock);
+    if (heat !== undefined) heat.heldS = (heat.heldS ?? 0) + seconds;
+  }
+
+  /** Brings the gauges up to now; called before each scrape. */
+  refresh(): void {
+    for (const gauge of Object.values(this.#gauges)) gauge.reset();
+    const hottest = [...this.#heats]
+      .sort(([, a], [, b]) => b.waitedS - a.waitedS || b.acquires - a.acquires)
+      .slice(0, this.#most);
+    for (const [lock, { acquires, failed, waitedS, heldS }] of hottest) {
+      const labels = { resource: parseText(lock.slice(0, longestName)) };
+      this.#gauges.acquires.set(labels, acquires);
+      this.#gauges.failed.set(labels, failed);
+      this.#gauges.waitedS.set(labels, waitedS);
+      if (heldS !== undefined) this.#gauges.heldS.set(labels, heldS);
+    }
+  }
+}

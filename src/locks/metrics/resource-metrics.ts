@@ -1,0 +1,57 @@
+/** What the protected resource itself refused, as metrics: no application has to tell it. */
+import { Counter, Gauge, type Registry } from 'prom-client';
+import { parseText } from '../../domain/text.ts';
+import type { LockGroups } from './lock-groups.ts';
+
+/** Stale attempts that were refused since the watch began, by lock. */
+export type CountRefusals = () => Promise<ReadonlyMap<string, number>>;
+
+export class ResourceMetrics {
+  readonly #groups: LockGroups;
+  readonly #count: CountRefusals;
+  readonly #up: Gauge;
+  readonly #refused: Counter;
+  #asking: Promise<void> | undefined;
+
+  constructor(registry: Registry, groups: LockGroups, count: CountRefusals) {
+    this.#groups = groups;
+    this.#count = count;
+    const registers = [registry];
+    this.#up = new Gauge({
+      name: 'fencepost_resource_up',
+      help: 'Whether the log of the resource could be read.',
+      registers,
+    });
+    this.#refused = new Counter({
+      name: 'fencepost_resource_stale_refusals_total',
+      help: 'Work that the resource refused as stale, by its own log.',
+      labelNames: ['group'],
+      registers,
+    });
+  }
+
+  /** Asks the resource; called before each scrape. One that is away leaves the counters as they were. */
+  refresh(): Promise<void> {
+    // Scrapes at the same time share an answer.
+    this.#asking ??= this.#ask().finally(() => {
+      this.#asking = undefined;
+    });
+    return this.#asking;
+  }
+
+  async #ask(): Promise<void> {
+    let counts: ReadonlyMap<string, number>;
+    try {
+      counts = await this.#count();
+    } catch {
+      // Why is told where it is asked for by hand: `history --resource`.
+      this.#up.set(0);
+      return;
+    }
+    this.#up.set(1);
+    this.#refused.reset();
+    for (const [lock, count] of counts) {
+      this.#refused.inc({ group: this.#groups.of(parseText(lock)) }, count);
+    }
+  }
+}

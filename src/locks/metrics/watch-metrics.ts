@@ -1,0 +1,285 @@
+/**
+ * What a watch sees, as metrics of Prometheus. Labels are the target and the group of a lock, never
+ * an owner. A signal that nothing fed has no series: 0 is only said of what was counted.
+ */
+import { Counter, Gauge, type Registry } from 'prom-client';
+import { valueOf } from '../../domain/known.ts';
+import type { LockSnapshot } from '../../domain/lock/lock.ts';
+import type { Change, ChangeKind } from '../watch/changes.ts';
+import { waiterCount } from '../watch/changes.ts';
+import { tokenOf } from '../watch/fence-track.ts';
+import type { Memory, Track } from '../watch/observation.ts';
+import type { LockGroups } from './lock-groups.ts';
+
+const byGroup = ['target', 'group'] as const;
+const byLock = ['target', 'lock'] as const;
+
+/** A release by an operator, as the audit log of this machine tells it. */
+export interface ForcedRelease {
+  readonly target: string;
+  readonly lock: LockSnapshot['ref']['name'];
+}
+
+export interface WatchMetricsOptions {
+  readonly groups: LockGroups;
+  /** Hot locks that are told by name, of each target. */
+  readonly hottest: number;
+  /** Undefined where no audit log is. */
+  readonly forcedReleases: () => Promise<readonly ForcedRelease[] | undefined>;
+}
+
+interface Latest {
+  readonly memory: Memory;
+  readonly up: boolean;
+  /** End of the last look, monotonic. */
+  readonly lookedMs: number;
+}
+
+export class WatchMetrics {
+  readonly #options: WatchMetricsOptions;
+  readonly #latest = new Map<string, Latest>();
+  readonly #gauges: ReturnType<typeof gaugesIn>;
+  readonly #counters: ReturnType<typeof countersIn>;
+
+  constructor(registry: Registry, options: WatchMetricsOptions) {
+    this.#options = options;
+    this.#gauges = gaugesIn(registry);
+    this.#counters = countersIn(registry);
+  }
+
+  /** Takes what one look at a target showed. */
+  take(
+    look: { readonly target: string; readonly endedMs: number },
+    changes: readonly Change[],
+    memory: Memory,
+  ): void {
+    const { target, endedMs } = look;
+    this.#latest.set(target, { memory, up: true, lookedMs: endedMs });
+    for (const change of changes) this.#count(change);
+    this.#begin(target, memory);
+  }
+
+  /** The target could not be asked (or can again). */
+  reachable(target: string, up: boolean): void {
+    const before = this.#latest.get(target);
+    if (before !== undefined) this.#latest.set(target, { ...before, up });
+  }
+
+  /** Brings the gauges up to now; called before each scrape. */
+  async refresh(nowMs: number): Promise<void> {
+    for (const gauge of Object.values(this.#gauges)) gauge.reset();
+    for (const [target, latest] of this.#latest) {
+      this.#gauges.up.set({ target }, latest.up ? 1 : 0);
+      this.#gauges.lookAge.set({ target }, seconds(nowMs - latest.lookedMs));
+      // What was seen before the target went away is no longer so.
+      if (latest.up) this.#describe(target, latest.memory, nowMs);
+    }
+    await this.#countForced();
+  }
+
+  /** Every group that has been looked at has counters from then on. */
+  #begin(target: string, memory: Memory): void {
+    for (const { snapshot } of memory.tracks.values()) {
+      const labels = { target, group: this.#options.groups.of(snapshot.ref.name) };
+      this.#counters.handOvers.inc(labels, 0);
+      if (snapshot.lease.kind === 'ttl') {
+        this.#counters.renewals.inc(labels, 0);
+        this.#counters.missed.inc(labels, 0);
+      }
+      if (snapshot.fence.kind !== 'token') continue;
+      for (const kind of Object.values(anomalies)) {
+        this.#counters.anomalies.inc({ ...labels, kind }, 0);
+      }
+    }
+  }
+
+  #count(change: Change): void {
+    if (change.kind === 'gap') return;
+    const { target, kind } = change;
+    const labels = { target, group: this.#options.groups.of(change.lock) };
+    const anomaly = anomalies[kind];
+    if (anomaly !== undefined) this.#counters.anomalies.inc({ ...labels, kind: anomaly });
+    if (kind === 'renewed') this.#counters.renewals.inc(labels);
+    if (kind === 'renewal-missed') this.#counters.missed.inc(labels);
+    if (kind === 'handed-over' || kind === 'retaken') this.#counters.handOvers.inc(labels);
+  }
+
+  #describe(target: string, memory: Memory, nowMs: number): void {
+    const groups = new Map<string, Track[]>();
+    for (const track of memory.tracks.values()) {
+      const group = this.#options.groups.of(track.snapshot.ref.name);
+      const tracks = groups.get(group);
+      if (tracks === undefined) groups.set(group, [track]);
+      else tracks.push(track);
+    }
+    for (const [group, tracks] of groups) this.#describeGroup({ target, group }, tracks, nowMs);
+    this.#describeHottest(target, [...memory.tracks.values()]);
+  }
+
+  #describeGroup(
+    labels: { readonly target: string; readonly group: string },
+    tracks: readonly Track[],
+    nowMs: number,
+  ): void {
+    const { held, ttlLeft, lowest, waiters, fence, locks, noTtl, orphans } = this.#gauges;
+    const states = tracks.map(({ snapshot }) => snapshot.state);
+    locks.set(labels, tracks.length);
+    noTtl.set(labels, states.filter((state) => state === 'no-ttl').length);
+    orphans.set(labels, states.filter((state) => state === 'orphan-waiters').length);
+    setIf(held, labels, most(tracks.map((track) => heldMs(track, nowMs))), seconds);
+    setIf(ttlLeft, labels, least(tracks.map((track) => ttlLeftMs(track, nowMs))), seconds);
+    setIf(lowest, labels, least(tracks.map(lowestShare)), (share) => share);
+    const counts = tracks.map(({ snapshot }) => waiterCount(snapshot.waiters)).filter(isGiven);
+    setIf(waiters, labels, counts.length === 0 ? undefined : sum(counts), (count) => count);
+    // As a float: exact to 2^53, and rules look at its direction only.
+    const tokens = tracks.map(({ snapshot }) => tokenOf(snapshot)).filter(isGiven);
+    setIf(fence, labels, most(tokens.map(Number)), (token) => token);
+  }
+
+  /** By waiters, then by hand-overs; one that has neither is not hot. */
+  #describeHottest(target: string, tracks: readonly Track[]): void {
+    const hot = tracks
+      .map(({ snapshot, handOvers }) => ({
+        ...{ lock: snapshot.ref.name, handOvers },
+        waiting: waiterCount(snapshot.waiters),
+      }))
+      .filter(({ waiting = 0, handOvers }) => waiting > 0 || handOvers > 0)
+      .sort((a, b) => (b.waiting ?? 0) - (a.waiting ?? 0) || b.handOvers - a.handOvers)
+      .slice(0, this.#options.hottest);
+    for (const { lock, waiting, handOvers } of hot) {
+      if (waiting !== undefined) this.#gauges.hotWaiters.set({ target, lock }, waiting);
+      this.#gauges.hotHandOvers.set({ target, lock }, handOvers);
+    }
+  }
+
+  async #countForced(): Promise<void> {
+    const releases = await this.#options.forcedReleases();
+    if (releases === undefined) return;
+    this.#counters.forced.reset();
+    for (const { target, lock } of releases) {
+      if (!this.#latest.has(target)) continue;
+      this.#counters.forced.inc({ target, group: this.#options.groups.of(lock) });
+    }
+  }
+}
+
+const anomalies: Partial<Readonly<Record<ChangeKind, string>>> = {
+  'fence-fell': 'fell',
+  'fence-repeated': 'repeated',
+  'fence-jumped': 'jumped',
+};
+
+function gaugesIn(registry: Registry): Readonly<Record<GaugeName, Gauge>> {
+  const registers = [registry];
+  const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
+    new Gauge({ name: `fencepost_${name}`, help, labelNames: [...labelNames], registers });
+  return {
+    up: gauge('target_up', 'Whether the last look at the target succeeded.', ['target']),
+    lookAge: gauge('look_age_seconds', 'Time since the last look at the target.', ['target']),
+    locks: gauge('locks', 'Locks that are followed.', byGroup),
+    held: gauge('lock_held_seconds', 'Longest present hold, at least.', byGroup),
+    ttlLeft: gauge('lock_ttl_left_seconds', 'Least time left of any lease.', byGroup),
+    lowest: gauge(
+      'lease_left_before_renewal_ratio',
+      'Least share of a lease that was left before a renewal, of the present holds.',
+      byGroup,
+    ),
+    waiters: gauge('lock_waiters', 'Waiters, where the layout keeps a record of them.', byGroup),
+    fence: gauge('lock_fence', 'Highest fencing token.', byGroup),
+    noTtl: gauge('locks_no_ttl', 'Held locks that never free themselves.', byGroup),
+    orphans: gauge('locks_orphaned', 'Locks that nobody holds and waiters block.', byGroup),
+    hotWaiters: gauge('hot_lock_waiters', 'Waiters of the hottest locks by name.', byLock),
+    hotHandOvers: gauge('hot_lock_handovers', 'Hand-overs seen of the hottest locks.', byLock),
+  };
+}
+
+type GaugeName =
+  | 'up'
+  | 'lookAge'
+  | 'locks'
+  | 'held'
+  | 'ttlLeft'
+  | 'lowest'
+  | 'waiters'
+  | 'fence'
+  | 'noTtl'
+  | 'orphans'
+  | 'hotWaiters'
+  | 'hotHandOvers';
+
+function countersIn(registry: Registry): Readonly<Record<CounterName, Counter>> {
+  const registers = [registry];
+  const counter = (name: string, help: string, labelNames: readonly string[]): Counter =>
+    new Counter({ name: `fencepost_${name}`, help, labelNames: [...labelNames], registers });
+  return {
+    renewals: counter('renewals_seen_total', 'Renewals of leases that were seen.', byGroup),
+    missed: counter('renewals_missed_total', 'Renewals that did not come when due.', byGroup),
+    handOvers: counter('handovers_total', 'Locks seen to change hands.', byGroup),
+    anomalies: counter(
+      'fence_anomalies_total',
+      'Fencing tokens that fell, came again under another owner, or jumped.',
+      [...byGroup, 'kind'],
+    ),
+    forced: counter(
+      'forced_releases_total',
+      'Locks that fencepost released, by the audit log of this machine.',
+      byGroup,
+    ),
+  };
+}
+
+type CounterName = 'renewals' | 'missed' | 'handOvers' | 'anomalies' | 'forced';
+
+function heldMs({ snapshot, heldSinceMs }: Track, nowMs: number): number | undefined {
+  if ((valueOf(snapshot.holders)?.length ?? 0) === 0) return undefined;
+  return Math.max(nowMs - heldSinceMs, valueOf(snapshot.heldForMs) ?? 0);
+}
+
+function ttlLeftMs({ snapshot, endedMs }: Track, nowMs: number): number | undefined {
+  if (snapshot.lease.kind !== 'ttl') return undefined;
+  return Math.max(0, snapshot.lease.ttlMs - (nowMs - endedMs));
+}
+
+function lowestShare({ lease }: Track): number | undefined {
+  const lowestMs = lease?.lowestBeforeRenewalMs;
+  return lease === undefined || lowestMs === undefined ? undefined : lowestMs / lease.fullMs;
+}
+
+function setIf(
+  gauge: Gauge,
+  labels: Record<string, string>,
+  value: number | undefined,
+  unit: (value: number) => number,
+): void {
+  if (value !== undefined) gauge.set(labels, unit(value));
+}
+
+function seconds(ms: number): number {
+  return ms / 1000;
+}
+
+function isGiven<T>(value: T | undefined): value is T {
+  return value !== undefined;
+}
+
+function most(values: readonly (number | undefined)[]): number | undefined {
+  return values
+    .filter(isGiven)
+    .reduce<number | undefined>(
+      (best, value) => (best === undefined || value > best ? value : best),
+      undefined,
+    );
+}
+
+function least(values: readonly (number | undefined)[]): number | undefined {
+  return values
+    .filter(isGiven)
+    .reduce<number | undefined>(
+      (best, value) => (best === undefined || value < best ? value : best),
+      undefined,
+    );
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

@@ -1,0 +1,77 @@
+/** When somebody looked at a lock, and when nobody did. */
+import { globMatcher } from '../../domain/glob.ts';
+import type { Text } from '../../domain/text.ts';
+import type { RecorderLines, Recording } from './read-recording.ts';
+
+/** A stretch of wall-clock time, RFC 3339. */
+export interface Stretch {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Nobody looked, and why. */
+export interface RecordedGap extends Stretch {
+  readonly reason: string;
+}
+
+export interface Coverage {
+  /** From the first look of any recorder to the last one; undefined when nobody looked. */
+  readonly whole: Stretch | undefined;
+  /** Within it. */
+  readonly gaps: readonly RecordedGap[];
+}
+
+interface Covered {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** Why it ended there. */
+  readonly reason: string;
+}
+
+/** Who looked at `lock`, on any target: what one recorder missed another may have seen. */
+export function coverageOf(recording: Recording, lock: Text): Coverage {
+  const covered = recording.recorders
+    .filter(({ header }) => watches(header.pattern, lock))
+    .flatMap(coveredBy)
+    .sort((a, b) => a.fromMs - b.fromMs);
+  const [first] = covered;
+  if (first === undefined) return { whole: undefined, gaps: [] };
+  const gaps: RecordedGap[] = [];
+  let end = first;
+  for (const one of covered) {
+    if (one.fromMs > end.toMs) {
+      gaps.push({ from: timeOf(end.toMs), to: timeOf(one.fromMs), reason: end.reason });
+    }
+    if (one.toMs > end.toMs) end = one;
+  }
+  return { whole: { from: timeOf(first.fromMs), to: timeOf(end.toMs) }, gaps };
+}
+
+function watches(pattern: Text | undefined, lock: Text): boolean {
+  return pattern === undefined || globMatcher([pattern], 'exact')(lock);
+}
+
+function coveredBy(recorder: RecorderLines): readonly Covered[] {
+  const { firstAt, lastAt, stopped, gaps, dropped } = recorder;
+  const ends = stopped ? 'the recorder was stopped' : 'the recorder ended without a word';
+  const holes = [
+    ...gaps.map(({ at, lostMs, reason }) => ({ toMs: Date.parse(at), lostMs, reason })),
+    // When they were written is not known: of the time before, nothing is sure.
+    ...dropped.map(({ at, lines, reason }) => ({
+      ...{ toMs: Date.parse(at), lostMs: 0 },
+      reason: `${lines} lines could not be written: ${reason}`,
+    })),
+  ].sort((a, b) => a.toMs - b.toMs);
+  const covered: Covered[] = [];
+  let fromMs = Date.parse(firstAt);
+  for (const { toMs, lostMs, reason } of holes) {
+    covered.push({ fromMs, toMs: Math.max(fromMs, toMs - lostMs), reason });
+    fromMs = toMs;
+  }
+  covered.push({ fromMs, toMs: Math.max(fromMs, Date.parse(lastAt)), reason: ends });
+  return covered;
+}
+
+function timeOf(ms: number): string {
+  return new Date(ms).toISOString();
+}

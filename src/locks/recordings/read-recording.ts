@@ -1,0 +1,226 @@
+/**
+ * Reads a recording, the file before it first. Damage is passed over and counted: what one crash cut
+ * off must not hide what the other recorders saw.
+ */
+import { open, type FileHandle } from 'node:fs/promises';
+import { InputFileError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
+import { LineSplitter } from '../../domain/line-splitter.ts';
+import { olderFile } from './recording-file.ts';
+import {
+  isLockLine,
+  recordingFormat,
+  recordingLine,
+  recordingVersion,
+  type RecordedLockLine,
+  type RecordingLine,
+} from './recording-format.ts';
+
+/** Lines of one recorder, in the order in which it wrote them. */
+export interface RecorderLines {
+  readonly recorder: string;
+  readonly header: Extract<RecordingLine, { readonly kind: 'recorder' }>;
+  /** What it saw of the locks that were asked for. */
+  readonly locks: readonly RecordedLockLine[];
+  readonly gaps: readonly Extract<RecordingLine, { readonly kind: 'gap' }>[];
+  readonly dropped: readonly Extract<RecordingLine, { readonly kind: 'dropped' }>[];
+  /** First and last moment of which it wrote, RFC 3339. What it carried over from before is older. */
+  readonly firstAt: string;
+  readonly lastAt: string;
+  readonly stopped: boolean;
+}
+
+export interface Recording {
+  /** In the order of their beginnings. */
+  readonly recorders: readonly RecorderLines[];
+  /** Lines that could not be read. */
+  readonly damaged: number;
+  /** The last line has no end: its writer was killed. */
+  readonly cutOff: boolean;
+}
+
+/**
+ * Reads what a recording tells of the locks that `wanted` picks.
+ * @throws {UsageError} `unreadable-recording`, `not-a-recording`
+ * @throws {InputFileError} `newer-recording`
+ */
+export async function readRecording(
+  file: string,
+  wanted: (line: RecordedLockLine) => boolean,
+): Promise<Recording> {
+  const reader = new RecordingReader(file, wanted);
+  // The newer one is opened first: were it renamed meanwhile, it would still be read, though twice.
+  const newer = await openFile(file);
+  const older = await openFile(olderFile(file));
+  try {
+    if (newer === undefined && older === undefined) throw unreadable(file, 'ENOENT', undefined);
+    for (const handle of [older, newer]) if (handle !== undefined) await reader.read(handle);
+  } catch (cause) {
+    if (cause instanceof UsageError || cause instanceof InputFileError) throw cause;
+    throw unreadable(file, systemReason(cause), cause);
+  } finally {
+    await older?.close();
+    await newer?.close();
+  }
+  return reader.finish();
+}
+
+/** A lock with ten thousand waiters is a line of megabytes. */
+const longestLine = 16 * 2 ** 20;
+const made = 'a recording is made with `fencepost watch --record FILE`';
+
+interface OpenRecorder {
+  header: RecorderLines['header'] | undefined;
+  readonly lines: RecordingLine[];
+  readonly seen: Set<number>;
+}
+
+class RecordingReader {
+  readonly #file: string;
+  readonly #wanted: (line: RecordedLockLine) => boolean;
+  readonly #recorders = new Map<string, OpenRecorder>();
+  #damaged = 0;
+  #cutOff = false;
+  #number = 0;
+  #known = false;
+
+  constructor(file: string, wanted: (line: RecordedLockLine) => boolean) {
+    this.#file = file;
+    this.#wanted = wanted;
+  }
+
+  async read(handle: FileHandle): Promise<void> {
+    this.#cutOff = false;
+    this.#number = 0;
+    let ended = true;
+    const stream = handle.createReadStream({ encoding: 'utf8', autoClose: false });
+    const splitter = new LineSplitter(
+      longestLine,
+      () =>
+        new InputFileError(
+          `this line is longer than ${longestLine / 2 ** 20} MiB`,
+          { file: this.#file, line: this.#number + 1, column: 1 },
+          { code: 'not-a-recording', hint: made, definite: true },
+        ),
+    );
+    const pieces: AsyncIterable<string> = stream;
+    for await (const piece of pieces) {
+      for (const text of splitter.push(piece)) this.#line(text);
+      ended = piece.endsWith('\n');
+    }
+    // Without its end it may be a number cut short: it is not taken for a line.
+    this.#cutOff = !ended;
+  }
+
+  finish(): Recording {
+    const recorders: RecorderLines[] = [];
+    for (const [recorder, { header, lines }] of this.#recorders) {
+      if (header === undefined) {
+        // Its header is in a file that made way, which its next file repeats: a hand cut it out.
+        this.#damaged += lines.length;
+        continue;
+      }
+      recorders.push(toRecorder(recorder, header, lines));
+    }
+    recorders.sort((a, b) => (a.firstAt < b.firstAt ? -1 : a.firstAt > b.firstAt ? 1 : 0));
+    return { recorders, damaged: this.#damaged, cutOff: this.#cutOff };
+  }
+
+  #line(text: string): void {
+    if (text.trim() === '') return;
+    this.#number += 1;
+    const line = this.#parse(text);
+    if (line === undefined) {
+      this.#damaged += 1;
+      return;
+    }
+    const found = this.#recorders.get(line.recorder);
+    const own = found ?? { header: undefined, lines: [], seen: new Set<number>() };
+    if (found === undefined) this.#recorders.set(line.recorder, own);
+    if (own.seen.has(line.seq)) return;
+    own.seen.add(line.seq);
+    if (line.kind === 'recorder') own.header ??= line;
+    else if (!isLockLine(line) || this.#wanted(line)) own.lines.push(line);
+    else if (own.lines.at(-1)?.kind !== 'alive') own.lines.push(aliveOf(line));
+    else own.lines[own.lines.length - 1] = aliveOf(line);
+  }
+
+  #parse(text: string): RecordingLine | undefined {
+    let value: unknown;
+    try {
+      value = JSON.parse(text);
+    } catch {
+      // Counted by the caller; the first line decides whether this is a recording at all.
+      value = undefined;
+    }
+    if (!this.#known) this.#checkKind(value);
+    return recordingLine.safeParse(value).data;
+  }
+
+  /** The first line that can be read decides. */
+  #checkKind(value: unknown): void {
+    if (typeof value !== 'object' || value === null) {
+      if (this.#number < 2) return;
+      throw foreign(this.#file);
+    }
+    const { format, schemaVersion }: Readonly<Record<string, unknown>> = { ...value };
+    if (format !== recordingFormat) throw foreign(this.#file);
+    if (typeof schemaVersion === 'number' && schemaVersion > recordingVersion) {
+      throw new InputFileError(
+        `this recording is of version ${schemaVersion}, and this program reads version ${recordingVersion}`,
+        { file: this.#file, line: this.#number, column: 1 },
+        { code: 'newer-recording', hint: 'read it with the newer fencepost that wrote it' },
+      );
+    }
+    this.#known = true;
+  }
+}
+
+/** Of locks that were not asked for only this is kept: that somebody looked. */
+function aliveOf({ recorder, seq, at }: RecordedLockLine): RecordingLine {
+  return { kind: 'alive', recorder, seq, at };
+}
+
+function toRecorder(
+  recorder: string,
+  header: RecorderLines['header'],
+  unsorted: readonly RecordingLine[],
+): RecorderLines {
+  const lines = [...unsorted].sort((a, b) => a.seq - b.seq);
+  const times = lines.map(({ at }) => at);
+  return {
+    recorder,
+    header,
+    locks: lines.filter(isLockLine),
+    gaps: lines.filter((line) => line.kind === 'gap'),
+    dropped: lines.filter((line) => line.kind === 'dropped'),
+    firstAt: header.at,
+    lastAt: times.at(-1) ?? header.at,
+    stopped: lines.at(-1)?.kind === 'stopped',
+  };
+}
+
+async function openFile(file: string): Promise<FileHandle | undefined> {
+  try {
+    return await open(file, 'r');
+  } catch (cause) {
+    if (systemCode(cause, '') === 'ENOENT') return undefined;
+    throw unreadable(file, systemReason(cause), cause);
+  }
+}
+
+function unreadable(file: string, reason: string, cause: unknown): UsageError {
+  return new UsageError(`cannot read the recording "${file}": ${reason}`, {
+    code: 'unreadable-recording',
+    hint: 'name a file that `fencepost watch --record FILE` wrote',
+    cause,
+    definite: true,
+  });
+}
+
+function foreign(file: string): UsageError {
+  return new UsageError(`"${file}" is not a recording of fencepost`, {
+    code: 'not-a-recording',
+    hint: made,
+    definite: true,
+  });
+}

@@ -1,0 +1,110 @@
+/** Past grants as a recording tells them, joined with those of which the server itself still knows. */
+import { formatDuration } from '../../domain/duration.ts';
+import type { FenceRecord, SeenGrant } from '../../domain/lock/fence.ts';
+import { known, unknown, valueOf } from '../../domain/known.ts';
+import { changeSentence } from '../watch/change-words.ts';
+import type { LowestTtl, RecordedAnomaly, RecordedHold, RecordedLock } from './recorded-holds.ts';
+
+export const recordingSource = 'recording';
+
+/**
+ * Merges the server's records with the recording, in time order. Both are already in that order.
+ * Tokens do not give the order, because they fall when a server loses data.
+ */
+export function withRecorded(
+  server: readonly FenceRecord[],
+  { holds, anomalies }: RecordedLock,
+): readonly FenceRecord[] {
+  const records = [...server];
+  const forgotten: RecordedHold[] = [];
+  // Newest first: if an owner received the same token twice, the server knows the later grant.
+  for (const hold of [...holds].reverse()) {
+    const at = records.findLastIndex(
+      (record) => record.seen === undefined && isGrant(record, hold),
+    );
+    const found = records[at];
+    if (found === undefined) forgotten.push(hold);
+    else records[at] = completed(found, hold, flagsOf(hold, anomalies));
+  }
+  for (const hold of forgotten.reverse()) {
+    // A server forgets its oldest grants or all of them, so its undated records are taken as later.
+    const place = records.findLastIndex((record) => isEarlier(record, hold)) + 1;
+    records.splice(place, 0, recordOf(hold, flagsOf(hold, anomalies)));
+  }
+  return records;
+}
+
+/** `3s of 30s before a renewal at …`, and that it was late. */
+export function lowestSentence({ ttlMs, fullMs, at, late }: LowestTtl): string {
+  const share = `${formatDuration(ttlMs)} of ${formatDuration(fullMs)}`;
+  return `${share} before a renewal at ${at}${late ? ', under a third of the lease' : ''}`;
+}
+
+function flagsOf(hold: RecordedHold, anomalies: readonly RecordedAnomaly[]): readonly string[] {
+  const fences = anomalies
+    .filter(({ fence, owner }) => fence === hold.fence && (owner ?? hold.owner) === hold.owner)
+    .map((one) => changeSentence({ ...one, atMs: 0 }));
+  const late = hold.lowest?.late === true ? [`renewed late: ${lowestSentence(hold.lowest)}`] : [];
+  return [...fences, ...late];
+}
+
+function isGrant(record: FenceRecord, hold: RecordedHold): boolean {
+  if (record.ended.how === 'holding' && hold.end !== undefined) return false;
+  const owner = valueOf(record.owner);
+  if (owner !== undefined && owner !== hold.owner) return false;
+  if (record.fence.kind === 'token') return record.fence.token === hold.fence;
+  return owner !== undefined && record.ended.how === 'holding' && hold.end === undefined;
+}
+
+function isEarlier(record: FenceRecord, hold: RecordedHold): boolean {
+  // Prefer the recorder's clock, which also timed the hold.
+  const at = record.seen?.at ?? valueOf(record.grantedAt);
+  return at !== undefined && Date.parse(at) <= Date.parse(hold.seenAt);
+}
+
+function completed(record: FenceRecord, hold: RecordedHold, flags: readonly string[]): FenceRecord {
+  const vague = record.ended.how === 'unknown' || record.ended.how === 'lease-ended-or-deleted';
+  return {
+    ...record,
+    owner: record.owner.kind === 'unknown' ? known(hold.owner) : record.owner,
+    seen: seenOf(hold),
+    ended: vague && hold.end !== undefined ? endOf(hold) : record.ended,
+    source: `${record.source}, ${recordingSource}`,
+    ...(flags.length === 0 ? {} : { flags }),
+  };
+}
+
+function recordOf(hold: RecordedHold, flags: readonly string[]): FenceRecord {
+  return {
+    // The recording keeps the number and not where the layout has it from.
+    fence:
+      hold.fence === undefined
+        ? { kind: 'none' }
+        : { kind: 'token', token: hold.fence, source: 'record' },
+    owner: known(hold.owner),
+    grantedAt: unknown('a recording has the times of its looks, not of the grants'),
+    seen: seenOf(hold),
+    ended: endOf(hold),
+    source: recordingSource,
+    ...(flags.length === 0 ? {} : { flags }),
+  };
+}
+
+function seenOf({ seenAt, sawGrant }: RecordedHold): SeenGrant {
+  return { at: seenAt, afterGrant: sawGrant };
+}
+
+function endOf({ end, watchedUntil }: RecordedHold): FenceRecord['ended'] {
+  if (end === undefined) {
+    return { how: 'unknown', reason: `held when last looked at, ${watchedUntil}` };
+  }
+  if (end.by === 'retaken') return { how: 'replaced', at: end.at };
+  switch (end.how) {
+    case 'before-its-lease':
+      return { how: 'released-or-deleted', at: end.at };
+    case 'lease-may-have-ended':
+      return { how: 'lease-ended-or-deleted', at: end.at };
+    case 'unknown':
+      return { how: 'unknown', reason: `gone at ${end.at}, and nobody saw how` };
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * The grants of one lock as a recording tells them: each recorder's lines turned into holds, and holds
+ * that several recorders saw joined into one.
+ */
+import type { FencingToken } from '../../domain/lock/fence.ts';
+import type { ConventionId } from '../../domain/lock/lock.ts';
+import type { Text } from '../../domain/text.ts';
+import type { Ended } from '../watch/changes.ts';
+import { nearEndShare } from '../watch/lease-track.ts';
+import type { RecorderLines, Recording } from './read-recording.ts';
+import { isSameTarget, type RecordedLockLine } from './recording-format.ts';
+
+/** The renewal of one grant that came latest in its lease. */
+export interface LowestTtl {
+  readonly at: string;
+  readonly ttlMs: number;
+  /** Left after the renewal: the length of the lease, as far as known. */
+  readonly fullMs: number;
+  /** Under a third of the lease: its holder had little time left to notice that renewals fail. */
+  readonly late: boolean;
+}
+
+export interface RecordedHold {
+  readonly target: Text;
+  readonly convention: ConventionId;
+  readonly owner: Text;
+  readonly fence: FencingToken | undefined;
+  /** First look that saw it, RFC 3339. */
+  readonly seenAt: string;
+  /** Its grant fell between two looks; else it was there when the recorder began. */
+  readonly sawGrant: boolean;
+  /** First look that saw it no more, and what was left of its lease then. */
+  readonly end: { readonly at: string; readonly how: Ended; readonly by: EndedBy } | undefined;
+  /** Somebody looked until then, and saw no end before. */
+  readonly watchedUntil: string;
+  readonly lowest: LowestTtl | undefined;
+}
+
+/** What the look saw instead: nobody, another owner, or another grant of the same one. */
+export type EndedBy = 'freed' | 'handed-over' | 'retaken';
+
+/** A token that fell, came again under another owner, or jumped. */
+export type RecordedAnomaly = Extract<
+  RecordedLockLine,
+  { readonly kind: 'fence-fell' | 'fence-repeated' | 'fence-jumped' }
+>;
+
+export interface RecordedLock {
+  /** In the order in which they were first seen. */
+  readonly holds: readonly RecordedHold[];
+  readonly anomalies: readonly RecordedAnomaly[];
+}
+
+/** What all recorders saw of the locks whose lines were read, joined. */
+export function recordedLock(recording: Recording): RecordedLock {
+  const holds: RecordedHold[] = [];
+  const anomalies: RecordedAnomaly[] = [];
+  for (const recorder of recording.recorders) {
+    for (const hold of holdsOf(recorder)) join(holds, hold);
+    for (const line of recorder.locks) if (isAnomaly(line)) anomalies.push(line);
+  }
+  holds.sort((a, b) => compareTimes(a.seenAt, b.seenAt));
+  return { holds, anomalies: distinct(anomalies) };
+}
+
+function isAnomaly(line: RecordedLockLine): line is RecordedAnomaly {
+  return 'oldFence' in line && line.kind.startsWith('fence-');
+}
+
+/** Several recorders tell the same anomaly; the earliest stays. */
+function distinct(anomalies: readonly RecordedAnomaly[]): readonly RecordedAnomaly[] {
+  const first = new Map<string, RecordedAnomaly>();
+  for (const one of [...anomalies].sort((a, b) => compareTimes(a.at, b.at))) {
+    const { kind, target, convention, lock, oldFence, fence, oldOwner, owner } = one;
+    const key = [kind, target, convention, lock, oldFence, fence, oldOwner, owner].join('\n');
+    if (!first.has(key)) first.set(key, one);
+  }
+  return [...first.values()];
+}
+
+type OpenHold = { -readonly [Key in keyof RecordedHold]: RecordedHold[Key] };
+
+/** The holds of one recorder, in the order of its lines. */
+class Holds {
+  readonly all: OpenHold[] = [];
+  /** By lock and owner: several may share a lock. */
+  readonly #open = new Map<string, OpenHold>();
+  readonly #lastAt: string;
+
+  constructor(lastAt: string) {
+    this.#lastAt = lastAt;
+  }
+
+  begin(line: RecordedLockLine, owner: Text, fence: FencingToken | undefined): void {
+    const { target, convention, at } = line;
+    const hold: OpenHold = {
+      ...{ target, convention, owner, fence, seenAt: at },
+      sawGrant: line.kind !== 'seen' && !line.afterGap,
+      end: undefined,
+      watchedUntil: this.#lastAt,
+      lowest: undefined,
+    };
+    this.#open.set(key(line, owner), hold);
+    this.all.push(hold);
+  }
+
+  end(line: RecordedLockLine, owner: Text, how: Ended, by: EndedBy): void {
+    const hold = this.#open.get(key(line, owner));
+    if (hold === undefined) return;
+    hold.end = { at: line.at, how, by };
+    hold.watchedUntil = line.at;
+    this.#open.delete(key(line, owner));
+  }
+
+  /** Of a lock that several share the lease of the record is nobody's own. */
+  renewed(line: Extract<RecordedLockLine, { readonly kind: 'renewed' }>): void {
+    const holding = [...this.#open].filter(([of]) => of.startsWith(key(line, '')));
+    const [only] = holding;
+    if (holding.length !== 1 || only === undefined) return;
+    const [, hold] = only;
+    if (hold.lowest === undefined || line.lowestTtlMs < hold.lowest.ttlMs) {
+      hold.lowest = lowestOf(line);
+    }
+  }
+}
+
+function key({ target, convention, lock }: RecordedLockLine, owner: string): string {
+  return `${target}\n${convention}\n${lock}\n${owner}`;
+}
+
+function lowestOf({
+  at,
+  lowestTtlMs,
+  ttlMs,
+}: Extract<RecordedLockLine, { readonly kind: 'renewed' }>): LowestTtl {
+  return { at, ttlMs: lowestTtlMs, fullMs: ttlMs, late: lowestTtlMs < ttlMs * nearEndShare };
+}
+
+function holdsOf({ locks, lastAt }: RecorderLines): readonly RecordedHold[] {
+  const holds = new Holds(lastAt);
+  for (const line of locks) addLine(holds, line);
+  return holds.all;
+}
+
+function addLine(holds: Holds, line: RecordedLockLine): void {
+  if (line.kind === 'renewed') holds.renewed(line);
+  if (line.kind === 'retaken') holds.end(line, line.owner, 'unknown', line.kind);
+  if (line.kind === 'handed-over' || line.kind === 'freed') {
+    holds.end(line, line.oldOwner, line.ended, line.kind);
+  }
+  if (line.kind === 'seen') for (const owner of line.owners) holds.begin(line, owner, line.fence);
+  if (line.kind === 'taken' || line.kind === 'retaken' || line.kind === 'handed-over') {
+    holds.begin(line, line.owner, line.fence);
+  }
+}
+
+/** Two recorders that saw one grant tell one hold: from the earlier sight, to the earlier end. */
+function join(holds: RecordedHold[], hold: RecordedHold): void {
+  const at = holds.findIndex((one) => isSame(one, hold));
+  const found = holds[at];
+  if (found === undefined) holds.push(hold);
+  else holds[at] = joined(found, hold);
+}
+
+function isSame(a: RecordedHold, b: RecordedHold): boolean {
+  if (!isSameTarget(a.target, b.target) || a.convention !== b.convention || a.owner !== b.owner)
+    return false;
+  if (a.fence !== undefined && b.fence !== undefined) {
+    // After a counter reset, one owner can receive the same token again.
+    return a.fence === b.fence && !endedBefore(a, b) && !endedBefore(b, a);
+  }
+  // Without a token only their times tell: one owner may have held it twice.
+  return meets(a, b) && meets(b, a);
+}
+
+function endedBefore(a: RecordedHold, b: RecordedHold): boolean {
+  return a.end !== undefined && a.end.at < b.seenAt;
+}
+
+/** Between the last word of a recorder that was killed and the first of the next. */
+const restartMs = 60_000;
+
+function meets(a: RecordedHold, b: RecordedHold): boolean {
+  const slackMs = b.end === undefined ? restartMs : 0;
+  return Date.parse(a.seenAt) <= Date.parse(b.watchedUntil) + slackMs;
+}
+
+function joined(a: RecordedHold, b: RecordedHold): RecordedHold {
+  const [first, second] = a.seenAt <= b.seenAt ? [a, b] : [b, a];
+  const ends = [a.end, b.end].filter((end) => end !== undefined);
+  const lowest = [a.lowest, b.lowest].filter((one) => one !== undefined);
+  return {
+    ...first,
+    fence: first.fence ?? second.fence,
+    sawGrant: first.sawGrant || (second.sawGrant && first.seenAt === second.seenAt),
+    end: ends.sort((x, y) => compareTimes(x.at, y.at))[0],
+    watchedUntil: a.watchedUntil > b.watchedUntil ? a.watchedUntil : b.watchedUntil,
+    lowest: lowest.sort((x, y) => x.ttlMs - y.ttlMs)[0],
+  };
+}
+
+function compareTimes(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

@@ -1,0 +1,54 @@
+/** One lock as its lock service had it, for a story that others tell too: who held it, and how it ended. */
+import type { FencingToken } from '../../domain/lock/fence.ts';
+import type { Text } from '../../domain/text.ts';
+import { changeSentence } from '../watch/change-words.ts';
+import type { Coverage } from './coverage.ts';
+import { lowestSentence } from './recorded-grants.ts';
+import type { RecordedHold, RecordedLock } from './recorded-holds.ts';
+
+export interface SeenEvent {
+  /** RFC 3339, by the clock of the recorder: what it tells was so when it looked. */
+  readonly at: string;
+  readonly what: string;
+  readonly flag: boolean;
+}
+
+/** @param nameOf what the story calls the holder of a grant */
+export function recordedStory(
+  { holds, anomalies }: RecordedLock,
+  { gaps }: Coverage,
+  nameOf: (owner: Text, fence: FencingToken | undefined) => string,
+): readonly SeenEvent[] {
+  return [
+    ...holds.flatMap((hold) => storyOf(hold, nameOf(hold.owner, hold.fence))),
+    ...anomalies.map((one) => seen(one.at, changeSentence({ ...one, atMs: 0 }), true)),
+    ...gaps.map(({ from, to, reason }) => seen(from, `nobody looked until ${to}: ${reason}`)),
+  ];
+}
+
+function storyOf(hold: RecordedHold, name: string): readonly SeenEvent[] {
+  const { seenAt, sawGrant, end, lowest } = hold;
+  const late = lowest?.late === true ? [lowest] : [];
+  return [
+    seen(seenAt, sawGrant ? `the record is that of ${name}` : `${name} held it already`),
+    ...late.map((one) => seen(one.at, `${name} renewed late: ${lowestSentence(one)}`, true)),
+    ...(end === undefined ? [] : [seen(end.at, `the record of ${name} is gone${causeOf(end)}`)]),
+  ];
+}
+
+function causeOf({ how, by }: NonNullable<RecordedHold['end']>): string {
+  if (by === 'retaken') return ': the same owner took it again';
+  const next = by === 'handed-over' ? ', and another has it' : '';
+  switch (how) {
+    case 'before-its-lease':
+      return `: released or deleted before its lease ended${next}`;
+    case 'lease-may-have-ended':
+      return `: its lease ended, or it was released${next}`;
+    case 'unknown':
+      return `${next}; nobody saw how it ended`;
+  }
+}
+
+function seen(at: string, what: string, flag = false): SeenEvent {
+  return { at, what: `recording: ${what}`, flag };
+}

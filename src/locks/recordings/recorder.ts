@@ -1,0 +1,196 @@
+/**
+ * One recorder: turns the changes of a watch into lines of a recording. What happened is on the disk
+ * within a second, whatever becomes of this process then.
+ */
+import { randomBytes } from 'node:crypto';
+import { open } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
+import type { Change } from '../watch/changes.ts';
+import { CarriedLines } from './carried-lines.ts';
+import { defaultLimitBytes, firstChars, RecordingFile } from './recording-file.ts';
+import {
+  isKept,
+  recordingFormat,
+  recordingVersion,
+  toRecordingLine,
+  type RecorderFacts,
+} from './recording-format.ts';
+
+export interface RecorderOptions {
+  /** Of the file and the one before it together. */
+  readonly limitBytes?: number;
+  /** Told once when lines cannot be written, and again when they can. */
+  readonly onProblem?: (problem: string | undefined) => void;
+}
+
+interface LineFields {
+  readonly kind: string;
+  readonly at: string;
+  readonly [field: string]: unknown;
+}
+
+const flushEveryMs = 500;
+/** A silent recorder says at least so often that it looked. */
+const aliveEveryMs = 30_000;
+/** Lines that wait for a disk that is full; more are dropped, the oldest first, and counted. */
+const mostPending = 20_000;
+
+export class Recorder {
+  readonly #id: string;
+  readonly #file: RecordingFile;
+  readonly #facts: RecorderFacts;
+  readonly #options: RecorderOptions;
+  readonly #carried = new CarriedLines();
+  readonly #timer: NodeJS.Timeout;
+  #seq = 0;
+  #pending: string[] = [];
+  #dropped = 0;
+  #problem: string | undefined;
+  #lastLineMs = -Infinity;
+  #flushing: Promise<void> = Promise.resolve();
+
+  private constructor(file: string, facts: RecorderFacts, options: RecorderOptions) {
+    this.#id = `${hostname()}-${process.pid}-${randomBytes(3).toString('hex')}`;
+    this.#file = new RecordingFile(file, options.limitBytes ?? defaultLimitBytes);
+    this.#facts = facts;
+    this.#options = options;
+    this.#timer = setInterval(() => void this.#flush(), flushEveryMs).unref();
+  }
+
+  /**
+   * Begins to record into `file`, which may hold recordings already and may be another recorder's, too.
+   * @throws {UsageError} `not-a-recording`, `unwritable-recording`
+   */
+  static async open(
+    file: string,
+    facts: RecorderFacts,
+    options: RecorderOptions = {},
+  ): Promise<Recorder> {
+    await refuseForeign(file);
+    const recorder = new Recorder(file, facts, options);
+    recorder.#push({ kind: 'alive', at: new Date().toISOString() });
+    try {
+      await recorder.#write();
+    } catch (cause) {
+      clearInterval(recorder.#timer);
+      throw unwritable(file, cause);
+    }
+    return recorder;
+  }
+
+  /** Takes what a look showed. `at` is when it ended, RFC 3339. */
+  add(changes: readonly Change[], at: string): void {
+    for (const change of changes) {
+      if (!isKept(change) || !this.#carried.isNews(change)) continue;
+      // This machine's monotonic time tells nobody else anything.
+      const line = this.#push({ ...change, atMs: undefined });
+      if (change.kind !== 'gap') this.#carried.keep(change, line);
+    }
+    if (performance.now() - this.#lastLineMs >= aliveEveryMs) this.#push({ kind: 'alive', at });
+  }
+
+  /** Says that it stops, and waits until all is on the disk. Idempotent. */
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#push({ kind: 'stopped', at: new Date().toISOString() });
+    await this.#flush();
+  }
+
+  #push(fields: LineFields): string {
+    const { kind, ...rest } = fields;
+    const line = toRecordingLine({ kind, recorder: this.#id, seq: this.#seq, ...rest });
+    this.#seq += 1;
+    this.#pending.push(line);
+    this.#lastLineMs = performance.now();
+    const excess = this.#pending.length - mostPending;
+    if (excess > 0) {
+      this.#pending.splice(0, excess);
+      this.#dropped += excess;
+    }
+    return line;
+  }
+
+  /** Never rejects: a recorder goes on watching, and writes what it has when it can. */
+  #flush(): Promise<void> {
+    this.#flushing = this.#flushing.then(async () => {
+      try {
+        await this.#write();
+        this.#tell(undefined);
+      } catch (error) {
+        this.#tell(systemReason(error));
+      }
+    });
+    return this.#flushing;
+  }
+
+  async #write(): Promise<void> {
+    if (this.#pending.length === 0) return;
+    if (this.#dropped > 0) {
+      const [lines, reason] = [this.#dropped, this.#problem ?? 'too many at once'];
+      this.#dropped = 0;
+      this.#push({ kind: 'dropped', at: new Date().toISOString(), lines, reason });
+    }
+    const lines = [...this.#pending];
+    await this.#file.append(lines.join(''), () => this.#top(lines));
+    // Not by count: the oldest may have been dropped meanwhile.
+    const written = new Set(lines);
+    this.#pending = this.#pending.filter((line) => !written.has(line));
+  }
+
+  /** What stands before our lines in every file; without what stands there anyway. */
+  #top(lines: readonly string[]): string {
+    const header = {
+      kind: 'recorder',
+      format: recordingFormat,
+      schemaVersion: recordingVersion,
+      recorder: this.#id,
+      seq: this.#seq,
+      at: new Date().toISOString(),
+      ...this.#facts,
+    };
+    this.#seq += 1;
+    const following = new Set(lines);
+    const carried = this.#carried.lines().filter((line) => !following.has(line));
+    return [toRecordingLine(header), ...carried].join('');
+  }
+
+  #tell(problem: string | undefined): void {
+    if (problem === this.#problem) return;
+    this.#problem = problem;
+    this.#options.onProblem?.(problem);
+  }
+}
+
+/** Lines are never appended to a file of another kind. */
+async function refuseForeign(file: string): Promise<void> {
+  let start: string;
+  try {
+    const handle = await open(file, 'r');
+    try {
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(firstChars.length), 0);
+      start = buffer.toString('utf8', 0, bytesRead);
+    } finally {
+      await handle.close();
+    }
+  } catch (cause) {
+    if (systemCode(cause, '') === 'ENOENT') return;
+    throw unwritable(file, cause);
+  }
+  // A first line that was cut off is still the begin of ours.
+  if (firstChars.startsWith(start)) return;
+  throw new UsageError(`"${file}" is not a recording of fencepost`, {
+    code: 'not-a-recording',
+    hint: 'nothing was written; name a new file, or one that --record made',
+    definite: true,
+  });
+}
+
+function unwritable(file: string, cause: unknown): UsageError {
+  return new UsageError(`cannot write the recording "${file}": ${systemReason(cause)}`, {
+    code: 'unwritable-recording',
+    hint: 'nothing is recorded; name a file in a folder that you may write to',
+    cause,
+    definite: true,
+  });
+}

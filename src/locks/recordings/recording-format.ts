@@ -1,0 +1,154 @@
+/**
+ * The file of `watch --record`: JSON Lines, appended by one recorder or several. Each line says whose
+ * it is and which of its lines, so that files may be joined and a line that stands twice counts once.
+ */
+import { z } from 'zod';
+import { parseText } from '../../domain/text.ts';
+import type { Change, LockChange } from '../watch/changes.ts';
+
+export const recordingFormat = 'fencepost-recording';
+export const recordingVersion = 1;
+
+/** What a recorder says of itself, at its start and at the top of every file it writes to. */
+export interface RecorderFacts {
+  /** Program and version. */
+  readonly tool: string;
+  /** Targets as they may be printed. */
+  readonly targets: readonly string[];
+  /** Glob over the names that it watches; left out, every lock. */
+  readonly pattern?: string;
+  /** Longest time between two looks, where it looks and is not told. */
+  readonly everyMs?: number;
+}
+
+/** Changes of a queue are not kept: they are many, and tell nothing of hands. */
+export type KeptChange = Exclude<Change, { readonly kind: 'queue-grew' | 'queue-shrank' }>;
+export type KeptLockChange = Exclude<KeptChange, { readonly kind: 'gap' }>;
+
+/** A string of the file, made safe to print: anybody may have written it. */
+const text = z.string().transform(parseText);
+const at = z
+  .string()
+  .refine((value) => !Number.isNaN(Date.parse(value)), 'a time as RFC 3339')
+  .transform((value) => new Date(value).toISOString());
+const decimal = z
+  .string()
+  .regex(/^-?\d{1,20}$/, 'a decimal number in quotes')
+  .transform(BigInt);
+const milliseconds = z.number();
+
+/** Of every line: which recorder wrote it, and its number there. */
+const line = { recorder: text, seq: z.int().nonnegative(), at };
+
+const header = z.object({
+  ...line,
+  kind: z.literal('recorder'),
+  format: z.literal(recordingFormat),
+  schemaVersion: z.literal(recordingVersion),
+  tool: text,
+  targets: z.array(text),
+  pattern: text.exactOptional(),
+  everyMs: milliseconds.exactOptional(),
+});
+/** Nothing happened since the last line, and somebody looked. */
+const alive = z.object({ ...line, kind: z.literal('alive') });
+/** The recorder stopped in good order. */
+const stopped = z.object({ ...line, kind: z.literal('stopped') });
+/** So many lines could not be written: the disk was full, or the file away. */
+const dropped = z.object({ ...line, kind: z.literal('dropped'), lines: z.int(), reason: text });
+
+const gap = z.object({
+  ...line,
+  kind: z.literal('gap'),
+  target: text,
+  lostMs: milliseconds,
+  reason: text,
+});
+
+const lock = {
+  ...line,
+  target: text,
+  lock: text,
+  convention: text,
+  afterGap: z.boolean(),
+};
+const state = z.enum(['held', 'free', 'no-ttl', 'orphan-waiters', 'partial', 'split', 'unknown']);
+const ended = z.enum(['before-its-lease', 'lease-may-have-ended', 'unknown']);
+/** JSON leaves out what is undefined. */
+const maybe = <T>(value: z.ZodType<T>): z.ZodType<T | undefined> => value.optional();
+const token = maybe(decimal);
+const owners = z.array(text);
+
+const lockChanges = [
+  z.object({ ...lock, kind: z.literal('seen'), state, owners, fence: token }),
+  z.object({ ...lock, kind: z.literal('taken'), owner: text, fence: token }),
+  z.object({ ...lock, kind: z.literal('retaken'), owner: text, fence: token, oldFence: token }),
+  z.object({
+    ...lock,
+    kind: z.literal('handed-over'),
+    ...{ oldOwner: text, oldFence: token, owner: text, fence: token, ended },
+  }),
+  z.object({ ...lock, kind: z.literal('freed'), oldOwner: text, oldFence: token, ended }),
+  z.object({ ...lock, kind: z.literal('no-ttl'), owners }),
+  z.object({ ...lock, kind: z.literal('state'), oldState: state, state }),
+  z.object({
+    ...lock,
+    kind: z.literal('renewed'),
+    ...{ ttlMs: milliseconds, lowestTtlMs: milliseconds, everyMs: maybe(milliseconds) },
+  }),
+  z.object({
+    ...lock,
+    kind: z.literal('renewal-missed'),
+    ...{ ttlMs: milliseconds, sinceMs: milliseconds, everyMs: milliseconds },
+  }),
+  z.object({
+    ...lock,
+    kind: z.literal('ttl-near-end'),
+    ...{ ttlMs: milliseconds, fullMs: milliseconds },
+  }),
+  z.object({
+    ...lock,
+    kind: z.enum(['fence-fell', 'fence-repeated', 'fence-jumped']),
+    ...{ fence: decimal, owner: maybe(text), oldFence: decimal, oldOwner: maybe(text) },
+  }),
+] as const;
+
+export const recordingLine = z.discriminatedUnion('kind', [
+  header,
+  alive,
+  stopped,
+  dropped,
+  gap,
+  ...lockChanges,
+]);
+
+export type RecordingLine = z.output<typeof recordingLine>;
+export type RecordedLockLine = z.output<(typeof lockChanges)[number]>;
+
+/** Whether this change belongs into a recording. */
+export function isKept(change: Change): change is KeptChange {
+  return change.kind !== 'queue-grew' && change.kind !== 'queue-shrank';
+}
+
+export function isLockLine(found: RecordingLine): found is RecordedLockLine {
+  return 'lock' in found;
+}
+
+/** 64-bit numbers as decimal strings; one line with its end. */
+export function toRecordingLine(value: object): string {
+  const json = JSON.stringify(value, (_key, field: unknown) =>
+    typeof field === 'bigint' ? field.toString() : field,
+  );
+  return `${json}\n`;
+}
+
+/** One lock of one target: two layouts may use one name. Text holds no line break. */
+export function recordedKey(found: Pick<LockChange, 'target' | 'lock' | 'convention'>): string {
+  return `${found.target}\n${found.convention}\n${found.lock}`;
+}
+
+/** Whether both, as `displayTarget` shows them, are the same servers: asked by whichever account. */
+export function isSameTarget(one: string, other: string): boolean {
+  const servers = (url: string): string => url.replace(/:\/\/[^/@]*@/, '://');
+  return servers(one) === servers(other);
+}

@@ -1,0 +1,156 @@
+/** What every act on a server shares: it is recorded before and after, and the server looked at again. */
+import type { Backend } from '../backend.ts';
+import {
+  exitCodes,
+  FencepostError,
+  GuardRefused,
+  Interrupted,
+  type ExitCode,
+} from '../../domain/errors.ts';
+import { isSameCluster } from '../../domain/lock/cluster-id.ts';
+import type { Probe } from '../../domain/lock/server-info.ts';
+import type { ReleaseResult } from '../../domain/lock/release.ts';
+import {
+  CopyFailed,
+  placeWord,
+  type AuditEntry,
+  type AuditLog,
+  type AuditPlace,
+} from './audit-log.ts';
+import type { Guard } from './guard.ts';
+import { clusterIdOf, type ReleasePlan } from './plan.ts';
+
+/** Of a result by itself, before anything was verified. */
+export const exitOfResult: Readonly<Record<ReleaseResult['outcome'], ExitCode>> = {
+  released: exitCodes.ok,
+  refused: exitCodes.refused,
+  'changed-hands': exitCodes.changed,
+  'already-gone': exitCodes.changed,
+  unknown: exitCodes.inconclusive,
+  'foreign-removed': exitCodes.violated,
+};
+
+export interface Operator {
+  readonly user: string;
+  readonly host: string;
+}
+
+/** Where the outcome was recorded. `not-begun`: refused before the intent was written. */
+export type LogResult =
+  | { readonly kind: 'line'; readonly place: AuditPlace }
+  | { readonly kind: 'not-begun' }
+  | { readonly kind: 'failed'; readonly reason: string };
+
+/** No record, no release (G20). A place: it is on the disk. */
+export async function recordIntent(
+  log: AuditLog,
+  facts: Pick<AuditEntry, 'lock' | 'clusterId'>,
+): Promise<AuditPlace | ReleaseResult> {
+  try {
+    return await log.append({ kind: 'intent', ...facts });
+  } catch (error) {
+    if (error instanceof CopyFailed) {
+      // The file has an intent that wants its end.
+      const { lock, clusterId } = facts;
+      const intent = placeWord(error.place);
+      await recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome: 'refused' });
+    }
+    return refusal(
+      `the audit log cannot be written: ${reasonOf(error)}`,
+      'name another one, --audit-log FILE, or see to the command of --audit-copy',
+    );
+  }
+}
+
+/** The release is done: a log that fails now is told in the report, not thrown. */
+export async function recordOutcome(log: AuditLog, entry: AuditEntry): Promise<LogResult> {
+  try {
+    return { kind: 'line', place: await log.append(entry) };
+  } catch (error) {
+    return { kind: 'failed', reason: reasonOf(error) };
+  }
+}
+
+export const nothingSent = { reply: 'nothing was sent', fenceRaisedTo: undefined };
+
+export function refusal(reason: string, remedy: string): ReleaseResult {
+  return { ...nothingSent, outcome: 'refused', reason, remedy };
+}
+
+/** @throws {GuardRefused} the first of the guards that refuse */
+export function requireUnrefused([first]: readonly Guard[]): void {
+  if (first === undefined) return;
+  const { name, text, remedy } = first;
+  throw new GuardRefused(`refused by ${name}: ${text}`, {
+    code: 'guard-refused',
+    definite: true,
+    ...(remedy === undefined ? {} : { hint: remedy }),
+  });
+}
+
+/** The server may have changed its role while a person was reading; undefined: it is as planned. */
+export async function changedServer(
+  backend: Backend,
+  planned: Probe,
+  signal: AbortSignal,
+): Promise<ReleaseResult | undefined> {
+  const difference = serverDifference(planned, await backend.probe(signal));
+  return difference === undefined
+    ? undefined
+    : refusal(difference, 'plan again: the roles changed since');
+}
+
+/**
+ * Asks the server once. Whatever `step` throws besides an interruption is an outcome, too.
+ * @throws {Interrupted} nothing was sent
+ */
+export async function askOnce(step: () => Promise<ReleaseResult>): Promise<ReleaseResult> {
+  try {
+    return await step();
+  } catch (error) {
+    if (error instanceof Interrupted) throw error;
+    const reason = reasonOf(error);
+    const definite = error instanceof FencepostError && error.definite;
+    return { ...nothingSent, reply: reason, reason, outcome: definite ? 'refused' : 'unknown' };
+  }
+}
+
+/** What the record of every act says of its plan. */
+export function actFacts(
+  {
+    request,
+    display,
+    probe,
+    detail,
+    guards,
+  }: Pick<ReleasePlan, 'request' | 'display' | 'probe' | 'detail' | 'guards'>,
+  operator: Operator,
+): Pick<AuditEntry, 'lock' | 'clusterId'> & Readonly<Record<string, unknown>> {
+  return {
+    lock: detail.ref.name,
+    clusterId: clusterIdOf(probe),
+    ...operator,
+    target: display,
+    context: request.context,
+    production: request.production !== undefined,
+    convention: detail.recognition.convention,
+    reason: request.reason,
+    overrides: Object.fromEntries(request.overrides),
+    guards: guards.map(({ name, level, state, text }) => ({ name, level, state, text })),
+  };
+}
+
+function serverDifference(planned: Probe, now: Probe): string | undefined {
+  if (!isSameCluster(clusterIdOf(planned), clusterIdOf(now))) {
+    return `the server is another one: ${clusterIdOf(planned) ?? '?'} → ${clusterIdOf(now) ?? '?'}`;
+  }
+  const roles = [planned, now].map((one) =>
+    one.server.role.kind === 'unknown' ? '?' : one.server.role.value,
+  );
+  if (roles[0] !== roles[1]) return `its role changed: ${roles.join(' → ')}`;
+  return now.writable.can ? undefined : now.writable.reason;
+}
+
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

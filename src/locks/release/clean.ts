@@ -1,0 +1,289 @@
+/**
+ * Cleaning of what a lock left behind: a plan under guards, then the same order as a release: look
+ * again, intent on disk, one atomic step, a look at what is there now, outcome on disk.
+ */
+import type { Backend } from '../backend.ts';
+import { GuardRefused, LockChanged, type ExitCode } from '../../domain/errors.ts';
+import { known, unknown } from '../../domain/known.ts';
+import { judgeLiveness } from '../../domain/lock/liveness.ts';
+import type { Leftovers, LockDetail } from '../../domain/lock/lock.ts';
+import type { Probe } from '../../domain/lock/server-info.ts';
+import type { ReleasePreview, ReleaseResult } from '../../domain/lock/release.ts';
+import {
+  actFacts,
+  askOnce,
+  changedServer,
+  exitOfResult,
+  nothingSent,
+  reasonOf,
+  recordIntent,
+  recordOutcome,
+  refusal,
+  requireUnrefused,
+  type LogResult,
+  type Operator,
+} from './act.ts';
+import { placeWord, type AuditLog } from './audit-log.ts';
+import type { Guard, GuardInput } from './guard.ts';
+import { holderKept, sameLeftovers, timesPassed } from './guards/leftovers.ts';
+import { formatRecognised } from './guards/lock.ts';
+import { auditWritable, nameConfirmed, reasonGiven } from './guards/operator.ts';
+import {
+  accountMayRelease,
+  clockUnused,
+  clusterHealthy,
+  rightCluster,
+  writableSide,
+} from './guards/server.ts';
+import { checkOverrides, standing } from './overrides.ts';
+import { type PlanRequest, type ReleaseMemory } from './plan.ts';
+import { withPreflight } from './preflight.ts';
+import { inspectAgain, inspectNamed } from './presence.ts';
+
+export interface CleanPlan {
+  readonly request: PlanRequest;
+  readonly display: string;
+  readonly probe: Probe;
+  readonly detail: LockDetail;
+  readonly leftovers: Leftovers;
+  readonly guards: readonly Guard[];
+  /** Guards that refuse after the overrides; empty: it may be executed. */
+  readonly refusedBy: readonly Guard[];
+}
+
+export interface CleanReport {
+  /** As of a release; `released` means that all of it is cleaned. */
+  readonly result: ReleaseResult;
+  /** What was there right afterwards; undefined when nothing was removed. */
+  readonly seen: string | undefined;
+  readonly log: LogResult;
+  readonly exitCode: ExitCode;
+}
+
+export const cleanAtomicity =
+  'one script: every entry compared, then removed and announced in one step of the server';
+
+/**
+ * Looks, and judges the guards.
+ * @throws {GuardRefused} `nothing-kept` on a kind of lock service that keeps no such thing
+ * @throws {LockChanged} `no-such-lock`, `nothing-left`, or `changed-hands`: other leftovers than `expect` names
+ * @throws {UsageError} an override that means nothing
+ */
+export async function planClean(
+  backend: Backend,
+  request: PlanRequest,
+  memory: Pick<ReleaseMemory, 'problem'>,
+  signal: AbortSignal,
+): Promise<CleanPlan> {
+  const { cleaning, display } = backend;
+  if (!cleaning.can) throw nothingKept(cleaning);
+  const probe = await backend.probe(signal);
+  const { detail, leftovers } = await lookAt(backend, request, probe, signal);
+  const input: GuardInput = {
+    probe,
+    detail: { ...detail, identity: leftovers.identity },
+    sample: undefined,
+    liveness: judgeLiveness([], undefined),
+    preview: previewOf(leftovers),
+    holdPossible: false,
+    request,
+    soonMs: 0,
+    lastReleaseAgoMs: undefined,
+    recentReleases: 0,
+    auditProblem: memory.problem,
+  };
+  const reason = reasonGiven(input);
+  const judged = [
+    rightCluster(input),
+    writableSide(input),
+    clusterHealthy(input),
+    accountMayRelease(input),
+    formatRecognised(input),
+    sameLeftovers(leftovers, input),
+    timesPassed(leftovers),
+    holderKept(input),
+    ...(reason === undefined ? [] : [reason]),
+    nameConfirmed(input),
+    auditWritable(input),
+    clockUnused(input),
+  ];
+  const guards = withPreflight(judged, await cleaning.preflight(detail, signal));
+  checkOverrides(request.overrides, guards);
+  const refusedBy = standing(guards, request.overrides);
+  return { request, display, probe, detail, leftovers, guards, refusedBy };
+}
+
+function nothingKept({ reason, remedy }: { reason: string; remedy?: string }): GuardRefused {
+  return new GuardRefused(`there is nothing to clean: ${reason}`, {
+    code: 'nothing-kept',
+    definite: true,
+    ...(remedy === undefined ? {} : { hint: remedy }),
+  });
+}
+
+async function lookAt(
+  backend: Backend,
+  { ref, expect }: PlanRequest,
+  probe: Probe,
+  signal: AbortSignal,
+): Promise<Pick<CleanPlan, 'detail' | 'leftovers'>> {
+  const detail = await inspectNamed(backend, ref, signal);
+  if (detail === undefined) {
+    throw changed('no-such-lock', `"${ref.name}": no such lock on ${backend.display}`);
+  }
+  const { leftovers } = detail;
+  if (leftovers === undefined) {
+    requireRead(detail, probe);
+    throw changed(
+      'nothing-left',
+      `"${ref.name}": nothing is left to clean, its state is ${detail.state}`,
+    );
+  }
+  const now = leftovers.identity.expect;
+  if (expect === undefined || expect === now) return { detail, leftovers };
+  throw changed('changed-hands', `"${ref.name}" changed: the leftovers seen ${expect} → ${now}`);
+}
+
+/** "Nothing is left" requires every key of the lock and the server's clock. */
+function requireRead({ ref, notes }: LockDetail, { clockOffsetMs: clock }: Probe): void {
+  const unread = notes.find(({ code }) => code === 'part-unreadable')?.text;
+  const reason = clock.kind === 'unknown' ? clock.reason : unread;
+  if (reason === undefined) return;
+  throw new GuardRefused(`cannot check "${ref.name}" for expired entries: ${reason}`, {
+    code: 'guard-refused',
+    hint: 'the account needs +time and read access to every key of the lock',
+    definite: true,
+  });
+}
+
+function changed(code: string, message: string): LockChanged {
+  return new LockChanged(message, {
+    code,
+    hint: 'nothing was removed; `fencepost show` tells what is there',
+    definite: true,
+  });
+}
+
+function previewOf({ removes, wakes }: Leftovers): ReleasePreview {
+  return {
+    deletes: removes,
+    wakes,
+    next: unknown('the queue goes on'),
+    raisesFence: undefined,
+    atomicity: cleanAtomicity,
+    alsoFalls: known([]),
+    warnings: [],
+    possible: { can: true },
+  };
+}
+
+/**
+ * Executes a plan that no guard refuses. Refusals and changes seen on the way are outcomes.
+ * @throws {GuardRefused} a guard refuses
+ * @throws {Interrupted} nothing was sent, and the log says so
+ * @throws {TargetError | PermissionError} the server cannot be asked any more: nothing was sent
+ */
+export async function executeClean(
+  backend: Backend,
+  plan: CleanPlan,
+  log: AuditLog,
+  { operator, timeoutMs }: { readonly operator: Operator; readonly timeoutMs: number },
+  signal: AbortSignal,
+): Promise<CleanReport> {
+  requireUnrefused(plan.refusedBy);
+  const before = await lookAgain(backend, plan, signal);
+  if (before !== undefined) return notBegun(before);
+  const facts = factsOf(plan, operator);
+  const begun = await recordIntent(log, facts);
+  if ('outcome' in begun) return notBegun(begun);
+  const { lock, clusterId } = facts;
+  const record = (outcome: string, more: object): Promise<LogResult> =>
+    recordOutcome(log, {
+      kind: 'outcome',
+      lock,
+      clusterId,
+      intent: placeWord(begun),
+      outcome,
+      ...more,
+    });
+  const { cleaning } = backend;
+  const clean = async (): Promise<ReleaseResult> =>
+    cleaning.can
+      ? cleaning.clean(plan.detail, { timeoutMs }, signal)
+      : refusal(cleaning.reason, cleaning.remedy ?? 'leave it as it is');
+  let result: ReleaseResult;
+  try {
+    result = await askOnce(clean);
+  } catch (error) {
+    await record('interrupted', { reply: 'nothing was sent' });
+    throw error;
+  }
+  const { seen, remaining } = await afterwards(backend, plan, result, signal);
+  if (remaining > 0 && result.outcome === 'released') {
+    const reason = `${remaining} of the removed entries are present again`;
+    result = { outcome: 'unknown', reason, reply: result.reply, fenceRaisedTo: undefined };
+  }
+  const outcome = cleanWord(result);
+  const logged = await record(outcome, { ...result, outcome, seen });
+  return { result, seen, log: logged, exitCode: exitOfResult[result.outcome] };
+}
+
+/** `cleaned`, or the word of a release. */
+export function cleanWord({ outcome }: ReleaseResult): string {
+  if (outcome === 'released') return 'cleaned';
+  return outcome === 'changed-hands' ? 'changed' : outcome;
+}
+
+function notBegun(result: ReleaseResult): CleanReport {
+  const exitCode = exitOfResult[result.outcome];
+  return { result, seen: undefined, log: { kind: 'not-begun' }, exitCode };
+}
+
+async function lookAgain(
+  backend: Backend,
+  { probe, detail, leftovers }: CleanPlan,
+  signal: AbortSignal,
+): Promise<ReleaseResult | undefined> {
+  const otherServer = await changedServer(backend, probe, signal);
+  if (otherServer !== undefined) return otherServer;
+  const now = await inspectAgain(backend, detail, signal);
+  // Entries that are no longer expired may still exist.
+  if (now === undefined || (now.leftovers === undefined && now.state === 'free'))
+    return { ...nothingSent, outcome: 'already-gone' };
+  const [was, is] = [leftovers.identity.expect, now.leftovers?.identity.expect ?? 'none'];
+  if (was === is) return undefined;
+  return { ...nothingSent, outcome: 'changed-hands', now: `the leftovers seen ${was} → ${is}` };
+}
+
+/** The proof: read again, none of what was cleaned is there. */
+async function afterwards(
+  backend: Backend,
+  { detail, leftovers }: CleanPlan,
+  { outcome }: ReleaseResult,
+  signal: AbortSignal,
+): Promise<{ readonly seen: string | undefined; readonly remaining: number }> {
+  if (outcome !== 'released' && outcome !== 'unknown') return { seen: undefined, remaining: 0 };
+  try {
+    const now = await inspectAgain(backend, detail, signal);
+    const left = new Set(now?.leftovers?.removes.map(({ record }) => record));
+    const remaining = leftovers.removes.filter(({ record }) => left.has(record)).length;
+    const gone = remaining === 0 ? 'none of it is there' : `${remaining} are still there`;
+    const more = left.size > remaining ? '; more entries have expired, so run clean again' : '';
+    return { seen: `read again: ${gone}; the lock is ${stateAfter(now)}${more}`, remaining };
+  } catch (error) {
+    // It is done: a look that fails must not lose its outcome.
+    return { seen: `could not look: ${reasonOf(error)}`, remaining: 0 };
+  }
+}
+
+function stateAfter(now: LockDetail | undefined): string {
+  if (now === undefined) return 'gone, and so is its queue';
+  const { state, waiters } = now;
+  if (waiters.kind === 'exact') return `${state}; ${waiters.list.length} in the queue`;
+  return waiters.kind === 'count' ? `${state}; ${waiters.count} waiting` : state;
+}
+
+function factsOf(plan: CleanPlan, operator: Operator) {
+  const { identity, removes } = plan.leftovers;
+  return { act: 'clean', ...actFacts(plan, operator), expect: identity.expect, removes };
+}

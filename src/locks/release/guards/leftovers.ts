@@ -1,0 +1,29 @@
+/** Guards about what a dead holder or waiter left behind. */
+import type { Leftovers } from '../../../domain/lock/lock.ts';
+import { valueOf } from '../../../domain/known.ts';
+import type { Guard, GuardInput } from '../guard.ts';
+import { namedBefore } from './named-before.ts';
+
+/** G5. Compared here, and entry by entry by the server in the step that removes them. */
+export function sameLeftovers({ identity }: Leftovers, { request }: GuardInput): Guard {
+  const name = 'same-leftovers';
+  return request.expect === undefined
+    ? namedBefore(name, { what: 'the leftovers', it: 'them', token: identity.expect }, request)
+    : { name, level: 'hard', state: 'ok', text: 'same leftovers as seen' };
+}
+
+/** Only what is past its time is ever taken away, by the clock of the server that keeps it. */
+export function timesPassed({ removes }: Leftovers): Guard {
+  const base = { name: 'times-passed', level: 'hard', state: 'ok' } as const;
+  return removes.length === 0
+    ? { ...base, text: 'nothing is removed: who sleeps is woken' }
+    : { ...base, text: `all of ${removes.length} gave up or ran out, by the server's clock` };
+}
+
+/** What is cleaned is beside the lock: a holder keeps it. */
+export function holderKept({ detail }: GuardInput): Guard {
+  const base = { name: 'holder-kept', level: 'info', state: 'ok' } as const;
+  return (valueOf(detail.holders) ?? []).length === 0
+    ? { ...base, text: 'nobody holds the lock' }
+    : { ...base, text: 'its holder is not touched' };
+}

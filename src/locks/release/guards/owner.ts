@@ -1,0 +1,158 @@
+/** Guards about the owner: does it still live, and would the lease end by itself. */
+import { formatDuration } from '../../../domain/duration.ts';
+import { valueOf } from '../../../domain/known.ts';
+import type { RenewalSample } from '../../../domain/lock/lease.ts';
+import { explainSilence, renewalIsOverdue } from '../../../domain/lock/liveness.ts';
+import type { OwnerEvidence } from '../../../domain/lock/lock.ts';
+import { watchedLease } from '../../../domain/lock/lock-now.ts';
+import { blocks, type Guard, type GuardInput } from '../guard.ts';
+
+/** A lease with less than this left is better waited for than broken. */
+export const soonMs = 10_000;
+
+/** What the guards see of the lease. */
+type LeaseInput = Pick<GuardInput, 'detail' | 'sample' | 'soonMs'>;
+
+/** G7. */
+export function expiresSoon(input: LeaseInput): Guard {
+  const base = { name: 'expires-soon', level: 'soft' } as const;
+  const { lease } = input.detail;
+  const soon = freesItselfIn(input);
+  if (soon !== undefined) {
+    return {
+      ...base,
+      state: 'refused',
+      text: `expires in ${formatDuration(soon)} unless it is renewed`,
+      remedy: 'wait for it instead: the same command with --wait-expiry',
+    };
+  }
+  const leftMs = leftOf(input);
+  if (leftMs !== undefined) {
+    return { ...base, state: 'ok', text: `${formatDuration(leftMs)} left on the lease` };
+  }
+  if (lease.kind === 'unknown') {
+    return { ...base, state: 'unknown', text: `lease unknown: ${lease.reason}` };
+  }
+  return {
+    ...base,
+    state: 'ok',
+    text:
+      lease.kind === 'session'
+        ? 'lives as long as its session'
+        : 'will not expire by itself: it has no lease',
+  };
+}
+
+/** Milliseconds until it frees itself, where that is worth waiting for; undefined: it is not. */
+export function freesItselfIn(input: LeaseInput): number | undefined {
+  const leftMs = leftOf(input);
+  const soon = leftMs !== undefined && leftMs <= input.soonMs;
+  return soon && input.sample?.outcome !== 'renewed' ? leftMs : undefined;
+}
+
+function leftOf({ detail }: LeaseInput): number | undefined {
+  if (detail.lease.kind !== 'ttl') return undefined;
+  const watched = watchedLease(detail);
+  return watched.kind === 'ttl' ? watched.ttlMs : detail.lease.ttlMs;
+}
+
+/** Whether watching the lease could take a guard out of the way that no override does. */
+export function watchingHelps(
+  input: Omit<LeaseInput, 'sample'>,
+  overrides: ReadonlyMap<string, string>,
+): boolean {
+  const unwatched = { ...input, sample: undefined };
+  return [expiresSoon(unwatched), noRenewal(unwatched)].some(
+    (guard) => blocks(guard) && !overrides.has(guard.name),
+  );
+}
+
+/** G8. A renewal shows a live holder. Silence counts only once a known renewal point has passed. */
+export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
+  const base = { name: 'no-renewal', level: 'soft' } as const;
+  if (sample === undefined) {
+    return {
+      ...base,
+      state: 'unknown',
+      text: 'the lease was not watched',
+      remedy: 'leave --observe at auto',
+    };
+  }
+  const { note } = sample;
+  switch (sample.outcome) {
+    case 'renewed':
+      return {
+        ...base,
+        state: 'refused',
+        text: `its owner is alive: ${note}`,
+        remedy: 'let it finish, or stop its process first',
+      };
+    case 'not-renewed':
+      return silenceGuard(sample);
+    case 'not-applicable':
+      return { ...base, state: 'warn', text: note };
+    case 'discarded':
+      return { ...base, state: 'unknown', text: note, remedy: 'plan again' };
+    case 'changed-hands':
+    case 'gone':
+      return { ...base, level: 'hard', state: 'refused', text: note, remedy: 'plan again' };
+  }
+}
+
+/** Checking the holder's process is quicker than observing for longer than this. */
+const maxAdvisedWindowMs = 300_000;
+
+function silenceGuard(sample: RenewalSample): Guard {
+  const text = `${sample.note}; ${explainSilence(sample)}`;
+  const base = { name: 'no-renewal', level: 'soft', text } as const;
+  if (renewalIsOverdue(sample)) return { ...base, state: 'ok' };
+  const neededMs = valueOf(sample.neededMs) ?? Infinity;
+  const remedy =
+    neededMs <= maxAdvisedWindowMs
+      ? `--observe ${Math.ceil(neededMs / 1000)}s`
+      : 'confirm that the holder’s process has stopped, then override this guard';
+  return { ...base, state: 'unknown', remedy };
+}
+
+/** G9. One guard for all that points to a living owner besides renewal. */
+export function ownerGone({ detail, liveness }: GuardInput): Guard {
+  const base = { name: 'owner-connection', level: 'soft' } as const;
+  const relevant = detail.evidence.filter((item) => item.name !== 'idle-time');
+  const alive = relevant.find((item) => item.points === 'alive' || item.points === 'likely-alive');
+  if (alive !== undefined) {
+    return {
+      ...base,
+      state: 'refused',
+      text: `${sentence(alive)} (liveness: ${liveness.verdict})`,
+      remedy: 'a live connection does not prove live work: check the process itself',
+    };
+  }
+  const dead = relevant.find((item) => item.points === 'dead' || item.points === 'likely-dead');
+  if (dead !== undefined) return { ...base, state: 'ok', text: sentence(dead) };
+  const hole = relevant.find((item) => item.finding.kind === 'unknown');
+  const remedy = hole?.finding.kind === 'unknown' ? hole.finding.remedy : undefined;
+  return {
+    ...base,
+    state: 'unknown',
+    text: hole === undefined ? 'nothing tells whether the owner is connected' : sentence(hole),
+    remedy: remedy ?? 'check the owner by hand, then override with what you saw',
+  };
+}
+
+function sentence(item: OwnerEvidence): string {
+  const { finding } = item;
+  return finding.kind === 'unknown' ? finding.reason : `${finding.value} (${item.source})`;
+}
+
+/** G10. */
+export function stuckThread({ request }: GuardInput): Guard {
+  const base = { name: 'stuck-work', level: 'info' } as const;
+  return request.reason === undefined
+    ? {
+        ...base,
+        state: 'unknown',
+        text: 'whether its work is stuck cannot be seen from here',
+        remedy: 'say why you release: --reason "…"',
+      }
+    : { ...base, state: 'ok', text: `reason given: ${request.reason}` };
+}

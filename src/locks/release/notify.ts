@@ -1,0 +1,85 @@
+/**
+ * `--notify COMMAND`: tells a resource of the fence floor before the lock is let go. The command is
+ * the operator's own; it gets one JSON document on stdin, and exit code 0 is its only yes.
+ */
+import { Interrupted } from '../../domain/errors.ts';
+import type { FencingToken } from '../../domain/lock/fence.ts';
+import { valueOf } from '../../domain/known.ts';
+import type { LockDetail } from '../../domain/lock/lock.ts';
+import type { ReleasePreview } from '../../domain/lock/release.ts';
+import type { Text } from '../../domain/text.ts';
+import { tellCommand } from './tell-command.ts';
+
+/** What the command is told. Tokens are decimal strings in the JSON. */
+export interface FloorNotice {
+  readonly lock: Text;
+  readonly target: string;
+  readonly clusterId: string | undefined;
+  /** Grant that is about to be released, as `show` prints it. */
+  readonly expect: string | undefined;
+  readonly owners: readonly Text[];
+  /** Token of that grant. */
+  readonly oldToken: FencingToken;
+  /** The smallest token that the resource may accept from now on. */
+  readonly floor: FencingToken;
+  readonly reason: string | undefined;
+}
+
+/** Whether the resource heard of it. */
+export type Notified =
+  | { readonly told: true; readonly floor: FencingToken }
+  | { readonly told: false; readonly floor: FencingToken; readonly reason: string };
+
+/** Smallest token to accept after the release of this grant; undefined: it has no fence, or an unknown one. */
+export function floorAfter({ fence }: LockDetail, preview: ReleasePreview): bigint | undefined {
+  if (fence.kind !== 'token') return undefined;
+  const floors = [fence.token + 1n];
+  if (preview.raisesFence !== undefined) floors.push(preview.raisesFence.to);
+  if (preview.fenceFloor?.can === true) floors.push(preview.fenceFloor.atLeast);
+  return floors.reduce((highest, one) => (one > highest ? one : highest));
+}
+
+/** The notice of a plan, or undefined where there is no floor to tell. */
+export function floorNotice(
+  detail: LockDetail,
+  preview: ReleasePreview,
+  about: Pick<FloorNotice, 'target' | 'clusterId' | 'reason'>,
+): FloorNotice | undefined {
+  const floor = floorAfter(detail, preview);
+  if (floor === undefined || detail.fence.kind !== 'token') return undefined;
+  return {
+    lock: detail.ref.name,
+    ...about,
+    expect: detail.identity?.expect,
+    owners: (valueOf(detail.holders) ?? []).map(({ owner }) => owner),
+    oldToken: detail.fence.token,
+    floor,
+  };
+}
+
+/**
+ * Tells it.
+ * @throws {Interrupted} on Ctrl-C; the command and its children are ended, or not begun
+ */
+export async function notify(
+  command: string,
+  notice: FloorNotice,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<Notified> {
+  const failure = signal.aborted
+    ? undefined
+    : await tellCommand(command, documentOf(notice), timeoutMs, signal);
+  if (signal.aborted) {
+    throw new Interrupted({ definite: true }, 'before the resource said yes: nothing was deleted');
+  }
+  const { floor } = notice;
+  return failure === undefined ? { told: true, floor } : { told: false, floor, reason: failure };
+}
+
+function documentOf(notice: FloorNotice): string {
+  return JSON.stringify(
+    { schemaVersion: 1, kind: 'fence-floor', ...notice },
+    (_, value: unknown) => (typeof value === 'bigint' ? value.toString() : value),
+  );
+}

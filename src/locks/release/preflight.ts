@@ -1,0 +1,19 @@
+/** Adds the server's answer about the commands of a plan to its guards. */
+import type { Preflight } from '../../domain/lock/release.ts';
+import type { Guard } from './guard.ts';
+
+const verdicts = {
+  denied: { level: 'hard', state: 'refused' },
+  incomplete: { level: 'soft', state: 'refused' },
+  unchecked: { level: 'hard', state: 'warn' },
+} as const;
+
+export function withPreflight(guards: readonly Guard[], preflight: Preflight): readonly Guard[] {
+  if (preflight.result === 'ok') return guards;
+  const { result, reason: text, ...remedy } = preflight;
+  return guards.map((guard) =>
+    guard.name === 'account-may-release' && guard.state === 'ok'
+      ? { name: guard.name, ...verdicts[result], text, ...remedy }
+      : guard,
+  );
+}

@@ -1,0 +1,238 @@
+/**
+ * Follows the locks of one target over time, as looks: a listing first, then whatever the server
+ * tells of, and paced reading of the rest. A target that goes away is waited for, and the time in
+ * which nobody looked is told with the next look.
+ */
+import type { Backend, LockFollower, LockQuery } from '../backend.ts';
+import { FencepostError, PermissionError, TargetError } from '../../domain/errors.ts';
+import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
+import { sleep, Wakeable } from '../../domain/waiting.ts';
+import { FollowedLocks } from './followed-locks.ts';
+import { Listener } from './listener.ts';
+import type { Observation } from './observation.ts';
+
+export interface FollowOptions {
+  readonly query: LockQuery;
+  /** Between two looks at a lock of which the server does not tell, in ms. */
+  readonly everyMs: number;
+  /** No more locks than this are followed: memory does not grow beyond it. */
+  readonly limit: number;
+  /** No more locks than this are read again in a second, if fewer than the adapter would read. */
+  readonly rereadsPerSecond?: number;
+  /** Keys (`lockKey`) of the locks that somebody looks at: they are read first. */
+  readonly visible?: () => Iterable<string>;
+  /** The target went away (why), or is back (undefined). */
+  readonly onTrouble?: (reason: string | undefined) => void;
+  /** There are more locks than `limit`: the others are not followed. */
+  readonly onLimit?: () => void;
+}
+
+/** For whom nothing is on a screen, and nobody said otherwise. */
+export const followDefaults = { everyMs: 1000, limit: 10_000 } as const;
+
+/**
+ * Looks without end. The first and some later ones are whole; the others hold only the locks that
+ * were read again (`complete` false), and in `gone` those that were not there any more.
+ * @throws {FencepostError} when the first look fails; later failures are waited out
+ * @throws {Interrupted} when `signal` is aborted
+ */
+export async function* follow(
+  backend: Backend,
+  options: FollowOptions,
+  signal: AbortSignal,
+): AsyncGenerator<Observation> {
+  const pursuit = new Pursuit(backend, options, signal);
+  let begun = false;
+  let seenMs = performance.now();
+  let failures = 0;
+  let reason: string | undefined;
+  try {
+    for (;;) {
+      try {
+        const look = await pursuit.next();
+        const gap = reason === undefined ? {} : { gap: { sinceMs: seenMs, reason } };
+        if (reason !== undefined) options.onTrouble?.(undefined);
+        [begun, failures, reason, seenMs] = [true, 0, undefined, look.endedMs];
+        yield { ...look, ...gap };
+      } catch (error) {
+        if (!begun || !isOutage(error) || signal.aborted) throw error;
+        if (reason === undefined) options.onTrouble?.(error.message);
+        reason ??= error.message;
+        failures += 1;
+        pursuit.startAgain();
+        await sleep(backOffMs(failures), signal);
+      }
+    }
+  } finally {
+    pursuit.stop();
+  }
+}
+
+function isOutage(error: unknown): error is FencepostError {
+  return error instanceof TargetError || error instanceof PermissionError;
+}
+
+function backOffMs(failures: number): number {
+  return Math.min(5000, 250 * 2 ** (failures - 1));
+}
+
+/** What is told comes in bursts: looks are at least this far apart. */
+const quietMs = 200;
+/** Listing takes no more than one part in so many of the time. */
+const listShare = 20;
+/** Where the server tells what is written, a listing is a precaution. */
+const auditMs = 60_000;
+
+/** Decides what is looked at next. Any failure goes to the caller, who says when to begin again. */
+class Pursuit {
+  readonly #backend: Backend;
+  readonly #options: FollowOptions;
+  readonly #signal: AbortSignal;
+  readonly #locks: FollowedLocks;
+  readonly #wake: Wakeable;
+  readonly #listener: Listener;
+  #whole = true;
+  #lookedMs = 0;
+  #listAtMs = 0;
+
+  constructor(backend: Backend, options: FollowOptions, signal: AbortSignal) {
+    this.#backend = backend;
+    this.#options = options;
+    this.#signal = signal;
+    this.#wake = new Wakeable(signal);
+    const follower = backend.follow?.(options.query);
+    const most = Math.min(options.rereadsPerSecond ?? Infinity, follower?.mostPerSecond ?? 1);
+    this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: most });
+    this.#listener = new Listener(follower, {
+      touched: (ref) => {
+        // A name that finds no room is found by the next listing.
+        if (this.#locks.touch(ref)) this.#wake.up();
+      },
+      lost: () => {
+        this.startAgain();
+        this.#wake.up();
+      },
+    });
+  }
+
+  /** The next look is a whole one. */
+  startAgain(): void {
+    this.#whole = true;
+  }
+
+  stop(): void {
+    this.#listener.stop();
+  }
+
+  async next(): Promise<Observation> {
+    for (;;) {
+      const now = performance.now();
+      if (this.#whole || now >= this.#listAtMs) {
+        const look = await this.#list();
+        if (look !== undefined) return look;
+        continue;
+      }
+      if (now < this.#lookedMs + quietMs) {
+        await sleep(this.#lookedMs + quietMs - now, this.#signal);
+        continue;
+      }
+      const { follower, told } = this.#listener;
+      const refs = follower === undefined ? [] : this.#locks.choose(told, now);
+      if (follower !== undefined && refs.length > 0) return await this.#reread(follower, refs);
+      const readAtMs = follower === undefined ? Infinity : this.#locks.nextMs(told, now);
+      await this.#wake.sleep(Math.min(readAtMs, this.#listAtMs) - now);
+    }
+  }
+
+  /**
+   * Lists. A listing that takes longer than the time between two looks goes on beside them, and then
+   * only finds names: what it read is old by then.
+   */
+  async #list(): Promise<Observation | undefined> {
+    const whole = this.#whole;
+    // Before the listing: what happens during it is told.
+    await this.#listener.start(this.#signal);
+    this.#listAtMs = Infinity;
+    const listing = listOnce(this.#backend, this.#options, this.#signal);
+    const timely = whole || this.#listener.follower === undefined;
+    const first = timely
+      ? await listing
+      : await Promise.race([listing, later(this.#options.everyMs)]);
+    if (first === undefined) {
+      void listing.then((listed) => {
+        this.#found(listed);
+      });
+      return undefined;
+    }
+    this.#planNext(first);
+    if (first instanceof FencepostError) throw first;
+    this.#whole = false;
+    this.#locks.listed(first.locks, first.complete, first.startedMs);
+    this.#lookedMs = first.endedMs;
+    return { target: this.#backend.display, at: new Date().toISOString(), ...first };
+  }
+
+  #found(listed: Listed | FencepostError): void {
+    this.#planNext(listed);
+    // The looks fail as well, and that is told.
+    if (listed instanceof FencepostError) return;
+    for (const lock of listed.locks) this.#locks.touch(lock.ref);
+    this.#wake.up();
+  }
+
+  #planNext(listed: Listed | FencepostError): void {
+    const now = performance.now();
+    const { everyMs } = this.#options;
+    const tookMs = listed instanceof FencepostError ? everyMs : listed.endedMs - listed.startedMs;
+    const leastMs = this.#listener.told === 'nothing' ? everyMs : auditMs;
+    this.#listAtMs = now + Math.max(leastMs, tookMs * listShare);
+  }
+
+  async #reread(follower: LockFollower, refs: readonly LockRef[]): Promise<Observation> {
+    const startedMs = performance.now();
+    const locks = await follower.reread(refs, this.#signal);
+    const endedMs = performance.now();
+    this.#lookedMs = endedMs;
+    const gone = this.#locks.reread(refs, locks);
+    const at = new Date().toISOString();
+    return { target: this.#backend.display, startedMs, endedMs, at, locks, complete: false, gone };
+  }
+}
+
+interface Listed {
+  readonly startedMs: number;
+  readonly endedMs: number;
+  readonly locks: readonly LockSnapshot[];
+  readonly complete: boolean;
+}
+
+/** Never rejects for what the target does. */
+async function listOnce(
+  backend: Backend,
+  { query, limit, onLimit }: FollowOptions,
+  signal: AbortSignal,
+): Promise<Listed | FencepostError> {
+  const startedMs = performance.now();
+  const { locks: stream, tally } = backend.list(query, signal);
+  const locks: LockSnapshot[] = [];
+  let cut = false;
+  try {
+    for await (const lock of stream) {
+      cut = locks.length >= limit;
+      if (cut) break;
+      locks.push(lock);
+    }
+  } catch (error) {
+    if (!(error instanceof FencepostError)) throw error;
+    return error;
+  }
+  if (cut) onLimit?.();
+  const complete = !cut && tally.holes.length === 0;
+  return { startedMs, endedMs: performance.now(), locks, complete };
+}
+
+function later(ms: number): Promise<undefined> {
+  return new Promise((resolve) => {
+    setTimeout(resolve, ms, undefined);
+  });
+}

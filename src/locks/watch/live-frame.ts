@@ -1,0 +1,254 @@
+/** One frame of the live screen: the lines of a terminal of a given size. Pure: no clock, no terminal. */
+import { amount, countWord } from '../../domain/amount.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import { printable } from '../../platform/terminal/escape.ts';
+import {
+  fenceWord,
+  leaseWord,
+  needsAttention,
+  ownerWord,
+  paintState,
+  stateWord,
+  waitersWord,
+} from '../../reports/locks/words.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { ColumnLayout, type Column } from '../../platform/terminal/table.ts';
+import { fitCells } from '../../platform/terminal/width.ts';
+import { changeSentence } from './change-words.ts';
+import {
+  alarmOf,
+  hottest,
+  isSame,
+  leftMs,
+  markedForMs,
+  waitersOf,
+  type Alarm,
+  type LiveEvent,
+  type LiveLock,
+  type SortOrder,
+} from './live-locks.ts';
+
+export interface FrameInput {
+  readonly columns: number;
+  readonly rows: number;
+  readonly paint: Paint;
+  /** As they may be printed. */
+  readonly targets: readonly string[];
+  /** Why a target is away, by its place. */
+  readonly troubles: ReadonlyMap<number, string>;
+  /** Things to know besides, e.g. that not all locks are followed. */
+  readonly notes: readonly string[];
+  /** All that fit the filter, in order. */
+  readonly locks: readonly LiveLock[];
+  /** How many there are without the filter; undefined before the first look. */
+  readonly total: number | undefined;
+  readonly events: readonly LiveEvent[];
+  readonly order: SortOrder;
+  readonly filter: string;
+  /** The filter is being typed. */
+  readonly typing: boolean;
+  readonly help: boolean;
+  readonly selected: LiveLock | undefined;
+  /** First lock shown. */
+  readonly from: number;
+  /** Monotonic, as the looks. */
+  readonly nowMs: number;
+}
+
+const eventLines = 5;
+/** On a narrower terminal only the lines of events tell what happened. */
+const roomForLast = 78;
+/** Heading, hot locks, column titles, and the line of keys. */
+const fixedLines = 4;
+
+/** How many locks have a line, with so many events: locks take the lines that no event needs. */
+export function lockLines(rows: number, events: number): number {
+  return Math.max(1, rows - fixedLines - Math.min(events, eventLines));
+}
+
+function lockLinesOf({ rows, events }: FrameInput): number {
+  return lockLines(rows, events.length);
+}
+
+/** Exactly `rows` lines, none wider than the terminal. */
+export function liveFrame(input: FrameInput): readonly string[] {
+  const { rows, columns, paint } = input;
+  const body = input.help ? helpLines.map((line) => fitCells(line, columns)) : tableLines(input);
+  const events = input.events.slice(-eventLines).map((event) => eventLine(event, input));
+  const lines = [
+    paint.heading(fitCells(headLine(input), columns)),
+    paint.faint(fitCells(hotLine(input), columns)),
+    ...filled(body, lockLinesOf(input) + 1),
+    ...events,
+    footLine(input),
+  ];
+  return filled(lines, rows);
+}
+
+function filled(lines: readonly string[], length: number): readonly string[] {
+  const shown = lines.slice(0, length);
+  return [...shown, ...Array.from({ length: length - shown.length }, () => '')];
+}
+
+function headLine(input: FrameInput): string {
+  const { targets, locks, total, filter, order, from, help } = input;
+  const urgent = locks.filter(({ track }) => needsAttention(track.snapshot)).length;
+  const count =
+    total === undefined
+      ? 'looking…'
+      : filter === ''
+        ? amount(total, 'lock')
+        : `${countWord(locks.length)} of ${amount(total, 'lock')} with "${printable(filter)}"`;
+  const attention = urgent === 0 ? '' : `, ${urgent} need${urgent === 1 ? 's' : ''} attention`;
+  const to = Math.min(locks.length, from + lockLinesOf(input));
+  const hidden = help || (from === 0 && to === locks.length);
+  const part = hidden ? '' : `  rows ${from + 1}–${to} of ${countWord(locks.length)}`;
+  return `${targets.join(' ')}  ${count}${attention}${part}  by ${order}`;
+}
+
+function hotLine({ locks }: FrameInput): string {
+  const { byWaiters, byHandOvers } = hottest(locks, 3);
+  const name = ({ track }: LiveLock): string => track.snapshot.ref.name;
+  const waited = byWaiters.map((lock) => `${name(lock)} ${waitersOf(lock)}`);
+  const handed = byHandOvers.map((lock) => `${name(lock)} ${lock.track.handOvers}`);
+  return [
+    waited.length === 0 ? '' : `most waiters: ${waited.join(', ')}`,
+    handed.length === 0 ? '' : `most hand-overs: ${handed.join(', ')}`,
+  ]
+    .filter((part) => part !== '')
+    .join('  ·  ');
+}
+
+function tableLines(input: FrameInput): readonly string[] {
+  const { locks, from, columns, selected, paint } = input;
+  const page = locks.slice(from, from + lockLinesOf(input));
+  const layout = new ColumnLayout(columnsFor(input), page, columns);
+  return [
+    paint.heading(layout.heading()),
+    ...page.map((lock) => {
+      const line = layout.line(lock);
+      return isSame(selected, lock) ? paint.heading(line) : line;
+    }),
+  ];
+}
+
+function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
+  const { targets, paint, nowMs, selected } = input;
+  const painted = (text: string, lock: LiveLock): string => {
+    const alarm = recentAlarm(lock, nowMs);
+    return alarm === 'bad' ? paint.bad(text) : alarm === 'notable' ? paint.warn(text) : text;
+  };
+  const target: Column<LiveLock> = {
+    title: 'TARGET',
+    cell: (lock) => targets[lock.target] ?? '',
+    shrinkTo: 8,
+    cutRank: 1,
+    dropRank: 5,
+  };
+  const last: Column<LiveLock> = {
+    title: 'LAST',
+    cell: (lock) => lastCell(lock, nowMs),
+    shrinkTo: 10,
+    dropRank: 1,
+    paint: painted,
+  };
+  return [
+    {
+      title: '  ',
+      cell: (lock) => (isSame(selected, lock) ? '>' : ' ') + marks[recentAlarm(lock, nowMs)],
+      paint: painted,
+    },
+    ...(targets.length > 1 ? [target] : []),
+    {
+      title: 'NAME',
+      cell: ({ track }) => track.snapshot.ref.name,
+      shrinkTo: 12,
+      cutRank: 2,
+      cut: 'middle',
+      paint: painted,
+    },
+    {
+      title: 'STATE',
+      cell: ({ track }) => stateWord(track.snapshot.state),
+      dropRank: 8,
+      paint: (text, { track }) => paintState(text, track.snapshot.state, paint),
+    },
+    {
+      title: 'OWNER',
+      cell: ({ track }) => ownerWord(track.snapshot, true),
+      shrinkTo: 8,
+      cutRank: 1,
+      dropRank: 6,
+    },
+    {
+      title: 'TTL',
+      cell: (lock) => ttlCell(lock, nowMs),
+      dropRank: 7,
+      paint: (text, { track }) => (track.lease?.saidNearEnd === true ? paint.bad(text) : text),
+    },
+    { title: 'WAITERS', cell: ({ track }) => waitersWord(track.snapshot.waiters), dropRank: 4 },
+    { title: 'FENCE', cell: ({ track }) => fenceWord(track.snapshot.fence), dropRank: 3 },
+    { title: 'HANDS', cell: ({ track }) => String(track.handOvers), dropRank: 2 },
+    ...(input.columns < roomForLast ? [] : [last]),
+  ];
+}
+
+const marks: Readonly<Record<Alarm, string>> = { bad: '!', notable: '*', quiet: ' ' };
+
+function recentAlarm({ last }: LiveLock, nowMs: number): Alarm {
+  return last === undefined || nowMs - last.atMs >= markedForMs ? 'quiet' : alarmOf(last);
+}
+
+/** Whole seconds, counted down between the looks. */
+function ttlCell(lock: LiveLock, nowMs: number): string {
+  if (lock.track.lease === undefined) return leaseWord(lock.track.snapshot);
+  return formatDuration(Math.round(leftMs(lock, nowMs) / 1000) * 1000).replace(/^0ms$/, '0s');
+}
+
+function lastCell({ last }: LiveLock, nowMs: number): string {
+  if (last === undefined) return '';
+  const agoS = Math.max(0, Math.round((nowMs - last.atMs) / 1000));
+  return `${formatDuration(agoS * 1000).replace(/^0ms$/, 'now')} ${changeSentence(last)}`;
+}
+
+function eventLine(
+  { target: at, change, alarm }: LiveEvent,
+  { columns, paint, targets }: FrameInput,
+): string {
+  const lock = change.kind === 'gap' ? '' : `${change.lock}: `;
+  const target =
+    targets.length > 1 || change.kind === 'gap' ? `${targets[at] ?? change.target} ` : '';
+  const text = `${change.at.slice(11, 19)} ${target}${lock}${changeSentence(change)}`;
+  const line = fitCells(text, columns);
+  if (alarm === 'bad') return paint.bad(line);
+  return alarm === 'notable' ? paint.warn(line) : line;
+}
+
+function footLine(input: FrameInput): string {
+  const { columns, paint, typing, filter, troubles, targets, notes } = input;
+  if (typing)
+    return fitCells(`filter: ${printable(filter)}_  Enter keeps it, Esc drops it`, columns);
+  const [trouble] = troubles;
+  if (trouble !== undefined) {
+    const text = `${targets[trouble[0]] ?? ''} is away: ${printable(trouble[1])}; trying again`;
+    return paint.bad(fitCells(text, columns));
+  }
+  const keys = 'q quit  ↑↓ move  Enter show  r release  / filter  s sort  ? help';
+  return paint.faint(fitCells([keys, ...notes].join('  ·  '), columns));
+}
+
+const helpLines: readonly string[] = [
+  '',
+  '  q             leave',
+  '  ↑ ↓ k j       move; PgUp PgDn, Home End (g G) by more',
+  '  Enter         show the lock in full',
+  '  r             release the lock: the plan first, then its name is typed',
+  '  /             only names that hold this text; Esc drops it',
+  '  s             sort by attention, name, TTL, waiters, hand-overs',
+  '  ?             this help',
+  '',
+  '  !  a moment ago: renewal missed, TTL near its end or none, or a bad fence',
+  '  *  a moment ago: changed hands, or its queue grew',
+  '  HANDS counts the hand-overs that this screen saw',
+  '  TTL is counted down between looks',
+];

@@ -1,0 +1,190 @@
+/**
+ * What a live screen knows: every lock of every target as last seen, what happened to it last, and
+ * the latest events. Plain data that looks are fed into; bounded by the number of locks followed.
+ */
+import { needsAttention } from '../../reports/locks/words.ts';
+import { waiterCount, type Change, type ChangeKind, type LockChange } from './changes.ts';
+import { nothingSeen, type Memory, type Track } from './observation.ts';
+
+/** How much a change wants to be looked at. */
+export type Alarm = 'bad' | 'notable' | 'quiet';
+
+/** One lock on the screen. */
+export interface LiveLock {
+  /** Place of its target among the targets. */
+  readonly target: number;
+  /** `lockKey`. */
+  readonly key: string;
+  readonly track: Track;
+  readonly last: LockChange | undefined;
+}
+
+export interface LiveEvent {
+  /** Place of its target among the targets. */
+  readonly target: number;
+  readonly change: Change;
+  readonly alarm: Alarm;
+}
+
+const alarms: Partial<Readonly<Record<ChangeKind, Alarm>>> = {
+  'renewal-missed': 'bad',
+  'ttl-near-end': 'bad',
+  'no-ttl': 'bad',
+  'fence-fell': 'bad',
+  'fence-repeated': 'bad',
+  'fence-jumped': 'bad',
+  gap: 'bad',
+  'handed-over': 'notable',
+  retaken: 'notable',
+  'queue-grew': 'notable',
+  state: 'notable',
+};
+
+export function alarmOf({ kind }: { readonly kind: ChangeKind }): Alarm {
+  return alarms[kind] ?? 'quiet';
+}
+
+/** A change is marked on its lock for so long. */
+export const markedForMs = 5000;
+const keptEvents = 100;
+
+/** Of little news one by one: a lease that is renewed, and what was there at the first look. */
+const untold: ReadonlySet<ChangeKind> = new Set<ChangeKind>(['seen', 'renewed']);
+
+interface TargetLocks {
+  memory: Memory;
+  readonly last: Map<string, LockChange>;
+}
+
+export class LiveLocks {
+  readonly #targets: readonly TargetLocks[];
+  readonly #events: LiveEvent[] = [];
+
+  constructor(targets: number) {
+    this.#targets = Array.from({ length: targets }, () => ({
+      memory: nothingSeen,
+      last: new Map(),
+    }));
+  }
+
+  /** Newest last. */
+  get events(): readonly LiveEvent[] {
+    return this.#events;
+  }
+
+  /** Every target has been seen once. */
+  get begun(): boolean {
+    return this.#targets.every(({ memory }) => memory.begun);
+  }
+
+  /** Locks of all targets. */
+  get count(): number {
+    return this.#targets.reduce((sum, { memory }) => sum + memory.tracks.size, 0);
+  }
+
+  take(target: number, memory: Memory, changes: readonly Change[]): void {
+    const locks = this.#targets[target];
+    if (locks === undefined) return;
+    locks.memory = memory;
+    for (const change of changes) {
+      if (untold.has(change.kind)) continue;
+      this.#events.push({ target, change, alarm: alarmOf(change) });
+      if (change.kind !== 'gap') locks.last.set(keyOf(change), change);
+    }
+    if (this.#events.length > keptEvents) this.#events.splice(0, this.#events.length - keptEvents);
+    if (locks.last.size <= memory.tracks.size) return;
+    for (const key of locks.last.keys()) if (!memory.tracks.has(key)) locks.last.delete(key);
+  }
+
+  /** In no order. */
+  *all(): Generator<LiveLock> {
+    for (const [target, { memory, last }] of this.#targets.entries()) {
+      for (const [key, track] of memory.tracks) yield { target, key, track, last: last.get(key) };
+    }
+  }
+}
+
+function keyOf(change: LockChange): string {
+  return `${change.convention}\n${change.lock}`;
+}
+
+export type SortOrder = 'attention' | 'name' | 'ttl' | 'waiters' | 'hand-overs';
+export const sortOrders: readonly SortOrder[] = [
+  'attention',
+  'name',
+  'ttl',
+  'waiters',
+  'hand-overs',
+];
+
+/** What is left of the lease now, counted down from the last look; Infinity where nothing ends it. */
+export function leftMs({ track }: LiveLock, nowMs: number): number {
+  const { lease } = track;
+  return lease === undefined ? Infinity : Math.max(0, lease.deadlineMs - nowMs);
+}
+
+export function waitersOf({ track }: LiveLock): number {
+  return waiterCount(track.snapshot.waiters) ?? 0;
+}
+
+/** Bad news of a moment ago first, then what needs a person, then notable news. */
+function urgency({ track, last }: LiveLock, nowMs: number): number {
+  const recent = last !== undefined && nowMs - last.atMs < markedForMs ? alarmOf(last) : 'quiet';
+  if (recent === 'bad') return 3;
+  if (needsAttention(track.snapshot)) return 2;
+  return recent === 'notable' ? 1 : 0;
+}
+
+/** The locks whose name holds `filter`, in order. */
+export function arranged(
+  locks: Iterable<LiveLock>,
+  { order, filter, nowMs }: { order: SortOrder; filter: string; nowMs: number },
+): LiveLock[] {
+  const wanted = filter.toLowerCase();
+  const ranked: { readonly lock: LiveLock; readonly rank: number }[] = [];
+  for (const lock of locks) {
+    if (wanted !== '' && !lock.track.snapshot.ref.name.toLowerCase().includes(wanted)) continue;
+    ranked.push({ lock, rank: rankOf(lock, order, nowMs) });
+  }
+  ranked.sort((a, b) => a.rank - b.rank || byName(a.lock, b.lock));
+  return ranked.map(({ lock }) => lock);
+}
+
+function rankOf(lock: LiveLock, order: SortOrder, nowMs: number): number {
+  switch (order) {
+    case 'attention':
+      return -urgency(lock, nowMs);
+    case 'name':
+      return 0;
+    case 'ttl':
+      // Whole seconds: two leases that end together do not change places at every look.
+      return Math.floor(leftMs(lock, nowMs) / 1000);
+    case 'waiters':
+      return -waitersOf(lock);
+    case 'hand-overs':
+      return -lock.track.handOvers;
+  }
+}
+
+function byName(a: LiveLock, b: LiveLock): number {
+  const [x, y] = [a.track.snapshot.ref.name, b.track.snapshot.ref.name];
+  return x < y ? -1 : x > y ? 1 : a.target - b.target || (a.key < b.key ? -1 : 1);
+}
+
+/** The few locks that most wait for, and that change hands most. */
+export function hottest(
+  locks: readonly LiveLock[],
+  most: number,
+): { readonly byWaiters: readonly LiveLock[]; readonly byHandOvers: readonly LiveLock[] } {
+  const top = (weight: (lock: LiveLock) => number): readonly LiveLock[] =>
+    locks
+      .filter((lock) => weight(lock) > 0)
+      .sort((a, b) => weight(b) - weight(a) || byName(a, b))
+      .slice(0, most);
+  return { byWaiters: top(waitersOf), byHandOvers: top(({ track }) => track.handOvers) };
+}
+
+/** Same lock, also after the next look. */
+export function isSame(a: LiveLock | undefined, b: LiveLock): boolean {
+  return a?.target === b.target && a.key === b.key;
+}

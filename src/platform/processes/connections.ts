@@ -1,0 +1,57 @@
+/** The outgoing TCP connections of processes, from /proc. */
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { SocketAddress } from 'node:net';
+import type { Endpoint } from '../../domain/target.ts';
+
+const states = { established: '01', listening: '0A' };
+
+/** @returns the remote addresses; none on a system without /proc */
+export function outgoingConnections(pids: readonly number[]): readonly Endpoint[] {
+  const links = new Set(
+    pids.flatMap((pid) =>
+      orNone(() => readdirSync(`/proc/${pid}/fd`)).flatMap((fd) =>
+        orNone(() => [readlinkSync(`/proc/${pid}/fd/${fd}`)]),
+      ),
+    ),
+  );
+  const sockets = ['tcp', 'tcp6']
+    .flatMap((table) => orNone(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n')))
+    .map((line) => line.trim().split(/\s+/))
+    .filter((fields) => links.has(`socket:[${fields[9] ?? ''}]`))
+    .map(([, local = '', remote = '', state]) => ({
+      localPort: parseAddress(local).port,
+      remote,
+      state,
+    }));
+  const listening = sockets
+    .filter(({ state }) => state === states.listening)
+    .map(({ localPort }) => localPort);
+  return sockets
+    .filter(
+      ({ state, localPort }) => state === states.established && !listening.includes(localPort),
+    )
+    .map(({ remote }) => parseAddress(remote));
+}
+
+/** `0100007F:1538`: the address in little-endian 32-bit words, and the port. */
+function parseAddress(text: string): Endpoint {
+  const [hex = '', port = ''] = text.split(':');
+  const bytes = Buffer.from(hex, 'hex').swap32();
+  const host =
+    bytes.length === 4
+      ? bytes.join('.')
+      : new SocketAddress({
+          family: 'ipv6',
+          address: bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:'),
+        }).address;
+  return { host: host.replace(/^::ffff:/, ''), port: Number.parseInt(port, 16) };
+}
+
+function orNone(read: () => readonly string[]): readonly string[] {
+  try {
+    return read();
+  } catch {
+    // The process or descriptor is gone, or there is no /proc.
+    return [];
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * A worker's proxy for protocols that are a plain byte stream split by a `Framing`. One TCP
+ * connection to the server for each of the worker's, so the server sees the proxy as its client.
+ */
+import { createServer, type Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import type { Evidence } from '../domain/lock/evidence.ts';
+import { displayEndpoint } from '../domain/target.ts';
+import { listenOnLoopback } from './listen.ts';
+import { Halves } from './half-open.ts';
+import { ProxyConnection } from './proxy-connection.ts';
+import { ProxyFaults } from './proxy-faults.ts';
+import type {
+  ArmedSwallow,
+  Direction,
+  SwallowRule,
+  TcpProxyOptions,
+  WorkerProxy,
+} from './proxy.ts';
+
+/** Listens on a free port of 127.0.0.1. */
+export async function startTcpProxy(
+  options: TcpProxyOptions,
+  faults = new ProxyFaults(options.name, options.originNs),
+): Promise<WorkerProxy> {
+  const connections = new Set<ProxyConnection>();
+  const halves = new Halves(connections);
+  const take = (worker: Socket): void => {
+    const connection = new ProxyConnection(worker, options, faults);
+    connections.add(connection);
+    connection.onClosed(() => connections.delete(connection));
+  };
+  const { workerTls } = options;
+  const server =
+    workerTls === undefined ? createServer(take) : createTlsServer({ ...workerTls }, take);
+  const listener = await listenOnLoopback(server);
+  return {
+    name: options.name,
+    endpoint: listener.endpoint,
+    upstream: options.upstream,
+    arm: (rule: SwallowRule): ArmedSwallow => faults.arm(rule),
+    cut(way: Direction | 'both') {
+      faults.cut(way);
+    },
+    delay(way: Direction, delayMs: number) {
+      faults.delay(way, delayMs);
+    },
+    halve: () => halves.make(),
+    halves: () => halves.count(),
+    closeHalves() {
+      halves.close();
+    },
+    heal() {
+      faults.heal();
+      for (const connection of connections) if (connection.outOfStep) connection.destroy();
+    },
+    counters: (way: Direction) => faults.counters(way),
+    upstreamAddresses: () =>
+      [...connections].flatMap(({ upstreamAddress }) =>
+        upstreamAddress === undefined ? [] : [displayEndpoint(upstreamAddress)],
+      ),
+    evidence: (): readonly Evidence[] => faults.evidence(),
+    async close() {
+      faults.close();
+      for (const connection of connections) connection.destroy();
+      await listener.close();
+    },
+  };
+}

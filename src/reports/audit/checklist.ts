@@ -1,0 +1,188 @@
+/** The checklist as text for a terminal, Markdown, HTML, JUnit XML and JSON: every point, with what answers it. */
+import type {
+  ChecklistReport,
+  DecisionSeed,
+  PointResult,
+  SourceResult,
+  SourceState,
+} from '../../domain/audit/checklist.ts';
+import { escapeMarkdown, escapeXml, printable } from '../../platform/terminal/escape.ts';
+import { schemaVersion, toJsonText } from '../../platform/terminal/json.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { hang } from '../../platform/terminal/width.ts';
+
+const pointWords: Readonly<Record<PointResult['state'], string>> = {
+  answered: 'yes ',
+  failed: 'NO  ',
+  unanswered: 'OPEN',
+};
+
+const sourceWords: Readonly<Record<SourceState, string>> = {
+  ok: 'ok',
+  contradicted: 'says no',
+  'below-threshold': 'failed, below the threshold',
+  unknown: 'unknown',
+  missing: 'missing',
+  stale: 'stale',
+  idle: 'does not apply',
+};
+
+const decisionHeads = [
+  'what is asked for',
+  'done twice it costs',
+  'what does it',
+  'the lock',
+] as const;
+
+/** @param columns width of the terminal; undefined: lines are as long as they are */
+export function renderChecklist(
+  report: ChecklistReport,
+  paint: Paint,
+  columns?: number,
+): readonly string[] {
+  const below = (text: string): readonly string[] => hang(' '.repeat(10) + text, 12, columns);
+  return [
+    paint.heading(`Checklist of ${clean(report.service)} at ${report.at}`),
+    ...report.points.flatMap((point) => [
+      ...questionLines(point, paint, columns),
+      ...point.sources.flatMap((source) => below(sourceText(source))),
+      ...(point.id === 'alternatives' ? report.decisions.flatMap(decisionLines) : []).flatMap(
+        below,
+      ),
+    ]),
+    countsText(report),
+  ];
+}
+
+function questionLines(
+  point: PointResult,
+  paint: Paint,
+  columns: number | undefined,
+): readonly string[] {
+  const word = pointWords[point.state];
+  const head = `${word} ${String(point.number).padStart(2)}  `;
+  const [first = '', ...more] = hang(head + point.question, head.length, columns);
+  return [paintPoint(point, paint) + first.slice(word.length), ...more];
+}
+
+function paintPoint({ state }: PointResult, paint: Paint): string {
+  const word = pointWords[state];
+  if (state === 'answered') return paint.good(word);
+  return state === 'failed' ? paint.bad(word) : paint.warn(word);
+}
+
+function decisionLines(seed: DecisionSeed): readonly string[] {
+  return [`· ${seed.problem} (twice: ${seed.cost})`, `  ${seed.mechanism}; lock: ${seed.lock}`];
+}
+
+/** `stale: check R04 on redis://h:1: 9d old, and 7d is the most; next: audit again`. */
+function sourceText({ source, state, text, next }: SourceResult): string {
+  const act = state === 'ok' || state === 'idle' || next === undefined ? '' : `; next: ${next}`;
+  return clean(`${sourceWords[state]}: ${source}: ${text}${act}`);
+}
+
+function clean(text: string): string {
+  return printable(text).replaceAll('\n', ' ');
+}
+
+function countsText({ points }: ChecklistReport): string {
+  const count = (state: PointResult['state']): number =>
+    points.filter((point) => point.state === state).length;
+  return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} unanswered`;
+}
+
+export function checklistJson(report: ChecklistReport): string {
+  return toJsonText({ schemaVersion, ...report });
+}
+
+/** For the ticket of a release. */
+export function checklistMarkdown(report: ChecklistReport): string {
+  const points = report.points.flatMap((point) => [
+    `## ${point.number}. ${escapeMarkdown(point.question)}`,
+    '',
+    `**${point.state}**`,
+    '',
+    ...point.sources.map((source) => `- ${escapeMarkdown(sourceText(source))}`),
+    '',
+    ...(point.id === 'alternatives' ? decisionMarkdown(report.decisions) : []),
+  ]);
+  return [
+    `# Checklist of ${escapeMarkdown(report.service)}: ${report.verdict}`,
+    '',
+    escapeMarkdown(`${countsText(report)}. Judged at ${report.at}.`),
+    '',
+    ...points,
+  ].join('\n');
+}
+
+function decisionMarkdown(decisions: readonly DecisionSeed[]): readonly string[] {
+  const row = (cells: readonly string[]): string => `| ${cells.map(escapeMarkdown).join(' | ')} |`;
+  return [row(decisionHeads), '| --- | --- | --- | --- |', ...decisions.map(cellsOf).map(row), ''];
+}
+
+function cellsOf({ problem, cost, mechanism, lock }: DecisionSeed): readonly string[] {
+  return [problem, cost, mechanism, lock];
+}
+
+/** One page that fetches nothing and needs no script. */
+export function checklistHtml(report: ChecklistReport): string {
+  const title = `Checklist of ${report.service}: ${report.verdict}`;
+  const points = report.points.map((point) => pointHtml(point, report.decisions));
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${escapeXml(title)}</title>
+<style>:root { color-scheme: light dark; font-family: sans-serif } body { max-width: 60rem; margin: 2rem auto; padding: 0 1rem }
+.answered { color: #1a7f37 } .failed { color: #cf222e } .unanswered { color: #9a6700 }
+table { border-collapse: collapse } td, th { border: 1px solid; padding: .3rem; text-align: left }</style>
+</head>
+<body>
+<h1>${escapeXml(title)}</h1>
+<p>${escapeXml(`${countsText(report)}. Judged at ${report.at}.`)}</p>
+<ol>
+${points.join('\n')}
+</ol>
+</body>
+</html>
+`;
+}
+
+function pointHtml(point: PointResult, decisions: readonly DecisionSeed[]): string {
+  const sources = point.sources.map((source) => `<li>${escapeXml(sourceText(source))}</li>`);
+  const table = point.id === 'alternatives' ? decisionHtml(decisions) : '';
+  return `<li><strong class="${point.state}">${point.state}</strong> ${escapeXml(point.question)}<ul>${sources.join('')}</ul>${table}</li>`;
+}
+
+function decisionHtml(decisions: readonly DecisionSeed[]): string {
+  const row = (tag: string, cells: readonly string[]): string =>
+    `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`;
+  return `<table>${row('th', decisionHeads)}${decisions.map((seed) => row('td', cellsOf(seed))).join('')}</table>`;
+}
+
+/** One case a point; what is not answered is an error, so that no CI reads it as a pass. */
+export function checklistJunit({ points, service }: ChecklistReport): string {
+  const count = (state: PointResult['state']): number =>
+    points.filter((point) => point.state === state).length;
+  const counts = `tests="${points.length}" failures="${count('failed')}" errors="${count('unanswered')}"`;
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    `<testsuites name="fencepost checklist" ${counts}>`,
+    `  <testsuite name="${escapeXml(service)}" ${counts}>`,
+    ...points.map(caseXml),
+    '  </testsuite>',
+    '</testsuites>',
+    '',
+  ].join('\n');
+}
+
+function caseXml({ number, id, question, state, sources }: PointResult): string {
+  const name = escapeXml(`${number} ${id}: ${question}`);
+  const head = `    <testcase classname="checklist" name="${name}"`;
+  if (state === 'answered') return `${head}/>`;
+  const tag = state === 'failed' ? 'failure' : 'error';
+  const text = escapeXml(sources.map(sourceText).join('\n'));
+  return `${head}><${tag} message="${state}">${text}</${tag}></testcase>`;
+}

@@ -1,0 +1,44 @@
+/** The checks themselves as text: the lines of `audit --list` and of `audit explain`. */
+import type { CheckDescription } from '../../domain/audit/audit-report.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import { versionWord, type Threshold } from '../../domain/audit/profile.ts';
+import { ColumnLayout, type Column } from '../../platform/terminal/table.ts';
+
+/** The lines of `--list`. */
+export function renderCheckList(checks: readonly CheckDescription[]): readonly string[] {
+  const columns: readonly Column<CheckDescription>[] = [
+    { title: 'ID', cell: ({ id }) => id },
+    { title: 'SEVERITY', cell: ({ severity }) => severity },
+    { title: 'CHECK', cell: ({ title }) => title },
+    { title: 'READS', cell: ({ reads }) => reads.join('; ') },
+  ];
+  const layout = new ColumnLayout(columns, checks);
+  return [layout.heading(), ...checks.map((check) => layout.line(check))];
+}
+
+/** The lines of `audit explain`. */
+export function explainCheck(check: CheckDescription): readonly string[] {
+  const { id, title, severity, thresholds = [], weights } = check;
+  const milder = Object.entries(weights ?? {}).map(([purpose, as]) => `${as} for ${purpose}`);
+  const moved = thresholds.map((one) => `${one.name}: ${thresholdText(one)} (${one.about})`);
+  return [
+    `${id}   ${title}   ${severity}`,
+    `  why    ${check.why}`,
+    `  reads  ${check.reads.join('; ')}`,
+    `  fix    ${check.fix}`,
+    ...(weights === undefined
+      ? []
+      : [
+          `  weighs by the purpose of the locks, from --profile: ${milder.join(', ')}, else ${severity}`,
+        ]),
+    ...(moved.length === 0
+      ? []
+      : [`  thresholds, which a --profile may move: ${moved.join('; ')}`]),
+  ];
+}
+
+function thresholdText({ unit, value }: Threshold): string {
+  if (unit === 'duration') return formatDuration(value);
+  if (unit === 'version') return versionWord(value);
+  return unit === 'share' ? `${Math.round(value * 100)}%` : String(value);
+}

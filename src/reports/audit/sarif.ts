@@ -1,0 +1,93 @@
+/**
+ * An audit as SARIF 2.1.0, for code scanning. What could not be judged is `open` there, and a waiver
+ * an accepted suppression: neither looks like a pass.
+ */
+import {
+  stateOf,
+  type AuditReport,
+  type AuditResult,
+  type ResultState,
+  type Severity,
+} from '../../domain/audit/audit-report.ts';
+import { findingText } from './terminal.ts';
+import { printable } from '../../platform/terminal/escape.ts';
+import { toJsonText } from '../../platform/terminal/json.ts';
+
+const levels: Readonly<Record<Severity, 'note' | 'warning' | 'error'>> = {
+  low: 'note',
+  med: 'warning',
+  high: 'error',
+  crit: 'error',
+};
+
+const kinds: Readonly<Record<Exclude<ResultState, 'waived'>, string>> = {
+  pass: 'pass',
+  fail: 'fail',
+  unknown: 'open',
+  'not-applicable': 'notApplicable',
+};
+
+/** A run for each target. @param tool version of fencepost */
+export function auditSarif(reports: readonly AuditReport[], tool: string): string {
+  return toJsonText({
+    $schema: 'https://json.schemastore.org/sarif-2.1.0.json',
+    version: '2.1.0',
+    runs: reports.map((report) => runOf(report, tool)),
+  });
+}
+
+function runOf(report: AuditReport, tool: string): object {
+  const driver = {
+    name: 'fencepost',
+    version: tool,
+    informationUri: 'https://www.npmjs.com/package/fencepost',
+    rules: report.results.map(rule),
+  };
+  return {
+    tool: { driver },
+    invocations: [{ executionSuccessful: true, endTimeUtc: report.at }],
+    results: report.results.map((result, index) => sarifResult(result, index, report)),
+  };
+}
+
+function rule({ id, title, severity, why, fix }: AuditResult): object {
+  return {
+    id,
+    name: title,
+    shortDescription: { text: title },
+    fullDescription: { text: why },
+    help: { text: fix },
+    defaultConfiguration: { level: levels[severity] },
+    properties: { severity },
+  };
+}
+
+function sarifResult(result: AuditResult, ruleIndex: number, report: AuditReport): object {
+  const { id, judgement, severity, waiver } = result;
+  const failed = judgement.state === 'fail';
+  return {
+    ruleId: id,
+    ruleIndex,
+    kind: kinds[judgement.state],
+    // A level belongs to failures alone.
+    level: failed ? levels[severity] : 'none',
+    message: { text: findingText(result) },
+    locations: [
+      {
+        physicalLocation: { artifactLocation: { uri: report.target } },
+        logicalLocations: [{ name: report.server, kind: 'resource' }],
+      },
+    ],
+    partialFingerprints: { 'checkOnTarget/v1': `${id}@${report.target}` },
+    ...(waiver === undefined ? {} : { suppressions: [suppression(waiver)] }),
+    properties: {
+      state: stateOf(result),
+      evidence: judgement.evidence.map(({ command, value }) => printable(`${command}: ${value}`)),
+    },
+  };
+}
+
+function suppression({ owner, expires, reason }: NonNullable<AuditResult['waiver']>): object {
+  const justification = `${owner}, until ${expires}: ${reason}`;
+  return { kind: 'external', status: 'accepted', justification: printable(justification) };
+}

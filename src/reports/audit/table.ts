@@ -1,0 +1,109 @@
+/** An audit for somebody who reads it: failures first, each with its fix; on a terminal in lines that fit. */
+import {
+  stateOf,
+  type AuditReport,
+  type AuditResult,
+  type ResultState,
+} from '../../domain/audit/audit-report.ts';
+import { countsText, evidenceText, findingText, remedyLines, sorted, stateWords } from './terminal.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
+
+export interface AuditTableOptions {
+  readonly paint: Paint;
+  /** Width of the terminal; undefined: lines are as long as they are. */
+  readonly columns?: number | undefined;
+  /** What each check stands on, and why it matters, for those that pass too. */
+  readonly verbose?: boolean;
+}
+
+/** So many cells a finding needs beside the titles; with fewer it follows its own title. */
+const leastFinding = 48;
+
+/** The target, and which server of it answered where it does not name that itself. */
+function whose({ target, server }: AuditReport): string {
+  return target.includes(server) ? target : `${target}, ${server}`;
+}
+
+/** Every line, without line breaks; the first says whom and when, the last counts. */
+export function renderAudit(report: AuditReport, options: AuditTableOptions): readonly string[] {
+  const { paint, columns } = options;
+  const results = sorted(report.results);
+  const indent = Math.max(0, ...results.map((result) => displayWidth(headOf(result))));
+  const titles = Math.max(0, ...results.map(({ title }) => displayWidth(title)));
+  const beside = columns === undefined || columns - indent - titles - 2 >= leastFinding;
+  const layout = { indent, titles: beside ? titles : undefined, columns, paint };
+  const findings = withoutRepeats(results);
+  return [
+    paint.heading(`Audit of ${whose(report)} at ${report.at}`),
+    ...results.flatMap((result, at) => [
+      ...resultLines(result, findings[at] ?? '', layout),
+      ...detailLines(result, options.verbose === true).flatMap((line) =>
+        hang(' '.repeat(indent) + line, indent + (/^\w+: /.exec(line)?.[0].length ?? 0), columns),
+      ),
+    ]),
+    countsText(report),
+  ];
+}
+
+/** `FAIL  high  R04  `, as wide as the widest of each. */
+function headOf(result: AuditResult): string {
+  const { severity, id } = result;
+  return `${stateWords[stateOf(result)].padEnd(4)}  ${severity.padEnd(4)}  ${id}  `;
+}
+
+interface Layout {
+  readonly indent: number;
+  /** Width of their column; undefined: findings follow their titles. */
+  readonly titles: number | undefined;
+  readonly columns: number | undefined;
+  readonly paint: Paint;
+}
+
+function resultLines(
+  result: AuditResult,
+  finding: string,
+  { indent, titles, columns, paint }: Layout,
+): readonly string[] {
+  const state = stateOf(result);
+  const word = stateWords[state];
+  const head = padCells(headOf(result), indent);
+  const [first = '', ...more] =
+    titles === undefined
+      ? hang(`${head}${result.title}: ${finding}`, indent, columns)
+      : hang(`${head}${padCells(result.title, titles)}  ${finding}`, indent + titles + 2, columns);
+  return [paintState(word, state, paint) + first.slice(word.length), ...more];
+}
+
+/** What several unknowns need alike is said once: `see R11`. */
+function withoutRepeats(results: readonly AuditResult[]): readonly string[] {
+  const said = new Map<string, string>();
+  return results.map((result) => {
+    const { judgement, id } = result;
+    if (judgement.state !== 'unknown' || judgement.remedy.length < leastFinding) {
+      return findingText(result);
+    }
+    const before = said.get(judgement.remedy);
+    if (before === undefined) {
+      said.set(judgement.remedy, id);
+      return findingText(result);
+    }
+    return findingText({ ...result, judgement: { ...judgement, remedy: `see ${before}` } });
+  });
+}
+
+function detailLines(result: AuditResult, verbose: boolean): readonly string[] {
+  const failed = stateOf(result) === 'fail';
+  if (!verbose) return failed ? remedyLines(result) : [];
+  const seen = evidenceText(result.judgement);
+  return [
+    `why: ${result.why}`,
+    ...(failed ? remedyLines(result) : seen === '' ? [] : [`seen: ${seen}`]),
+  ];
+}
+
+function paintState(text: string, state: ResultState, paint: Paint): string {
+  if (state === 'pass') return paint.good(text);
+  if (state === 'fail') return paint.bad(text);
+  return state === 'unknown' || state === 'waived' ? paint.warn(text) : paint.faint(text);
+}

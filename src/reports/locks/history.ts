@@ -1,0 +1,45 @@
+/** Past and present grants of a lock as rows. */
+import type { FenceRecord } from '../../domain/lock/fence.ts';
+import { fenceWord, knownWord } from './words.ts';
+import type { Column } from '../../platform/terminal/table.ts';
+
+export const historyColumns: readonly Column<FenceRecord>[] = [
+  { title: 'FENCE', cell: (record) => fenceWord(record.fence) },
+  { title: 'OWNER', cell: fenceRecordOwner, shrinkTo: 12, cut: 'middle' },
+  { title: 'GRANTED', cell: grantedWord },
+  { title: 'ENDED', cell: ({ ended }) => endedWord(ended) },
+  {
+    title: 'RECORD',
+    cell: ({ record }) => record ?? '–',
+    shrinkTo: 12,
+    cut: 'middle',
+    dropRank: 2,
+  },
+  { title: 'SOURCE', cell: ({ source }) => source, dropRank: 1 },
+];
+
+/** The same, with what a recording has to say against a grant. */
+export const flaggedColumns: readonly Column<FenceRecord>[] = [
+  ...historyColumns,
+  { title: 'FLAG', cell: ({ flags = [] }) => flags.join('; ') },
+];
+
+/** When it was granted; where only a recording knows of it, from when on it was seen. */
+function grantedWord({ grantedAt, seen }: FenceRecord): string {
+  if (grantedAt.kind === 'unknown') {
+    return seen === undefined ? '?' : `seen ${seen.afterGrant ? 'at' : 'since'} ${seen.at}`;
+  }
+  return grantedAt.kind === 'partial' ? `≤${grantedAt.value}` : grantedAt.value;
+}
+
+export function fenceRecordOwner({ owner }: FenceRecord): string {
+  return knownWord(owner, (token) => (token === '' ? '(empty)' : token));
+}
+
+/** How a grant ended: `holding`, `expired at …`, or `?` with the reason. */
+export function endedWord(ended: FenceRecord['ended']): string {
+  if (ended.how === 'holding' || ended.how === 'waiting') return ended.how;
+  if (ended.how === 'unknown') return `? (${ended.reason})`;
+  const revision = ended.revision === undefined ? '' : ` at revision ${ended.revision.toString()}`;
+  return `${ended.how}${ended.at === undefined ? revision : ` at ${ended.at}`}`;
+}

@@ -1,0 +1,247 @@
+/** The listing of locks: its columns and its summary. */
+import { amount, countWord } from '../../domain/amount.ts';
+import { valueOf } from '../../domain/known.ts';
+import type { LockNote, LockSnapshot, LockState, ServerView } from '../../domain/lock/lock.ts';
+import {
+  fenceWord,
+  heldForWord,
+  knownWord,
+  leaseWord,
+  ownerWord,
+  paintState,
+  sinceWord,
+  stateWord,
+  untilWord,
+  waitersWord,
+} from './words.ts';
+import type { Text } from '../../domain/text.ts';
+import { shellQuote } from '../../platform/terminal/escape.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import type { Column } from '../../platform/terminal/table.ts';
+
+/** A lock, and where it was found. */
+export interface ListedLock {
+  readonly target: string;
+  /** By its name; undefined: it was named by its URL. */
+  readonly context: string | undefined;
+  readonly lock: LockSnapshot;
+}
+
+export type TargetWord = 'target' | 'context';
+
+export interface ListLayout {
+  readonly wide: boolean;
+  /** Several targets: the word for what each row was found on. */
+  readonly withTarget: TargetWord | false;
+  /** For eyes: shorten random owner tokens. Never for pipes. */
+  readonly brief: boolean;
+  /** When the locks were read, by this machine's clock: for the absolute times of `wide`. */
+  readonly nowMs: () => number;
+  readonly paint: Paint;
+}
+
+export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
+  const { paint, wide } = layout;
+  const target: Column<ListedLock> = {
+    title: layout.withTarget === 'context' ? 'CONTEXT' : 'TARGET',
+    cell: ({ context, target: url }) => context ?? url,
+    shrinkTo: 12,
+    cutRank: 1,
+    cut: 'middle',
+  };
+  return [
+    ...(layout.withTarget === false ? [] : [target]),
+    { title: 'NAME', cell: ({ lock }) => lock.ref.name, shrinkTo: 12, cutRank: 2, cut: 'middle' },
+    {
+      title: 'STATE',
+      cell: ({ lock }) => stateWord(lock.state),
+      paint: (text, { lock }) => paintState(text, lock.state, paint),
+    },
+    {
+      title: 'OWNER',
+      cell: ({ lock }) => ownerWord(lock, layout.brief && !wide),
+      shrinkTo: 8,
+      cutRank: 1,
+    },
+    { title: 'TTL', cell: ({ lock }) => leaseWord(lock) },
+    ...(wide ? [untilColumn(layout.nowMs)] : []),
+    { title: 'HELD', cell: ({ lock }) => heldForWord(lock), dropRank: 1 },
+    ...(wide ? [sinceColumn(layout.nowMs)] : []),
+    { title: 'WAITERS', cell: ({ lock }) => waitersWord(lock.waiters), dropRank: 3 },
+    { title: 'FENCE', cell: ({ lock }) => fenceWord(lock.fence), dropRank: 2 },
+    ...(wide ? wideColumns : []),
+    {
+      title: 'NOTE',
+      cell: ({ lock }) => (wide ? allNotes(lock.notes) : firstNote(lock.notes)),
+      shrinkTo: 8,
+      dropRank: 4,
+    },
+  ];
+}
+
+function untilColumn(nowMs: () => number): Column<ListedLock> {
+  return { title: 'UNTIL', cell: ({ lock }) => untilWord(lock, nowMs()) };
+}
+
+function sinceColumn(nowMs: () => number): Column<ListedLock> {
+  return { title: 'SINCE', cell: ({ lock }) => sinceWord(lock, nowMs()) };
+}
+
+const wideColumns: readonly Column<ListedLock>[] = [
+  { title: 'MODE', cell: ({ lock }) => lock.mode },
+  { title: 'LIBRARY', cell: ({ lock }) => lock.recognition.title },
+  {
+    title: 'CONFIDENCE',
+    cell: ({ lock }) => (lock.recognition.forced ? 'forced' : lock.recognition.confidence),
+  },
+  {
+    title: 'COULD-BE',
+    cell: ({ lock }) => lock.recognition.candidates.join(',') || 'none',
+  },
+  { title: 'SERVER', cell: ({ lock }) => serverWord(lock.server) },
+  { title: 'EXPECT', cell: ({ lock }) => lock.identity?.expect ?? '–' },
+];
+
+function serverWord(server: ServerView): string {
+  return `${server.endpoint} ${knownWord(server.role, (role) => role)}`;
+}
+
+function bySeverity(notes: readonly LockNote[]): readonly LockNote[] {
+  const warnings = notes.filter((note) => note.severity === 'warn');
+  return [...warnings, ...notes.filter((note) => note.severity !== 'warn')];
+}
+
+function firstNote(notes: readonly LockNote[]): string {
+  const [first, ...others] = bySeverity(notes);
+  if (first === undefined) return '';
+  return others.length === 0 ? first.text : `${first.text} (+${others.length})`;
+}
+
+function allNotes(notes: readonly LockNote[]): string {
+  return bySeverity(notes)
+    .map((note) => note.text)
+    .join('; ');
+}
+
+/** What one listing went through; the counters of `ListTally` and our own. */
+export interface ListSummary {
+  readonly locks: number;
+  readonly needAttention: number;
+  readonly read: number;
+  readonly others: number;
+  /** Of the others, those that may be locks; the names of a few. */
+  readonly perhaps: { readonly count: number; readonly names: readonly Text[] };
+  readonly hidden: number;
+  readonly holes: readonly string[];
+  /** Where else to look. */
+  readonly hints?: readonly string[];
+  readonly elapsedMs: number;
+  /** The listing was ended by `--limit`, not by its end. */
+  readonly limited: boolean;
+  /** Every target failed before anything of it was read: whether there are locks is not known. */
+  readonly unread?: boolean;
+  /** No lock has the name that was typed: those of this pattern, below it, are listed. */
+  readonly below?: string | undefined;
+  /** Where a whole name found nothing: the words behind `fencepost ls` that list names which hold it. */
+  readonly wider?: string | undefined;
+  /** Whether the others were asked for (`--all`). */
+  readonly all: boolean;
+  /** Of those that need attention, how many `--state` lists alone. */
+  readonly alone: ReadonlyMap<LockState, number>;
+}
+
+/** Lines for stderr: the summary first, then one line for each hole. */
+export function summaryLines(summary: ListSummary): readonly string[] {
+  // Why was said of each target.
+  if (summary.unread === true) {
+    return ['nothing could be read: whether there are locks is not known'];
+  }
+  const parts = [
+    foundWords(summary),
+    `${amount(summary.read, 'record')} read in ${(summary.elapsedMs / 1000).toFixed(1)} s`,
+    ...(summary.others > 0
+      ? [`${amount(summary.others, 'other record')}${summary.all ? '' : ' (--all)'}`]
+      : []),
+    ...hiddenWords(summary),
+  ];
+  const { below } = summary;
+  const lines = [
+    ...(below === undefined
+      ? []
+      : [`no lock has exactly that name: these are ${shellQuote(below)}`]),
+    ...aloneWords(summary),
+    ...perhapsWords(summary),
+    ...widerWords(summary),
+    ...(summary.hints ?? []),
+    ...tailLines(summary),
+  ];
+  return [parts.join(' · '), ...lines];
+}
+
+export function widerWords({ wider }: ListSummary): readonly string[] {
+  if (wider === undefined) return [];
+  return [`only whole names were looked for; those that contain it: fencepost ls ${wider}`];
+}
+
+/** Whether a stuck lock may be among what is not listed, and how to see it. */
+function perhapsWords({ perhaps: { count, names } }: ListSummary): readonly string[] {
+  if (count === 0) return [];
+  const shown = names.slice(0, 3);
+  const more = count > shown.length ? ' …' : '';
+  const what = count === 1 ? 'a lock' : 'locks';
+  return [
+    `${amount(count, 'other record')} may be ${what} or application data: ${shown.join(', ')}${more} (--all lists them)`,
+  ];
+}
+
+/** Fewer locks than this are seen at a glance. */
+const manyLocks = 20;
+
+/** How to find the stuck ones among many. */
+export function aloneWords({ locks, needAttention, alone }: ListSummary): readonly string[] {
+  if (locks < manyLocks || needAttention === locks || alone.size === 0) return [];
+  const found = [...alone.values()].reduce((sum, one) => sum + one, 0);
+  const flags = [...alone.keys()].map((state) => `--state ${state}`).join(' ');
+  const those = found === 1 ? 'that one' : `those ${countWord(found)}`;
+  return [`to list only ${those}: add ${flags}`];
+}
+
+/** `3 locks, 1 needs attention` */
+export function foundWords({ locks, needAttention, holes }: ListSummary): string {
+  if (locks === 0 && holes.length > 0) return 'no locks in the part that could be read';
+  if (locks === 0) return 'no locks found';
+  const verb = needAttention === 1 ? 'needs' : 'need';
+  const attention = needAttention === 0 ? '' : `, ${countWord(needAttention)} ${verb} attention`;
+  return amount(locks, 'lock') + attention;
+}
+
+export function hiddenWords({ hidden }: ListSummary): readonly string[] {
+  return hidden > 0 ? [`${amount(hidden, 'record')} hidden: this account may not read them`] : [];
+}
+
+/** What a listing lacks. */
+export function tailLines({ limited, holes }: ListSummary): readonly string[] {
+  return [
+    ...(limited ? ['stopped at --limit: there may be more'] : []),
+    ...holes.map((hole) => `incomplete: ${hole}`),
+  ];
+}
+
+/** Sentences that must be read before the answer is believed: it came from a replica, or is in doubt. */
+export function serverWarnings(server: ServerView): readonly string[] {
+  const replica = replicaWarning(server);
+  return [...(replica === undefined ? [] : [replica]), ...(server.doubts ?? [])];
+}
+
+function replicaWarning(server: ServerView): string | undefined {
+  const replica = server.replicaOf;
+  if (replica === undefined) return undefined;
+  const heardS = valueOf(replica.lastHeardS);
+  if (replica.link === 'down') {
+    const since = heardS === undefined ? '' : ` for ${heardS} s`;
+    return `${server.endpoint} is a replica of ${replica.primary} and its link is down${since}: what is shown may be out of date; release there`;
+  }
+  const lag = knownWord(replica.lagBytes, (bytes) => `${countWord(bytes)} bytes`);
+  const heard = heardS === undefined ? '' : `, last word ${heardS} s ago`;
+  return `this is a replica of ${replica.primary}; it may lag by ${lag === '?' ? 'an unknown amount' : lag}${heard}; release there`;
+}

@@ -1,0 +1,393 @@
+/** One lock in full, for people: a heading, then one labelled block for each question. */
+import { formatDuration } from '../../domain/duration.ts';
+import type { FenceRecord } from '../../domain/lock/fence.ts';
+import type { Holder, Waiter } from '../../domain/lock/holder.ts';
+import { valueOf, type Known } from '../../domain/known.ts';
+import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
+import type { Liveness, LivenessVerdict } from '../../domain/lock/liveness.ts';
+import { unrecognised, type LockDetail, type ServerCopy } from '../../domain/lock/lock.ts';
+import type { FilledLink } from '../../domain/lock/owner-link.ts';
+import { stringToText } from '../../domain/text.ts';
+import { endedWord, fenceRecordOwner } from './history.ts';
+import { serverWarnings } from './list.ts';
+import {
+  fenceWord,
+  knownWord,
+  leaseCell,
+  leaseSentence,
+  ownerWord,
+  paintState,
+  stateWord,
+  unknownSentence,
+} from './words.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { ColumnLayout, renderTable, type Column } from '../../platform/terminal/table.ts';
+import { hang, hangFields } from '../../platform/terminal/width.ts';
+
+export interface ShownHistory {
+  /** The newest few, oldest first. */
+  readonly records: readonly FenceRecord[];
+  readonly total: number;
+  readonly complete: Known<string>;
+}
+
+/** What a recording tells of the grant that is there. */
+export interface ShownRecording {
+  /** First look that saw this grant, RFC 3339; undefined: no recorder saw it. */
+  readonly seenAt: string | undefined;
+  /** Its renewal that came latest in the lease; undefined: none was seen. */
+  readonly lowest:
+    | {
+        readonly at: string;
+        readonly ttlMs: number;
+        readonly fullMs: number;
+        /** Under a third of the lease. */
+        readonly late: boolean;
+        readonly sentence: string;
+      }
+    | undefined;
+  /** Fences of this lock that fell, came again or jumped. */
+  readonly flags: readonly string[];
+  /** From when to when somebody looked. */
+  readonly statements: readonly string[];
+}
+
+export interface ShownLock {
+  readonly lock: LockDetail;
+  readonly sample: RenewalSample | undefined;
+  readonly liveness: Liveness | undefined;
+  readonly history: ShownHistory;
+  readonly recorded: ShownRecording | undefined;
+  /** Where the owners can be looked at, by the context. */
+  readonly links: readonly FilledLink[];
+  readonly releaseCommand: string | undefined;
+  /** So soon that waiting is better than a release, and what waits; undefined: it is not. */
+  readonly freesItself: { readonly leftMs: number; readonly command: string } | undefined;
+  /** What cleans its leftovers, where it has some. */
+  readonly cleanCommand: string | undefined;
+}
+
+const labelCells = 11;
+const blockCells = 2 + labelCells;
+
+/** Lines without line breaks, made for a terminal of so many columns; undefined: for no terminal. */
+export async function showText(
+  shown: ShownLock,
+  paint: Paint,
+  columns: number | undefined,
+): Promise<readonly string[]> {
+  const { lock } = shown;
+  const ended = endedMeanwhile(shown);
+  const block: Block = (label, lines) =>
+    lines.flatMap((line, at) => {
+      const text = `  ${(at === 0 ? label : '').padEnd(labelCells)}${line}`.trimEnd();
+      return hang(text, blockCells, columns);
+    });
+  return [
+    ...hangFields(heading(lock, ended, paint), 2, columns),
+    ...block(
+      'warning',
+      serverWarnings(lock.server).map((line) => paint.warn(line)),
+    ),
+    ...block('server', [serverSentence(lock)]),
+    ...block('servers', await renderTable((lock.copies ?? []).map(copyRow))),
+    ...block('owner', holderLines(lock)),
+    ...block('links', shown.links.map(linkLine)),
+    ...block('lease', [ended === undefined ? leaseLine(lock) : `over: ${ended.note}`]),
+    ...block('held', [heldLine(lock)]),
+    ...block('waiters', waiterLines(lock, columns && columns - blockCells)),
+    ...block('fence', [fenceLine(lock)]),
+    ...block('history', await historyLines(shown.history)),
+    ...block('recording', recordingLines(shown.recorded, paint)),
+    ...block('helpers', lock.helpers),
+    ...block('note', noteLines(lock, paint)),
+    ...block('liveness', livenessLines(shown, paint)),
+    ...(ended === undefined
+      ? [
+          ...block('expect', lock.identity === undefined ? [] : [lock.identity.expect]),
+          ...nextLines(shown, columns),
+        ]
+      : introduced([ended.next], columns)),
+  ];
+}
+
+/** What became of the grant while its lease was watched; undefined: it is there. */
+function endedMeanwhile({
+  sample,
+}: ShownLock):
+  { readonly state: string; readonly note: string; readonly next: string } | undefined {
+  if (sample?.outcome === 'gone') {
+    const next = 'nothing to release: it went free while it was watched';
+    return { state: 'WENT FREE', note: sample.note, next };
+  }
+  if (sample?.outcome === 'changed-hands') {
+    const next = 'show it again: it changed hands while it was watched';
+    return { state: 'CHANGED HANDS', note: sample.note, next };
+  }
+  return undefined;
+}
+
+/** A label and its lines; a block without lines is left out. */
+type Block = (label: string, lines: readonly string[]) => readonly string[];
+
+function heading(
+  lock: LockDetail,
+  ended: { readonly state: string } | undefined,
+  paint: Paint,
+): readonly string[] {
+  const { recognition } = lock;
+  const sure = recognition.forced ? 'as asked' : `${recognition.confidence} confidence`;
+  const others =
+    recognition.candidates.length === 0
+      ? ''
+      : `, could also be ${recognition.candidates.join(', ')}`;
+  return [
+    paint.heading(lock.ref.name),
+    ended === undefined
+      ? paintState(stateWord(lock.state).toUpperCase(), lock.state, paint)
+      : paint.warn(ended.state),
+    `${recognition.title} (${sure}${others})`,
+    ...(lock.mode === 'exclusive' ? [] : [lock.mode]),
+    `owner ${ownerWord(lock, true)}`,
+  ];
+}
+
+function serverSentence({ server }: LockDetail): string {
+  const role = valueOf(server.role);
+  const word =
+    role ?? (server.role.kind === 'unknown' ? `role ${unknownSentence(server.role)}` : '');
+  const slot = server.slot === undefined ? '' : `, slot ${server.slot}`;
+  return `${server.endpoint}, ${word}${slot}${server.via === undefined ? '' : ` (${server.via})`}`;
+}
+
+function copyRow({ endpoint, record, clockOffsetMs }: ServerCopy): readonly string[] {
+  const clock = knownWord(
+    clockOffsetMs,
+    (ms) => `${ms < 0 ? '-' : '+'}${formatDuration(Math.abs(ms))}`,
+  );
+  const [owner, lease] =
+    record.kind === 'unknown'
+      ? [`unread: ${record.reason}`, '']
+      : record.value === 'none'
+        ? ['no record', '']
+        : [record.value.owner, copyLease(record.value.lease)];
+  return [endpoint, owner, lease, `clock ${clock}`];
+}
+
+function copyLease(lease: Lease): string {
+  return lease.kind === 'ttl' ? `${formatDuration(lease.ttlMs)} left` : leaseCell(lease);
+}
+
+/** A template comes from a file of the user's: it is escaped as what a server sent is. */
+function linkLine(link: FilledLink): string {
+  const name = stringToText(link.name);
+  return 'url' in link
+    ? `${name}   ${stringToText(link.url)}`
+    : `${name}   none: the ${link.missing} of this owner is not known`;
+}
+
+function holderLines(lock: LockDetail): readonly string[] {
+  if (lock.holders.kind === 'unknown') return [unknownSentence(lock.holders)];
+  const lines = lock.holders.value.map((holder) => holderLine(holder));
+  if (lock.holders.kind === 'partial') lines.push(`and maybe more: ${lock.holders.reason}`);
+  return lines.length === 0 ? ['nobody'] : lines;
+}
+
+function holderLine(holder: Holder): string {
+  const parts = [holder.owner === '' ? '(empty value)' : holder.owner, placeWords(holder)];
+  if (holder.holds > 1) parts.push(`${holder.holds} holds`);
+  if (holder.mode !== undefined) parts.push(`mode ${holder.mode}`);
+  if (holder.lease !== undefined) parts.push(`its own lease: ${leaseSentence(holder.lease)}`);
+  if (holder.record !== undefined) parts.push(`record ${holder.record}`);
+  return parts.join('   ');
+}
+
+function placeWords({ place }: Holder): string {
+  if (place.kind === 'unknown') return `host unknown: ${place.reason}`;
+  const { host, pid, thread, source } = place.value;
+  const words = [
+    ...(host === undefined ? [] : [`host ${host}`]),
+    ...(pid === undefined ? [] : [`pid ${pid}`]),
+    ...(thread === undefined ? [] : [`thread ${thread}`]),
+  ];
+  return words.length === 0 ? `host unknown (${source})` : `${words.join(' ')} (${source})`;
+}
+
+function leaseLine(lock: LockDetail): string {
+  const { lease } = lock;
+  if (lock.state === 'free') return 'none: nobody holds it';
+  const shared = lease.kind === 'ttl' || lease.kind === 'session' ? lease.shared : undefined;
+  if (shared === undefined) return leaseSentence(lease);
+  const others =
+    shared.kind === 'unknown'
+      ? `what else hangs on it is ${unknownSentence(shared)}`
+      : shared.value.length === 0
+        ? 'nothing else hangs on it'
+        : `with it end: ${shared.value.join(', ')}`;
+  return `${leaseSentence(lease)}; ${others}`;
+}
+
+function heldLine({ heldForMs, holders }: LockDetail): string {
+  if (valueOf(holders)?.length === 0) return 'by nobody';
+  if (heldForMs.kind === 'unknown') return unknownSentence(heldForMs);
+  const least = heldForMs.kind === 'partial' ? `at least, ${heldForMs.reason}` : '';
+  return `for ${formatDuration(heldForMs.value)} ${least}`.trimEnd();
+}
+
+function waiterLines({ waiters }: LockDetail, columns: number | undefined): readonly string[] {
+  switch (waiters.kind) {
+    case 'unknown':
+      return [unknownSentence(waiters)];
+    case 'count':
+      return [`${waiters.count} (count only, by ${waiters.source})`];
+    case 'exact':
+      if (waiters.list.length === 0) return ['0'];
+      return waiterTable(waiters.list, columns);
+  }
+}
+
+const waiterColumns: readonly Column<Waiter>[] = [
+  { title: '#', cell: ({ position }) => String(position) },
+  { title: 'WAITER', cell: ({ owner }) => owner ?? '?', shrinkTo: 12, cut: 'middle' },
+  { title: 'RECORD', cell: ({ record }) => record ?? '–', shrinkTo: 12, cut: 'middle' },
+  { title: 'LEASE', cell: ({ lease }) => (lease === undefined ? '–' : leaseCell(lease)) },
+  {
+    title: 'CLIENT',
+    cell: ({ place }) =>
+      place === undefined ? '–' : knownWord(place, ({ host, source }) => host ?? source),
+  },
+  {
+    title: 'WATCHES',
+    cell: ({ watches }) => (watches === undefined ? '–' : knownWord(watches, (one) => one)),
+    shrinkTo: 12,
+    cut: 'middle',
+  },
+  { title: 'NOTE', cell: ({ note }) => note ?? '' },
+];
+
+/** A question that does not arise for any waiter of this layout has no column. */
+function waiterTable(waiters: readonly Waiter[], columns: number | undefined): readonly string[] {
+  const asked = waiterColumns.filter((column) =>
+    waiters.some((waiter) => !['–', ''].includes(column.cell(waiter))),
+  );
+  const layout = new ColumnLayout(asked, waiters, columns);
+  return [layout.heading(), ...waiters.map((waiter) => layout.line(waiter))];
+}
+
+function fenceLine({ fence }: LockDetail): string {
+  if (fence.kind === 'unknown') return unknownSentence(fence);
+  if (fence.kind === 'none') return 'none: a paused owner can still write';
+  return `${fence.token.toString()} (${fence.source})`;
+}
+
+async function historyLines(history: ShownHistory): Promise<readonly string[]> {
+  const { complete, records, total } = history;
+  const statement =
+    complete.kind === 'unknown'
+      ? unknownSentence(complete)
+      : `complete ${complete.value}${complete.kind === 'partial' ? ` (${complete.reason})` : ''}`;
+  const more = total > records.length ? `, the newest ${records.length} of ${total}` : '';
+  const rows = records.map((record) => [
+    fenceWord(record.fence),
+    fenceRecordOwner(record),
+    endedWord(record.ended),
+  ]);
+  return [statement + more, ...(await renderTable(rows))];
+}
+
+function recordingLines(recorded: ShownRecording | undefined, paint: Paint): readonly string[] {
+  if (recorded === undefined) return [];
+  const { lowest, flags, statements } = recorded;
+  const renewal =
+    lowest === undefined
+      ? 'no renewal of this grant is recorded'
+      : `lowest TTL: ${lowest.late ? paint.warn(lowest.sentence) : lowest.sentence}`;
+  return [renewal, ...flags.map((flag) => paint.bad(flag)), ...statements];
+}
+
+function noteLines({ notes }: LockDetail, paint: Paint): readonly string[] {
+  return notes.map((note) => (note.severity === 'warn' ? paint.warn(note.text) : note.text));
+}
+
+function livenessLines({ liveness, sample }: ShownLock, paint: Paint): readonly string[] {
+  if (liveness === undefined) return [];
+  const verdict = paintVerdict(liveness.verdict, paint);
+  const watched = sample === undefined ? ['the lease was not watched (--observe off)'] : [];
+  return [verdict, ...liveness.reasons, ...watched];
+}
+
+function paintVerdict(verdict: LivenessVerdict, paint: Paint): string {
+  const word = verdict.replace('-', ' ').toUpperCase();
+  switch (verdict) {
+    case 'alive':
+    case 'likely-alive':
+      return paint.good(word);
+    case 'undecided':
+      return paint.warn(word);
+    case 'likely-dead':
+    case 'dead':
+      return paint.bad(word);
+  }
+}
+
+function chooseHolder({ holders }: LockDetail): readonly string[] {
+  const several = holders.kind === 'known' && holders.value.length > 1;
+  return several ? ['to release one of the owners, run this command with --holder OWNER'] : [];
+}
+
+function nextLines(
+  { lock, liveness, releaseCommand, freesItself, cleanCommand }: ShownLock,
+  columns: number | undefined,
+): readonly string[] {
+  const remedies = new Set<string>();
+  for (const { finding } of lock.evidence) {
+    if (finding.kind !== 'known' && finding.remedy !== undefined) remedies.add(finding.remedy);
+  }
+  const evidence = [...remedies].map((remedy) => `for stronger evidence: ${remedy}`);
+  const clean = cleanCommand === undefined ? [] : [`  ${cleanCommand}`];
+  if (lock.recognition.convention === unrecognised) return introduced([nameItsLayout], columns);
+  if (releaseCommand === undefined) {
+    evidence.push(...chooseHolder(lock));
+    const next =
+      cleanCommand === undefined
+        ? evidence
+        : [...evidence, 'plan the cleaning of what is left (changes nothing yet):'];
+    return [...introduced(next, columns), ...clean];
+  }
+  const orClean = clean.length === 0 ? [] : ['or clean what dead waiters left:', ...clean];
+  if (freesItself !== undefined) {
+    const left = formatDuration(freesItself.leftMs);
+    const wait = `the lock expires in ${left} unless it is renewed; to wait for the expiry:`;
+    return [...introduced([wait], columns), `  ${freesItself.command}`, ...orClean];
+  }
+  const where = lock.server.replicaOf;
+  if (where !== undefined) return [`Next: release it on the primary, ${where.primary}`];
+  return [
+    ...introduced([...evidence, ...planning(lock, liveness)], columns),
+    `  ${releaseCommand}`,
+    ...orClean,
+  ];
+}
+
+const nameItsLayout =
+  'if it is a lock, say in which layout: --convention ID; `fencepost conventions` lists them';
+
+/** A lock whose owner works is not stuck, and the plan is not the first thing to do about it. */
+function planning({ recognition }: LockDetail, liveness: Liveness | undefined): readonly string[] {
+  const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
+  if (!lives && recognition.confidence === 'low' && !recognition.forced) {
+    return [
+      'this record may be application data; if it is a lock, plan its release (changes nothing yet):',
+    ];
+  }
+  return lives
+    ? [
+        'let its owner finish, or stop it: it seems to live, and would work beside the next holder',
+        'if it must go all the same, plan its release (changes nothing yet):',
+      ]
+    : ['plan its release (changes nothing yet):'];
+}
+
+function introduced(lines: readonly string[], columns: number | undefined): readonly string[] {
+  return lines.flatMap((line, at) => hang(`${at === 0 ? 'Next: ' : '      '}${line}`, 6, columns));
+}

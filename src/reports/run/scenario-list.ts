@@ -1,0 +1,73 @@
+/** The list of scenarios for people: a block each. */
+import { formatDuration } from '../../domain/duration.ts';
+import { printable } from '../../platform/terminal/escape.ts';
+
+/** One scenario as it is listed. */
+export interface ScenarioView {
+  readonly name: string;
+  readonly title: string;
+  readonly protocol: string;
+  readonly faults: readonly string[];
+  readonly invariants: readonly string[];
+  readonly lab: readonly string[];
+  readonly target: readonly string[];
+  /** Faults that must be allowed on a target. */
+  readonly allow: readonly string[];
+  readonly servers: number;
+  readonly worker?: readonly string[];
+  readonly typicalMs: number;
+}
+
+/** Ends with a line break. */
+export function renderScenarioList(scenarios: readonly ScenarioView[]): string {
+  const totalMs = scenarios.reduce((sum, { typicalMs }) => sum + typicalMs, 0);
+  const lines = [
+    ...scenarios.flatMap(blockOf),
+    `${scenarios.length} ${scenarios.length === 1 ? 'scenario' : 'scenarios'} · ` +
+      `about ${formatDuration(totalMs)} one after the other, three run at once`,
+  ];
+  return `${lines.map(printable).join('\n')}\n`;
+}
+
+function blockOf(scenario: ScenarioView): readonly string[] {
+  const { name, title, faults, typicalMs } = scenario;
+  return [
+    `${name}: ${title}`,
+    `  faults      ${faults.join(', ') || 'none'}`,
+    ...wrapped('  invariants  ', scenario.invariants),
+    ...wrapped('  needs       ', needsOf(scenario)),
+    `  takes       about ${formatDuration(typicalMs)}`,
+    '',
+  ];
+}
+
+function needsOf(scenario: ScenarioView): readonly string[] {
+  const { lab, target, allow, servers, protocol, worker } = scenario;
+  const on = lab.join() === target.join() ? 'the same' : target.join(' ');
+  const allowed = allow.length === 0 ? '' : ` with --allow ${allow.join(',')}`;
+  return [
+    `protocol ${protocol}`,
+    ...(servers > 1 ? [`${servers} servers or more`] : []),
+    ...(worker === undefined ? [] : [`its own worker (${worker.join(' ')})`]),
+    `--lab on ${lab.join(' ')}`,
+    target.length === 0 ? 'not --target' : `--target on ${on}${allowed}`,
+  ];
+}
+
+const widest = 100;
+
+/** The words behind `head`, in lines of at most 100 cells. */
+function wrapped(head: string, words: readonly string[]): readonly string[] {
+  const lines: string[] = [];
+  let line = head;
+  for (const [at, word] of words.entries()) {
+    const next = at < words.length - 1 ? `${word},` : word;
+    const fits = line.trim() === '' || line.length + next.length <= widest;
+    if (!fits) {
+      lines.push(line.trimEnd());
+      line = ' '.repeat(head.length);
+    }
+    line += `${next} `;
+  }
+  return [...lines, line.trimEnd()];
+}

@@ -1,0 +1,124 @@
+/** etcd as the lock service of an application test. */
+import {
+  serviceTimeoutMs,
+  type LockEntry,
+  type LockService,
+  type LockStore,
+} from '../../../chaos/app/services.ts';
+import { startHttp2Relay } from '../../../proxy/http2-relay.ts';
+import { leaseCall, rangeCall, type StoredKey } from '../client/calls.ts';
+import type { EtcdLink } from '../client/connection.ts';
+import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { textToBytes } from '../../../domain/text.ts';
+import { dropLease, openEtcdLink, prefixEnd, transact } from '../protocols/client.ts';
+import { tlsOptions } from '../../../platform/tls-options.ts';
+import { startHttpProxy } from '../../../proxy/http-proxy.ts';
+import { startHttpVersionSwitch } from '../../../proxy/http-version-switch.ts';
+import { Tap } from '../../../proxy/tap.ts';
+import { describeGatewayRequest, EtcdCodec, recordOf } from '../wire.ts';
+
+/** Cleanup also runs after an interruption, so only the timeout ends a call. */
+const uninterrupted = { signal: new AbortController().signal };
+const maxKeys = 200;
+
+export async function openEtcd(target: Target): Promise<LockService> {
+  const [endpoint] = target.endpoints;
+  const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
+  const link = await openEtcdLink({
+    target,
+    requestTimeoutMs: serviceTimeoutMs,
+    clientName: 'fencepost-test',
+  });
+  const directUrl = `${tls === undefined ? 'http' : 'https'}://${displayEndpoint(endpoint)}`;
+  return {
+    endpoint,
+    url: (proxy) => (proxy === undefined ? directUrl : `http://${displayEndpoint(proxy)}`),
+    openProxy: async (gate) =>
+      startHttpVersionSwitch(
+        await startHttp2Relay({
+          name: 'application',
+          upstream: endpoint,
+          tls,
+          originNs: process.hrtime.bigint(),
+          requestAction: () => undefined,
+          tap: (output, path) => new Tap(new EtcdCodec(path), gate, output),
+        }),
+        await startHttpProxy({
+          upstream: new URL(directUrl),
+          tls,
+          gate,
+          describe: describeGatewayRequest,
+        }),
+      ),
+    store: new EtcdLockStore(link),
+    async erase() {
+      const everyKey = { key: Buffer.of(0), range_end: Buffer.of(0) };
+      await link.write((api, options) => api.kv.deleteRange(everyKey, options), uninterrupted);
+    },
+    close() {
+      link.close();
+      return Promise.resolve();
+    },
+  };
+}
+
+/** The ID of an entry is `CREATE_REVISION:KEY`. */
+class EtcdLockStore implements LockStore {
+  readonly #link: EtcdLink;
+
+  constructor(link: EtcdLink) {
+    this.#link = link;
+  }
+
+  nameOf(record: string): string {
+    return record.replace(/\/+$/, '');
+  }
+
+  async find(pattern: string): Promise<readonly string[]> {
+    const keys = await this.#range(pattern.replace(/[*?[\\].*/s, ''), true);
+    return [...new Set(keys.map(({ key }) => recordOf(key)))];
+  }
+
+  async read(record: string): Promise<readonly LockEntry[]> {
+    const queue = (await this.#range(record, record.endsWith('/')))
+      .filter(({ key }) => recordOf(key) === record)
+      .sort((a, b) => Number(a.createRevision - b.createRevision));
+    const entries: LockEntry[] = [];
+    for (const { key, createRevision, lease } of queue) {
+      const entry = { id: `${createRevision}:${key}`, waiting: entries.length > 0 };
+      if (lease === 0n) entries.push({ ...entry, expiry: 'never' });
+      else {
+        const { ttlS } = await this.#link.ask(leaseCall, { id: lease, keys: false }, uninterrupted);
+        entries.push({ ...entry, expiry: 'server', sessionId: lease, ttlMs: ttlS * 1000 });
+      }
+    }
+    return entries;
+  }
+
+  async end(_record: string, entries: readonly LockEntry[]): Promise<void> {
+    for (const { id, sessionId } of entries) {
+      if (sessionId !== undefined) {
+        await dropLease(this.#link, sessionId);
+        continue;
+      }
+      const revision = id.slice(0, id.indexOf(':'));
+      const key = Buffer.from(textToBytes(id.slice(revision.length + 1)));
+      await transact(this.#link, {
+        compare: [{ key, target: 'Create', result: 'Equal', create_revision: revision }],
+        success: [{ request_delete_range: { key } }],
+      });
+    }
+  }
+
+  async #range(key: string, isPrefix: boolean): Promise<readonly StoredKey[]> {
+    if (key === '') return [];
+    const from = Buffer.from(textToBytes(key));
+    const range = {
+      from,
+      end: isPrefix ? prefixEnd(from) : undefined,
+      limit: maxKeys,
+      revision: undefined,
+    };
+    return (await this.#link.ask(rangeCall, range, uninterrupted)).keys;
+  }
+}

@@ -1,0 +1,167 @@
+/** Reads what an audit judges of an etcd cluster: cheap reads of every member named, and nothing else. */
+import type { Call, EtcdLink, MemberAnswer } from '../client/connection.ts';
+import { readMetrics } from '../client/metrics.ts';
+import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
+import { FencepostError } from '../../../domain/errors.ts';
+import { known, partial, unknown, type Known } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import type { BackendOptions } from '../../../locks/backend.ts';
+import { readAccount } from './read-account.ts';
+import { permissionsOf, readApplication, writesAll } from './read-application.ts';
+import { readLeases } from '../backend/leases.ts';
+import { pause } from '../backend/pause.ts';
+import { orUnknown, readAlarms, readMembers } from '../backend/probe.ts';
+
+/** Leases whose keys are asked for. */
+const mostLeases = 100;
+/** Between two looks at the lease lists, which follow the leader with a delay. */
+const secondLookMs = 500;
+
+/** How the cluster is reached. */
+interface Way {
+  readonly link: EtcdLink;
+  readonly target: Target;
+  readonly options: BackendOptions;
+}
+
+/** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
+export async function readAuditFacts(
+  way: Way,
+  locks: readonly LockSnapshot[],
+  signal: AbortSignal,
+  user?: Text,
+): Promise<EtcdFacts> {
+  const { link, target } = way;
+  const at = new Date().toISOString();
+  const peers = await orUnknown(readMembers(link, signal));
+  const { openToAll, account, mayWrite } = await readAccount(link, target, way.options, signal);
+  return {
+    kind: 'etcd',
+    server: link.member,
+    at,
+    encrypted: target.tls !== undefined,
+    certificate: target.tls?.certFile !== undefined,
+    peers:
+      peers.kind === 'unknown'
+        ? peers
+        : known(
+            peers.value.map(({ name, ID, isLearner }) => ({
+              name: stringToText(name),
+              id: BigInt(ID).toString(16),
+              learner: isLearner,
+            })),
+          ),
+    members: await readEach(way, signal),
+    alarms: await orUnknown(readAlarms(link, signal)),
+    openToAll,
+    leaseKeys: await readLeaseKeys(link, locks, signal),
+    wideRoles: await readWideRoles(link, signal),
+    ...(user === undefined
+      ? {}
+      : { application: await readApplication(link, user, { locks, openToAll }, signal) }),
+    account,
+    mayWrite,
+  };
+}
+
+async function readEach(way: Way, signal: AbortSignal): Promise<readonly EtcdMemberFacts[]> {
+  const { link, target, options } = way;
+  const answers = await link.askAll(signal);
+  const metrics = await Promise.all(
+    target.endpoints.map((one) => readMetrics(one, target.tls, options.connectTimeoutMs)),
+  );
+  const looks = [await leaseLists(link, signal)];
+  if (answers.length > 1) {
+    await pause(secondLookMs, signal);
+    looks.push(await leaseLists(link, signal));
+  }
+  return target.endpoints.map((endpoint, index) => ({
+    member: displayEndpoint(endpoint),
+    status: statusOf(answers[index]),
+    metrics: metrics[index] ?? unknown('not asked'),
+    leases: bothLooks(looks.map((look) => look[index] ?? unknown('not asked'))),
+  }));
+}
+
+function statusOf(answer: MemberAnswer | undefined): Known<EtcdStatus> {
+  if (answer?.error !== undefined) return unknown(answer.error.message, answer.error.hint);
+  const status = answer?.status;
+  if (status === undefined) {
+    return unknown('the status of a member is refused to this account', 'needs the role root');
+  }
+  return known({
+    version: status.version,
+    leader: status.leader,
+    dbSizeBytes: status.dbSizeBytes,
+    behind: status.raftIndex - status.raftAppliedIndex,
+  });
+}
+
+type LeaseList = Known<readonly string[]>;
+
+/** Of every member, from its own memory. */
+async function leaseLists(link: EtcdLink, signal: AbortSignal): Promise<readonly LeaseList[]> {
+  const ask: Call<readonly string[]> = async (api, how) =>
+    (await api.leaseClient.leaseLeases(how)).leases.map(({ ID }) =>
+      BigInt.asUintN(64, BigInt(ID)).toString(16),
+    );
+  const answers = await link.each(ask, { signal });
+  return answers.map((answer) =>
+    answer instanceof FencepostError ? unknown(answer.message, answer.hint) : known(answer),
+  );
+}
+
+function bothLooks(looks: readonly LeaseList[]): Known<readonly (readonly string[])[]> {
+  const hole = looks.find((look) => look.kind === 'unknown');
+  return hole ?? known(looks.flatMap((look) => (look.kind === 'unknown' ? [] : [look.value])));
+}
+
+async function readLeaseKeys(
+  link: EtcdLink,
+  locks: readonly LockSnapshot[],
+  signal: AbortSignal,
+): Promise<EtcdFacts['leaseKeys']> {
+  const ids = [
+    ...new Set(locks.flatMap(({ lease }) => (lease.kind === 'ttl' ? (lease.id ?? []) : []))),
+  ];
+  const asked = ids.slice(0, mostLeases);
+  const states = await readLeases(
+    link,
+    asked.map((id) => BigInt(`0x${id}`)),
+    { keys: true, signal },
+  );
+  const keys = new Map<Text, readonly Text[]>();
+  let untold = 0;
+  for (const id of asked) {
+    const state = states.get(BigInt(`0x${id}`));
+    if (state?.kind === 'living' && state.keys !== undefined) keys.set(id, state.keys);
+    // One that has ended meanwhile has no keys any more.
+    else if (state?.kind !== 'gone') untold += 1;
+  }
+  const holes = untold + ids.length - asked.length;
+  if (holes === 0) return known(keys);
+  return partial(
+    keys,
+    `the keys of ${holes} of ${ids.length} leases were not read`,
+    'an account that may read every key is told those of every lease',
+  );
+}
+
+const rootNeeded = {
+  reason: 'the roles are told to root only',
+  remedy: 'needs the role root: audit with such a user once, or look at `etcdctl role get ROLE`',
+} as const;
+
+async function readWideRoles(link: EtcdLink, signal: AbortSignal): Promise<EtcdFacts['wideRoles']> {
+  const names = await orUnknown(
+    link.read((api, how) => api.auth.roleList(how), { signal }).then(({ roles }) => roles),
+  );
+  if (names.kind === 'unknown') return unknown(rootNeeded.reason, rootNeeded.remedy);
+  const wide: Text[] = [];
+  for (const name of names.value.filter((one) => one !== 'root')) {
+    if (writesAll(await permissionsOf(link, name, signal))) wide.push(stringToText(name));
+  }
+  return known(wide);
+}

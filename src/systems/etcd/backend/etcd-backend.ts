@@ -1,0 +1,79 @@
+/** The etcd adapter: one cluster, any of its members. Wires the parts of this folder. */
+import { UsageError } from '../../../domain/errors.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
+import { EtcdLink } from '../client/connection.ts';
+import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { etcdConventions } from '../conventions/built-in.ts';
+import { etcdColumns } from './columns.ts';
+import type { Backend, BackendOptions } from '../../../locks/backend.ts';
+import { flatten } from '../../../locks/streams.ts';
+import { readAuditFacts } from '../audit/read-facts.ts';
+import { followLocks } from './follow.ts';
+import { lockHistory } from './history.ts';
+import { inspectLock } from './inspect.ts';
+import { listLocks } from './list.ts';
+import { previewRelease } from './preview.ts';
+import { probeCluster } from './probe.ts';
+import { releaseLock } from './release.ts';
+import { sampleLease } from './sample.ts';
+import type { EtcdWorld } from './context.ts';
+import { preflightRelease } from './preflight.ts';
+
+/** Opens nothing yet: the first request connects. @throws {UsageError} on a path or a bad TLS file */
+export function openEtcdBackend(target: Target, options: BackendOptions): Promise<Backend> {
+  if (target.path !== '') {
+    throw new UsageError(`"${displayTarget(target)}" has a path`, {
+      code: 'bad-target',
+      hint: 'etcd targets have none: give the prefix to the command, e.g. fencepost ls "/locks/*"',
+      definite: true,
+    });
+  }
+  const conventions = new ConventionSet(
+    options.conventions?.etcd ?? [],
+    etcdConventions,
+    options.onlyConventions,
+    options.lockPatterns,
+  );
+  const link = new EtcdLink(target, options);
+  return Promise.resolve({
+    ...etcdBackend({ link, conventions }),
+    // If a client without a user or a certificate can read, authentication is disabled.
+    preflight: (...args: Parameters<Backend['preflight']>) =>
+      target.username === undefined && target.tls === undefined
+        ? Promise.resolve({ result: 'ok' } as const)
+        : preflightRelease({ link, conventions }, ...args),
+    auditFacts: (...asked: Parameters<NonNullable<Backend['auditFacts']>>) =>
+      readAuditFacts({ link, target, options }, ...asked),
+  });
+}
+
+function etcdBackend(world: EtcdWorld): Omit<Backend, 'preflight'> {
+  const { link, conventions } = world;
+  return {
+    kind: 'etcd',
+    columns: etcdColumns,
+    cleaning: {
+      can: false,
+      reason:
+        'etcd keeps no queue beside the keys of those who wait, and each of them ends with the lease of its waiter',
+      remedy: 'a key without a lease is a grant of its own: `fencepost show` names its release',
+    },
+    display: link.display,
+    list(query, signal) {
+      const tally = { read: 0, others: 0, hidden: 0, holes: [] };
+      return { locks: flatten(listLocks(world, query, tally, signal)), tally };
+    },
+    follow: (query) => followLocks(world, query),
+    inspect: (ref, signal) => inspectLock(world, ref, signal),
+    probe: (signal) => probeCluster(link, signal),
+    history: (ref, signal) => lockHistory(world, ref, signal),
+    sample: (seen, forMs, signal, onProgress) =>
+      sampleLease(world, seen, forMs, signal, onProgress),
+    preview: (seen, how) => previewRelease(conventions, seen, how),
+    release: (seen, how, signal) => releaseLock(world, seen, how, signal),
+    close() {
+      link.close();
+      return Promise.resolve();
+    },
+  };
+}

@@ -1,0 +1,85 @@
+/** Keeps up with locks by a watch on their range; leases, of which no watch tells, are asked for. */
+import pLimit from 'p-limit';
+import { FencepostError } from '../../../domain/errors.ts';
+import { bytesToText, textToBytes } from '../../../domain/text.ts';
+import { rangeCall } from '../client/calls.ts';
+import type { EtcdLink } from '../client/connection.ts';
+import { openWatch, type KeyEvent, type Watch } from '../client/watch.ts';
+import { queueOf } from '../conventions/queue.ts';
+import type { LockRef } from '../../../domain/lock/lock.ts';
+import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
+import { prefixRange, type KeyRange } from './key-range.ts';
+import { literalHead, rereadLocks } from './list.ts';
+import type { EtcdWorld } from './context.ts';
+
+/** Each lock costs three requests: its key, its queue and its lease. */
+const mostPerSecond = 100;
+const inFlight = 16;
+/** A watch is told to be open at once, or refused. */
+const openedMs = 2000;
+/** A watch may be silent for as long as it likes; this is only how long one wait is. */
+const waitMs = 60_000;
+
+export function followLocks(world: EtcdWorld, query: LockQuery): LockFollower {
+  const limit = pLimit(inFlight);
+  const range = prefixRange(textToBytes(literalHead(query.pattern)));
+  return {
+    mostPerSecond,
+    async listen(on, signal) {
+      const watch = await open(world.link, range, signal);
+      if (watch === undefined) return 'nothing';
+      void pump(watch, on, signal);
+      return 'writes';
+    },
+    reread: (refs, signal) => rereadLocks(world, query, { refs, limit }, signal),
+  };
+}
+
+/** Undefined: this account may not watch the range. */
+async function open(
+  link: EtcdLink,
+  range: KeyRange,
+  signal: AbortSignal,
+): Promise<Watch | undefined> {
+  const request = { ...range, limit: 1, revision: undefined };
+  const { answer } = await link.ask(rangeCall, request, { signal });
+  const startRevision = answer.revision + 1n;
+  const watch = await openWatch(link, { ...range, startRevision, previous: false }, signal);
+  try {
+    const first = await watch.next(openedMs);
+    if (first?.kind === 'created') return watch;
+  } catch (error) {
+    if (!(error instanceof FencepostError) || error.code !== 'permission-denied') {
+      watch.close();
+      throw error;
+    }
+  }
+  watch.close();
+  return undefined;
+}
+
+async function pump(
+  watch: Watch,
+  on: Parameters<LockFollower['listen']>[0],
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    for (;;) {
+      const message = await watch.next(waitMs);
+      if (message?.kind === 'compacted') throw new Error('compacted');
+      if (message?.kind !== 'events') continue;
+      for (const event of message.events) on.touched(lockOf(event));
+    }
+  } catch {
+    // Why it ended does not matter: a whole look follows, and says what is wrong with the target.
+    if (!signal.aborted) on.lost();
+  } finally {
+    watch.close();
+  }
+}
+
+/** The queue that the key stands in, or the key. A deleted key tells no lease, so its name decides. */
+function lockOf({ kv }: KeyEvent): LockRef {
+  const key = bytesToText(kv.key);
+  return { name: queueOf({ key, lease: BigInt(kv.lease) }) ?? key };
+}

@@ -1,0 +1,66 @@
+/** Ranges of keys, as etcd writes them: an `end` of one zero byte is none. */
+import { textToBytes, type Text } from '../../../domain/text.ts';
+
+/** From `from` up to, not including, `end`; `end` undefined: exactly the key `from`. */
+export interface KeyRange {
+  readonly from: Uint8Array;
+  readonly end: Uint8Array | undefined;
+}
+
+/** Every key: etcd's own way to write it. */
+export const everyKey: KeyRange = { from: Uint8Array.of(0), end: Uint8Array.of(0) };
+
+/** The exact key. */
+export function keyRange(key: Text): KeyRange {
+  return { from: textToBytes(key), end: undefined };
+}
+
+/** Every key that begins with `prefix`; the empty prefix is every key. */
+export function prefixRange(prefix: Uint8Array): KeyRange {
+  if (prefix.length === 0) return everyKey;
+  const end = Uint8Array.from(prefix);
+  for (let at = end.length - 1; at >= 0; at -= 1) {
+    const byte = end[at] ?? 0;
+    if (byte < 0xff) {
+      end[at] = byte + 1;
+      return { from: prefix, end: end.subarray(0, at + 1) };
+    }
+  }
+  return { from: prefix, end: Uint8Array.of(0) };
+}
+
+/** The first key after the range; undefined: it goes to the last key. */
+function endOf({ from, end }: KeyRange): Uint8Array | undefined {
+  if (end === undefined) return Buffer.concat([from, Buffer.of(0)]);
+  return end.length === 1 && end[0] === 0 ? undefined : end;
+}
+
+/** Whether every key of `wanted` lies in one of `ranges`, which may meet or overlap. */
+export function covers(ranges: readonly KeyRange[], wanted: KeyRange): boolean {
+  const goal = endOf(wanted);
+  const sorted = [...ranges].sort((a, b) => Buffer.compare(a.from, b.from));
+  let reached = wanted.from;
+  for (const range of sorted) {
+    if (Buffer.compare(range.from, reached) > 0) break;
+    const end = endOf(range);
+    if (end === undefined) return true;
+    if (Buffer.compare(end, reached) > 0) reached = end;
+  }
+  return goal !== undefined && Buffer.compare(reached, goal) >= 0;
+}
+
+/** The parts of `wanted` that lie in `ranges`, in key order and without overlaps. */
+export function within(ranges: readonly KeyRange[], wanted: KeyRange): readonly KeyRange[] {
+  const parts: KeyRange[] = [];
+  let reached = wanted.from;
+  for (const range of [...ranges].sort((a, b) => Buffer.compare(a.from, b.from))) {
+    const from = Buffer.compare(range.from, reached) > 0 ? range.from : reached;
+    const ends = [endOf(range), endOf(wanted)].filter((one) => one !== undefined);
+    const [end] = ends.sort((a, b) => Buffer.compare(a, b));
+    if (end === undefined) return [...parts, { from, end: everyKey.end }];
+    if (Buffer.compare(from, end) >= 0) continue;
+    parts.push({ from, end: range.end === undefined ? undefined : end });
+    reached = end;
+  }
+  return parts;
+}

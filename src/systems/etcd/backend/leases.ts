@@ -1,0 +1,160 @@
+/** Asks for the remaining and the granted time of leases, a few at a time. */
+import pLimit from 'p-limit';
+import { FencepostError } from '../../../domain/errors.ts';
+import { unknown, known, type Known } from '../../../domain/known.ts';
+import type { Lease } from '../../../domain/lock/lease.ts';
+import type { Text } from '../../../domain/text.ts';
+import { leaseCall } from '../client/calls.ts';
+import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdRecord } from '../../../locks/conventions/convention.ts';
+import { leaseHex } from '../conventions/queue.ts';
+
+/** What the leader says of one lease. */
+export type LeaseState =
+  | {
+      readonly kind: 'living';
+      /** Whole seconds, rounded down by the server. */
+      readonly ttlMs: number;
+      readonly grantedMs: number;
+      /** Keys that end with it; undefined when they were not asked for. */
+      readonly keys: readonly Text[] | undefined;
+      readonly raftTerm: bigint;
+    }
+  /** It expired or was revoked. */
+  | { readonly kind: 'gone'; readonly raftTerm: bigint }
+  | { readonly kind: 'unknown'; readonly reason: string };
+
+const inFlight = 16;
+
+/** @throws {FencepostError} when the cluster fails; a refusal is `unknown` */
+export async function readLease(
+  link: EtcdLink,
+  lease: bigint,
+  how: { readonly keys: boolean; readonly signal: AbortSignal },
+): Promise<LeaseState> {
+  try {
+    const request = { id: lease, keys: how.keys };
+    const { answer, ttlS, grantedTtlS, keys } = await link.ask(leaseCall, request, how);
+    const { raftTerm } = answer;
+    // A lease past its end that is not yet revoked answers with a TTL of 0 or less.
+    if (ttlS < 0) return { kind: 'gone', raftTerm };
+    return {
+      kind: 'living',
+      ttlMs: ttlS * 1000,
+      grantedMs: grantedTtlS * 1000,
+      keys: how.keys ? keys : undefined,
+      raftTerm,
+    };
+  } catch (error) {
+    if (!(error instanceof FencepostError)) throw error;
+    if (error.code === 'lease-not-found') return { kind: 'gone', raftTerm: 0n };
+    if (error.code !== 'permission-denied') throw error;
+    // Newer servers tell a lease's keys only to those who may read them all.
+    if (how.keys) return readLease(link, lease, { ...how, keys: false });
+    return { kind: 'unknown', reason: 'this account may not ask for leases' };
+  }
+}
+
+/** Asks for each lease once. */
+export async function readLeases(
+  link: EtcdLink,
+  leases: Iterable<bigint>,
+  how: { readonly keys: boolean; readonly signal: AbortSignal },
+): Promise<ReadonlyMap<bigint, LeaseState>> {
+  const limit = pLimit(inFlight);
+  const wanted = [...new Set(leases)].filter((lease) => lease !== 0n);
+  const states = await Promise.all(
+    wanted.map((lease) => limit(async () => [lease, await readLease(link, lease, how)] as const)),
+  );
+  return new Map(states);
+}
+
+/**
+ * Leases of a long listing, where one session has many locks: what the leader said a moment ago is
+ * counted down instead of asked again. Keeps no more than a bounded number.
+ */
+export class LeaseMemory {
+  readonly #link: EtcdLink;
+  readonly #signal: AbortSignal;
+  readonly #told = new Map<bigint, { readonly state: LeaseState; readonly atMs: number }>();
+
+  constructor(link: EtcdLink, signal: AbortSignal) {
+    this.#link = link;
+    this.#signal = signal;
+  }
+
+  async read(leases: readonly bigint[]): Promise<ReadonlyMap<bigint, LeaseState>> {
+    const nowMs = performance.now();
+    const states = new Map<bigint, LeaseState>();
+    for (const lease of leases) {
+      const told = this.#told.get(lease);
+      if (told !== undefined && nowMs - told.atMs < freshMs(told.state)) {
+        states.set(lease, later(told.state, nowMs - told.atMs));
+      }
+    }
+    const asked = await readLeases(
+      this.#link,
+      leases.filter((lease) => !states.has(lease)),
+      { keys: false, signal: this.#signal },
+    );
+    if (this.#told.size + asked.size > mostTold) this.#told.clear();
+    for (const [lease, state] of asked) {
+      states.set(lease, state);
+      this.#told.set(lease, { state, atMs: nowMs });
+    }
+    return states;
+  }
+}
+
+const mostTold = 10_000;
+const longestFreshMs = 30_000;
+
+/** How long an answer is counted down. A renewal in this time is not seen: short where little is left. */
+function freshMs(state: LeaseState): number {
+  return state.kind === 'living' ? Math.min(longestFreshMs, state.ttlMs / 4) : longestFreshMs;
+}
+
+function later(state: LeaseState, afterMs: number): LeaseState {
+  if (state.kind !== 'living') return state;
+  // Whole seconds, as the server gives them.
+  const ttlMs = Math.max(0, state.ttlMs - Math.round(afterMs / 1000) * 1000);
+  return { ...state, ttlMs };
+}
+
+/** A key's lease as the rest of fencepost sees it. The keys of its own lock are no others. */
+export function toLease(
+  lease: bigint,
+  states: ReadonlyMap<bigint, LeaseState>,
+  lock: EtcdRecord,
+): Lease {
+  if (lease === 0n) return { kind: 'never' };
+  const state = states.get(lease);
+  if (state === undefined) return { kind: 'unknown', reason: 'not asked for in a listing' };
+  if (state.kind === 'unknown') return state;
+  if (state.kind === 'gone') {
+    return { kind: 'unknown', reason: `lease ${leaseHex(lease)} ended while the lock was read` };
+  }
+  return {
+    kind: 'ttl',
+    ttlMs: Math.max(0, state.ttlMs),
+    grantedMs: known(state.grantedMs),
+    id: leaseHex(lease),
+    epoch: epochOf(state.raftTerm),
+    shared: sharedKeys(state.keys, lock),
+  };
+}
+
+const sharingUnknown = unknown(
+  'which other keys hang on this lease was not asked, or not told to this account',
+);
+
+function sharedKeys(keys: readonly Text[] | undefined, lock: EtcdRecord): Known<readonly Text[]> {
+  if (keys === undefined) return sharingUnknown;
+  const own = new Set(lock.keys.map(({ key }) => key));
+  return known(keys.filter((key) => !own.has(key)));
+}
+
+/** TTLs are comparable only within one raft term. */
+export function epochOf(raftTerm: bigint): string {
+  return `raft term ${raftTerm}`;
+}

@@ -1,0 +1,244 @@
+/**
+ * Lists locks: reads the keys in the order of their names, puts queues together, keeps what is a
+ * lock, and asks for the leases of the holders. Memory does not grow with the number of keys.
+ */
+import type { LimitFunction } from 'p-limit';
+import { FencepostError } from '../../../domain/errors.ts';
+import { globMatcher } from '../../../domain/glob.ts';
+import { markMaybeData, type LockRef, type LockSnapshot } from '../../../domain/lock/lock.ts';
+import { bytesToText, textToBytes, type Text, parseText } from '../../../domain/text.ts';
+import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
+import { countOther, type ListTally, type LockQuery } from '../../../locks/backend.ts';
+import { ahead } from '../../../locks/streams.ts';
+import { findLock } from './find.ts';
+import { Grouper } from './groups.ts';
+import { LeaseMemory, type LeaseState } from './leases.ts';
+import { pacer } from './pause.ts';
+import { prefixRange, type KeyRange, covers, keyRange, within } from './key-range.ts';
+import { readRange, type RangePage } from './range.ts';
+import { isLock, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
+import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
+import { readContext } from './server-view.ts';
+import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
+import type { EtcdWorld } from './context.ts';
+
+/** Locks whose leases are asked for together, so that rows flow while pages are long. */
+const batchSize = 200;
+
+/**
+ * Streams the locks, some at a time. Counters in `tally` are live.
+ * @throws {PermissionError} `range-refused`, after the locks in the ranges that the account may read
+ */
+export async function* listLocks(
+  world: EtcdWorld,
+  query: LockQuery,
+  tally: ListTally,
+  signal: AbortSignal,
+): AsyncGenerator<readonly LockSnapshot[]> {
+  const { link } = world;
+  const context = await readContext(link, signal);
+  const head = literalHead(query.pattern);
+  const range = prefixRange(textToBytes(head));
+  const scan: Scan = { world, context, query, tally, signal };
+  try {
+    yield* listRanges(scan, [range]);
+  } catch (error) {
+    const denied = error instanceof FencepostError && error.code === 'permission-denied';
+    if (denied && tally.read === 0 && (yield* listReadable(scan, range))) return;
+    const what =
+      head === '' ? 'every key' : `keys that begin with ${bytesToText(textToBytes(head))}`;
+    throw await explainRefusal(link, error, what, signal);
+  }
+}
+
+interface Scan {
+  readonly world: EtcdWorld;
+  readonly context: SnapshotContext;
+  readonly query: LockQuery;
+  readonly tally: ListTally;
+  readonly signal: AbortSignal;
+}
+
+/** Lists the permitted parts of a refused range. Returns true if they answer the query. */
+async function* listReadable(
+  scan: Scan,
+  range: KeyRange,
+): AsyncGenerator<readonly LockSnapshot[], boolean> {
+  const { world, query, tally, signal } = scan;
+  const readable = (await readableRanges(world.link, signal)) ?? [];
+  // A lock with an exact name is one key or one queue.
+  const name = query.pattern === literalHead(query.pattern) ? query.pattern : undefined;
+  const wanted = name === undefined ? [range] : [keyRange(name), queueRange(name)];
+  const parts = wanted.flatMap((one) => within(readable, one));
+  if (parts.length === 0) return false;
+  if (query.readableOnly === true) tally.ranges = parts.map(toPattern);
+  if (!wanted.every((one) => covers(readable, one))) {
+    tally.outOfReach = [
+      `this account may not read keys outside ${parts.map(toPattern).join(', ')}`,
+    ];
+  }
+  // In a queue that is only partly readable, a waiter could be taken for the holder.
+  const isWhole = (record: EtcdRecord): boolean =>
+    record.keys[0]?.key === record.name || covers(readable, queueRange(record.name));
+  yield* listRanges(scan, parts, isWhole);
+  return query.readableOnly === true || wanted.some((one) => covers(readable, one));
+}
+
+function queueRange(name: Text): KeyRange {
+  return prefixRange(textToBytes(`${name}/`));
+}
+
+async function* listRanges(
+  { world, context, query, tally, signal }: Scan,
+  ranges: readonly KeyRange[],
+  isWhole: (record: EtcdRecord) => boolean = () => true,
+): AsyncGenerator<readonly LockSnapshot[]> {
+  const grouper = new Grouper();
+  const choose = chooser(world.conventions, query, tally);
+  const pace = pacer(query.ratePerSecond, signal);
+  const leases = query.withoutLeases === true ? undefined : new LeaseMemory(world.link, signal);
+  for (const range of ranges) {
+    const pages = paced(consistentPages(world.link, range, query, tally, signal), pace);
+    for await (const page of ahead(pages)) {
+      tally.read += page.keys.length;
+      const records = page.keys.flatMap((key: EtcdKey) => grouper.add(key));
+      yield* described(leases, context, choose(records.filter(isWhole)));
+    }
+  }
+  yield* described(leases, context, choose(grouper.end().filter(isWhole)));
+}
+
+/** These locks as they are now; one that is gone, or is no lock of the query, is left out. */
+export async function rereadLocks(
+  world: EtcdWorld,
+  query: LockQuery,
+  { refs, limit }: { readonly refs: readonly LockRef[]; readonly limit: LimitFunction },
+  signal: AbortSignal,
+): Promise<readonly LockSnapshot[]> {
+  const { link, conventions } = world;
+  const context = await readContext(link, signal);
+  const found = await Promise.all(
+    refs.map(({ name }) => limit(() => findLock(world, { name }, signal))),
+  );
+  const records = new Map(found.flatMap((one) => (one ? [[one.record.name, one.record]] : [])));
+  const choose = chooser(conventions, query, { read: 0, others: 0, hidden: 0, holes: [] });
+  const chosen = choose([...records.values()]);
+  const locks: LockSnapshot[] = [];
+  const leases = new LeaseMemory(link, signal);
+  for await (const page of described(leases, context, chosen)) locks.push(...page);
+  return locks;
+}
+
+/** The pages; before the next one is asked for, the rate limit is waited for. */
+async function* paced(
+  pages: AsyncGenerator<RangePage>,
+  pace: (read: number) => Promise<void>,
+): AsyncGenerator<RangePage> {
+  for await (const page of pages) {
+    yield page;
+    await pace(page.keys.length);
+  }
+}
+
+/** All pages at one revision; when that is compacted meanwhile, the rest at the present one. */
+async function* consistentPages(
+  link: EtcdLink,
+  range: KeyRange,
+  query: LockQuery,
+  tally: ListTally,
+  signal: AbortSignal,
+): AsyncGenerator<RangePage> {
+  const pageLimit =
+    query.ratePerSecond === undefined
+      ? {}
+      : { pageLimit: Math.max(1, Math.ceil(query.ratePerSecond)) };
+  let rest = range;
+  for (;;) {
+    try {
+      for await (const page of readRange(link, rest, { signal, ...pageLimit })) {
+        const last = page.keys.at(-1);
+        if (last !== undefined)
+          rest = { ...rest, from: Uint8Array.from([...textToBytes(last.key), 0]) };
+        yield page;
+      }
+      return;
+    } catch (error) {
+      if (!(error instanceof FencepostError) || error.code !== 'compacted') throw error;
+      tally.holes.push(
+        'the cluster compacted its history meanwhile: the rest was read at a later revision',
+      );
+    }
+  }
+}
+
+/** The part of a glob before its first wildcard: it becomes the range that is read. */
+export function literalHead(pattern: Text | undefined): string {
+  return /^[^*?[\\]*/.exec(pattern ?? '')?.[0] ?? '';
+}
+
+const noStates: ReadonlyMap<bigint, LeaseState> = new Map();
+
+interface Candidate {
+  readonly record: EtcdRecord;
+  readonly recognised: Recognised | undefined;
+  readonly maybeData?: true;
+}
+
+/** Decides which records are listed, and counts the others. */
+function chooser(
+  conventions: EtcdConventions,
+  query: LockQuery,
+  tally: ListTally,
+): (records: readonly EtcdRecord[]) => readonly Candidate[] {
+  const isLockName = conventions.lockNames(query.lockPatterns);
+  const wanted = query.pattern === undefined ? () => true : globMatcher([query.pattern]);
+  // `/locks/a/*` matches every key of the queue `/locks/a`.
+  const wantsQueue = ({ name, keys }: EtcdRecord): boolean =>
+    keys[0]?.key !== name && wanted(parseText(`${name}/`));
+  const choose = (record: EtcdRecord): readonly Candidate[] => {
+    if (!wanted(record.name) && !wantsQueue(record)) return [];
+    const recognised = recognise(record, isLockName, conventions);
+    const isClaimed = recognised !== undefined;
+    if (!isLock(record, recognised, isLockName)) {
+      if (!query.all || query.conventions !== undefined) {
+        const signs = {
+          isLockName: isLockName(record.name),
+          isClaimed,
+        };
+        countOther(tally, record.name, signs, record.keys.length);
+        return [];
+      }
+      return singly(record, recognised);
+    }
+    const only = query.conventions;
+    const listed = only === undefined || only.includes(recognised.convention.id);
+    return listed ? [{ record, recognised }] : [];
+  };
+  return (records) => records.flatMap(choose);
+}
+
+/** A queue that nobody recognises is no queue: its keys are shown one by one. */
+function singly(record: EtcdRecord, recognised: Recognised | undefined): readonly Candidate[] {
+  if (recognised !== undefined) return [{ record, recognised, maybeData: true }];
+  return record.keys.map((key) => ({
+    record: { system: 'etcd', name: key.key, keys: [key] },
+    recognised: undefined,
+  }));
+}
+
+async function* described(
+  leases: LeaseMemory | undefined,
+  context: SnapshotContext,
+  candidates: readonly Candidate[],
+): AsyncGenerator<readonly LockSnapshot[]> {
+  for (let at = 0; at < candidates.length; at += batchSize) {
+    const batch = candidates.slice(at, at + batchSize);
+    const holders = batch.flatMap(({ record }) => holderOf(record)?.lease ?? []);
+    const states = (await leases?.read(holders)) ?? noStates;
+    yield batch.map(({ record, recognised, maybeData }) => {
+      const lock = toSnapshot(context, record, recognised, states);
+      return maybeData === true ? markMaybeData(lock) : lock;
+    });
+  }
+}

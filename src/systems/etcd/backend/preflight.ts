@@ -1,0 +1,50 @@
+/** Checks during planning that the account may write every key that a release changes. */
+import type { ITxnRequest } from 'etcd3';
+import { FencepostError } from '../../../domain/errors.ts';
+import { valueOf } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { Preflight, PreviewOptions } from '../../../domain/lock/release.ts';
+import { textToBytes, type Text } from '../../../domain/text.ts';
+import { readIdentity } from './identity.ts';
+import { previewRelease } from './preview.ts';
+import type { EtcdWorld } from './context.ts';
+
+export async function preflightRelease(
+  { link, conventions }: EtcdWorld,
+  seen: LockSnapshot,
+  how: PreviewOptions,
+  signal: AbortSignal,
+): Promise<Preflight> {
+  if (seen.identity === undefined) return { result: 'ok' };
+  const keys = [
+    readIdentity(seen.identity.record).key,
+    ...(how.fenceFloor === undefined ? [] : [how.fenceFloor]),
+    ...(valueOf(previewRelease(conventions, seen, how).alsoFalls) ?? []),
+  ];
+  for (const key of keys) {
+    try {
+      await link.read((api, options) => api.kv.txn(neverApplied(key), options), { signal });
+    } catch (error) {
+      if (!(error instanceof FencepostError) || error.code !== 'permission-denied') throw error;
+      return {
+        result: 'denied',
+        reason: `this account may not write ${key}`,
+        remedy: 'needs a role with readwrite permission on that key',
+      };
+    }
+  }
+  return { result: 'ok' };
+}
+
+/** etcd checks the permissions of both branches first. The two conditions exclude each other. */
+function neverApplied(name: Text): ITxnRequest {
+  const key = Buffer.from(textToBytes(name));
+  return {
+    compare: [
+      { key, target: 'Create', result: 'Equal', create_revision: '1' },
+      { key, target: 'Create', result: 'Equal', create_revision: '2' },
+    ],
+    success: [{ request_delete_range: { key } }],
+    failure: [],
+  };
+}

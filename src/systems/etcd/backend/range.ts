@@ -1,0 +1,109 @@
+/**
+ * Reads ranges of keys in pages, all at one revision. Pages are short, and shorter while their
+ * answers are large, so neither a hundred thousand keys nor large values fill the memory.
+ */
+import type { IKeyValue } from 'etcd3';
+import { FencepostError } from '../../../domain/errors.ts';
+import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { longestValue, rangeCall, type Answer, type RangeReply } from '../client/calls.ts';
+import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdKey } from '../../../locks/conventions/convention.ts';
+import { keyRange, type KeyRange } from './key-range.ts';
+import { RangeSteps, type StepAnswer } from './range-steps.ts';
+
+export interface RangePage extends Answer {
+  readonly keys: readonly EtcdKey[];
+}
+
+/** So that the first rows come at once. */
+const firstPage = 500;
+/** About 5 ms of the server. Pages of 2,000 take 8, for a quarter less in all, and save us nothing. */
+const longestPage = 1000;
+/** Sizes of an answer between which the page stays as it is. */
+const pageBytes = { small: 1_000_000, large: 4_000_000 } as const;
+
+export interface RangeHow {
+  readonly signal: AbortSignal;
+  /** Read the past; default: the present of the first page, for all pages. */
+  readonly revision?: bigint;
+  /** Upper bound of one page. */
+  readonly pageLimit?: number;
+}
+
+/**
+ * @throws {PermissionError} `permission-denied`
+ * @throws {TargetError} `compacted` when the revision went away between two pages
+ */
+export async function* readRange(
+  link: EtcdLink,
+  range: KeyRange,
+  how: RangeHow,
+): AsyncGenerator<RangePage> {
+  const most = Math.min(how.pageLimit ?? longestPage, longestPage);
+  const steps = new RangeSteps(range);
+  let isFirst = true;
+  let limit = Math.min(firstPage, most);
+  let revision = how.revision;
+  for (;;) {
+    const page = await readPage(link, steps.step(), revision, limit, how.signal);
+    if (page === 'too-big') {
+      limit = Math.max(1, Math.floor(limit / 8));
+      continue;
+    }
+    revision ??= page.answer.revision;
+    if (isFirst || page.keys.length > 0) yield { ...page.answer, keys: page.keys };
+    isFirst = false;
+    if (!steps.took(stepAnswer(page), limit)) return;
+    if (page.more) limit = nextLimit(limit, most, page);
+  }
+}
+
+async function readPage(
+  link: EtcdLink,
+  range: KeyRange,
+  revision: bigint | undefined,
+  limit: number,
+  signal: AbortSignal,
+): Promise<RangeReply | 'too-big'> {
+  try {
+    return await link.ask(rangeCall, { ...range, revision, limit }, { signal });
+  } catch (error) {
+    const tooBig = error instanceof FencepostError && error.code === 'reply-too-big';
+    if (tooBig && limit > 1) return 'too-big';
+    throw error;
+  }
+}
+
+function stepAnswer({ keys, more, count }: RangeReply): StepAnswer {
+  const [first, last] = [keys[0], keys.at(-1)].map((one) => one && textToBytes(one.key));
+  return { first, last, returned: keys.length, more, count };
+}
+
+function nextLimit(limit: number, most: number, { sizeBytes }: RangeReply): number {
+  if (sizeBytes < pageBytes.small) return Math.min(most, limit * 4);
+  return sizeBytes > pageBytes.large ? Math.max(1, Math.floor(limit / 4)) : limit;
+}
+
+/** Reads exactly one key, at the present. */
+export async function readKey(
+  link: EtcdLink,
+  key: Text,
+  signal: AbortSignal,
+): Promise<Answer & { readonly key: EtcdKey | undefined }> {
+  for await (const page of readRange(link, keyRange(key), { signal })) {
+    return { ...page, key: page.keys[0] };
+  }
+  throw new Error('a range answers with one page at least');
+}
+
+/** A key as a watch or a transaction tells it. */
+export function toKey(kv: IKeyValue): EtcdKey {
+  return {
+    key: bytesToText(kv.key),
+    value: bytesToText(kv.value.subarray(0, longestValue)),
+    createRevision: BigInt(kv.create_revision),
+    modRevision: BigInt(kv.mod_revision),
+    version: BigInt(kv.version),
+    lease: BigInt(kv.lease),
+  };
+}

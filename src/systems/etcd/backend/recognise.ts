@@ -1,0 +1,117 @@
+/** Which layout a record is in, and whether it counts as a lock. */
+import {
+  unrecognised,
+  type Confidence,
+  type ConventionId,
+  type Recognition,
+} from '../../../domain/lock/lock.ts';
+import type { EtcdConvention, EtcdRecord } from '../../../locks/conventions/convention.ts';
+import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { plainEtcd } from '../conventions/single-key.ts';
+import { namesRegistration, type LockNameTest } from '../../../locks/conventions/lock-names.ts';
+import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
+
+export type EtcdConventions = ConventionSet<EtcdConvention>;
+
+export interface Recognised {
+  readonly convention: EtcdConvention;
+  readonly confidence: Confidence;
+  readonly candidates: readonly ConventionId[];
+  readonly forced: boolean;
+}
+
+export const confidenceRank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
+
+/** The surest convention; undefined for what is nobody's lock. */
+export function recognise(
+  record: EtcdRecord,
+  isLockName: LockNameTest,
+  conventions: EtcdConventions,
+): Recognised | undefined {
+  const own = surest(record, isLockName, conventions.own);
+  return own === undefined
+    ? surest(record, isLockName, conventions.builtIn)
+    : { ...own, candidates: [] };
+}
+
+function surest(
+  record: EtcdRecord,
+  isLockName: LockNameTest,
+  conventions: readonly EtcdConvention[],
+): Recognised | undefined {
+  const matching: { convention: EtcdConvention; confidence: Confidence }[] = [];
+  for (const convention of conventions) {
+    const confidence =
+      convention === plainEtcd
+        ? plainConfidence(record, isLockName)
+        : confidenceOf(convention, record, isLockName);
+    if (confidence !== undefined) matching.push({ convention, confidence });
+  }
+  const [first] = matching;
+  if (first === undefined) return undefined;
+  if (matching.length === 1) return { ...first, candidates: [], forced: false };
+  const best = matching.reduce((sofar, one) =>
+    confidenceRank[one.confidence] > confidenceRank[sofar.confidence] ? one : sofar,
+  );
+  const { convention, confidence } = best;
+  // Any single key could be a home-made lock: that is no ambiguity worth telling.
+  const others = matching.filter((one) => one !== best && one.convention !== plainEtcd);
+  return {
+    convention,
+    confidence,
+    candidates: others.map((one) => one.convention.id),
+    forced: false,
+  };
+}
+
+function confidenceOf(
+  convention: EtcdConvention,
+  record: EtcdRecord,
+  isLockName: LockNameTest,
+): Confidence | undefined {
+  const confidence = convention.matches(record);
+  if (confidence === undefined || convention.resemblesRegistration !== true) return confidence;
+  return isNamedLock(record, isLockName) || !namesRegistration(record.name) ? confidence : 'low';
+}
+
+/** An ambiguous name needs a lease or a value that could identify a holder. */
+function isNamedLock({ name, keys }: EtcdRecord, isLockName: LockNameTest): boolean {
+  return isLockName(
+    name,
+    keys.some(({ lease, value }) => lease !== 0n || looksLikeOwner(value)),
+  );
+}
+
+/** A key on a lease under a lock's name is a lock; one without a lease, or a name, may be. */
+function plainConfidence(record: EtcdRecord, isLockName: LockNameTest): Confidence | undefined {
+  if (plainEtcd.matches(record) === undefined) return undefined;
+  const leased = record.keys[0]?.lease !== 0n;
+  if (isNamedLock(record, isLockName)) return leased ? 'medium' : 'low';
+  return leased ? 'low' : undefined;
+}
+
+/** Whether a listing shows the record without being asked for everything. */
+export function isLock(
+  record: EtcdRecord,
+  recognised: Recognised | undefined,
+  isLockName: LockNameTest,
+): recognised is Recognised {
+  return (
+    recognised !== undefined && (recognised.confidence !== 'low' || isNamedLock(record, isLockName))
+  );
+}
+
+/** How a recognition is shown. */
+export function toRecognition(recognised: Recognised | undefined): Recognition {
+  if (recognised === undefined) {
+    return {
+      convention: unrecognised,
+      title: 'no lock layout recognised',
+      confidence: 'low',
+      candidates: [],
+      forced: false,
+    };
+  }
+  const { convention, confidence, candidates, forced } = recognised;
+  return { convention: convention.id, title: convention.title, confidence, candidates, forced };
+}

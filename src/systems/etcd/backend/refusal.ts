@@ -1,0 +1,62 @@
+/** Says what an account may read when it was refused a range, so that "refused" is not "no locks". */
+import { FencepostError, PermissionError } from '../../../domain/errors.ts';
+import { bytesToText, type Text } from '../../../domain/text.ts';
+import type { EtcdLink } from '../client/connection.ts';
+import { prefixRange, type KeyRange } from './key-range.ts';
+import { permissionsOf, rangeOf, reads } from '../audit/read-application.ts';
+
+/**
+ * @param what the range that was asked for, e.g. `every key` or `keys that begin with /locks`
+ * @returns a PermissionError `range-refused` that names the readable ranges; other errors unchanged
+ */
+export async function explainRefusal(
+  link: EtcdLink,
+  error: unknown,
+  what: string,
+  signal: AbortSignal,
+): Promise<unknown> {
+  if (!(error instanceof FencepostError) || error.code !== 'permission-denied') return error;
+  const user = link.username ?? '';
+  const ranges = (await readableRanges(link, signal))?.map(toPattern);
+  const first = ranges?.[0];
+  return new PermissionError(
+    `the roles of user "${user}" may not read the whole range (${what}) on ${link.display}`,
+    {
+      code: 'range-refused',
+      hint:
+        first === undefined
+          ? 'give a prefix that they may read, e.g. fencepost ls "/locks/*"'
+          : `give a prefix that they may read: ${ranges?.join(', ') ?? ''}; e.g. fencepost ls "${first}"`,
+      cause: error,
+      definite: true,
+    },
+  );
+}
+
+/** What the user's roles may read; undefined when it may not ask that either. */
+export async function readableRanges(
+  link: EtcdLink,
+  signal: AbortSignal,
+): Promise<readonly KeyRange[] | undefined> {
+  const name = link.username ?? '';
+  try {
+    const { roles } = await link.read((api, options) => api.auth.userGet({ name }, options), {
+      signal,
+    });
+    const found = await Promise.all(roles.map((role) => permissionsOf(link, role, signal)));
+    return found.flat().filter(reads).map(rangeOf);
+  } catch (error) {
+    // The refusal itself is told in any case; this was only to help.
+    if (error instanceof PermissionError) return undefined;
+    throw error;
+  }
+}
+
+export function toPattern({ from: key, end }: KeyRange): string {
+  if (end === undefined) return bytesToText(key);
+  const prefix = prefixRange(key).end;
+  if (prefix !== undefined && Buffer.compare(end, prefix) === 0) return `${bytesToText(key)}*`;
+  if (end.length === 1 && end[0] === 0) return `from ${bytesToText(key)} on`;
+  const range: readonly [Text, Text] = [bytesToText(key), bytesToText(end)];
+  return `from ${range[0]} up to ${range[1]}`;
+}

@@ -1,0 +1,122 @@
+/**
+ * Reads the lease of one etcd grant for the lease sampler. etcd rounds TTLs down to whole seconds,
+ * and resets all of them after a restart or an election.
+ */
+import { mapKnown, valueOf } from '../../../domain/known.ts';
+import type { RenewalSample } from '../../../domain/lock/lease.ts';
+import { noSample } from '../../../domain/lock/liveness.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { leaseHex } from '../conventions/queue.ts';
+import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
+import {
+  changedHands,
+  gone,
+  sampleTtl,
+  type LeaseReading,
+  type LeaseSource,
+} from '../../../locks/lease-sampler.ts';
+import { findLock } from './find.ts';
+import { readIdentity, type StoredGrant } from './identity.ts';
+import { epochOf, readLease, type LeaseState } from './leases.ts';
+import { pause } from './pause.ts';
+import { readKey } from './range.ts';
+import { holderOf } from './snapshot.ts';
+import type { EtcdWorld } from './context.ts';
+
+/** A shorter window shows nothing at a resolution of one second. */
+const minWindowMs = 3000;
+const resolutionMs = 1000;
+
+export async function sampleLease(
+  world: EtcdWorld,
+  seen: LockSnapshot,
+  forMs: number | 'auto',
+  signal: AbortSignal,
+  onProgress?: (elapsedMs: number, totalMs: number) => void,
+): Promise<RenewalSample> {
+  if (seen.identity === undefined || seen.lease.kind !== 'ttl') {
+    return noSample(
+      'not-applicable',
+      seen.lease.kind === 'never' ? 'a key without a lease is never renewed' : 'nobody holds it',
+    );
+  }
+  const grant = readIdentity(seen.identity.record);
+  const { renewal } = world.conventions.byId(grant.convention);
+  const grantedMs = valueOf(seen.lease.grantedMs);
+  const source: LeaseSource = {
+    inspected: { maxTtlMs: seen.lease.ttlMs + resolutionMs, epoch: seen.lease.epoch },
+    toleranceMs: 50,
+    minWindowMs,
+    minIntervalMs: 250,
+    neededMs: (ttlMs) =>
+      mapKnown(
+        overdueAfterMs(renewal, seen.recognition, { ttlMs: ttlMs + resolutionMs, grantedMs }),
+        (ms) => Math.max(minWindowMs, ms),
+      ),
+    read: () => readGrant(world, grant, signal),
+    pause: (ms) => pause(ms, signal),
+  };
+  return sampleTtl(source, forMs, onProgress);
+}
+
+async function readGrant(
+  world: EtcdWorld,
+  grant: StoredGrant,
+  signal: AbortSignal,
+): Promise<LeaseReading> {
+  const sentMs = performance.now();
+  const lease = await readLease(world.link, grant.lease, { keys: false, signal });
+  const receivedMs = performance.now();
+  // A linearizable read after the TTL: its term reflects any election that has reset the TTL.
+  const { key, raftTerm } = await readKey(world.link, grant.key, signal);
+  // An election's holder may proclaim a new value: the same key on the same lease is still its own.
+  const same = key?.createRevision === grant.createRevision && key.lease === grant.lease;
+  if (!same) return ended(world, grant, sentMs, raftTerm, signal);
+  const end = endOf(lease);
+  const ttlMs = lease.kind === 'living' && end === undefined ? lease.ttlMs : undefined;
+  return {
+    observation: {
+      atMs: (sentMs + receivedMs) / 2,
+      ttlMs,
+      incarnation: `${grant.createRevision} ${leaseHex(grant.lease)}`,
+      epoch: epochOf(raftTerm),
+    },
+    earliestDeadlineMs: sentMs + (ttlMs ?? 0),
+    latestDeadlineMs: receivedMs + (ttlMs ?? 0) + resolutionMs,
+    end,
+  };
+}
+
+function endOf(lease: LeaseState): LeaseReading['end'] {
+  if (lease.kind === 'gone') return gone;
+  if (lease.kind === 'unknown') return { outcome: 'not-applicable', note: lease.reason };
+  return lease.ttlMs > lease.grantedMs
+    ? {
+        outcome: 'discarded',
+        note: 'the TTL exceeds the granted lease: a restart or an election has just reset it',
+      }
+    : undefined;
+}
+
+/** The key seen is gone or another's: the lock may have another holder. */
+async function ended(
+  world: EtcdWorld,
+  grant: StoredGrant,
+  atMs: number,
+  raftTerm: bigint,
+  signal: AbortSignal,
+): Promise<LeaseReading> {
+  const found = await findLock(world, { name: grant.name, convention: grant.convention }, signal);
+  const next = found === undefined ? undefined : holderOf(found.record);
+  return {
+    observation: {
+      atMs,
+      ttlMs: undefined,
+      incarnation: next && `${next.createRevision} ${leaseHex(next.lease)}`,
+      epoch: epochOf(found?.raftTerm ?? raftTerm),
+    },
+    earliestDeadlineMs: 0,
+    latestDeadlineMs: 0,
+    end: next === undefined ? gone : changedHands,
+  };
+}

@@ -1,0 +1,105 @@
+/** From a record, its layout and its leases to the snapshot that the rest of fencepost sees. */
+import type { Waiters } from '../../../domain/lock/holder.ts';
+import { unknown } from '../../../domain/known.ts';
+import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lock.ts';
+import type { Text } from '../../../domain/text.ts';
+import type { Decoded, EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
+import { firstInQueue, leaseHex } from '../conventions/queue.ts';
+import { toIdentity } from './identity.ts';
+import { toLease, type LeaseState } from './leases.ts';
+import { toRecognition, type Recognised } from './recognise.ts';
+
+export interface SnapshotContext {
+  readonly clusterId: string;
+  readonly server: ServerView;
+}
+
+/** The key that holds the lock. */
+export function holderOf(record: EtcdRecord): EtcdKey | undefined {
+  return firstInQueue(record.keys);
+}
+
+/** One lock, or with `recognised` undefined one record that is nobody's lock. */
+export function toSnapshot(
+  context: SnapshotContext,
+  record: EtcdRecord,
+  recognised: Recognised | undefined,
+  states: ReadonlyMap<bigint, LeaseState>,
+  extraNotes: readonly LockNote[] = [],
+): LockSnapshot {
+  const decoded = recognised?.convention.decode(record) ?? undecoded();
+  const holder = holderOf(record);
+  return {
+    ref:
+      recognised === undefined
+        ? { name: record.name }
+        : { name: record.name, convention: recognised.convention.id },
+    state: decoded.state,
+    recognition: toRecognition(recognised),
+    mode: decoded.mode,
+    holders: decoded.holders,
+    lease:
+      holder === undefined
+        ? { kind: 'unknown', reason: 'nobody holds it' }
+        : toLease(holder.lease, states, record),
+    waiters: withLeases(decoded.waiters, record, states),
+    fence: decoded.fence,
+    heldForMs: decoded.heldForMs,
+    helpers: decoded.helpers,
+    notes: [...decoded.notes, ...endedNotes(holder, states), ...extraNotes],
+    identity:
+      recognised === undefined || holder === undefined
+        ? undefined
+        : toIdentity(context.clusterId, recognised.convention.id, record, holder),
+    server: context.server,
+  };
+}
+
+function withLeases(
+  waiters: Waiters,
+  record: EtcdRecord,
+  states: ReadonlyMap<bigint, LeaseState>,
+): Waiters {
+  if (waiters.kind !== 'exact' || waiters.list.length === 0) return waiters;
+  const leases = new Map<Text | undefined, bigint>();
+  for (const { key, lease } of record.keys) leases.set(key, lease);
+  const list = waiters.list.map((waiter) => {
+    const lease = leases.get(waiter.record);
+    return lease === undefined ? waiter : { ...waiter, lease: toLease(lease, states, record) };
+  });
+  return { kind: 'exact', list };
+}
+
+const noNotes: readonly LockNote[] = [];
+
+/** The key outlives its lease for a moment: the leader takes it away with the lease. */
+function endedNotes(
+  holder: EtcdKey | undefined,
+  states: ReadonlyMap<bigint, LeaseState>,
+): readonly LockNote[] {
+  if (holder === undefined || states.get(holder.lease)?.kind !== 'gone') return noNotes;
+  return [
+    {
+      code: 'lease-ended',
+      severity: 'info',
+      text: `lease ${leaseHex(holder.lease)} has ended: its keys are going`,
+    },
+  ];
+}
+
+function undecoded(): Decoded {
+  return {
+    state: 'unknown',
+    mode: 'exclusive',
+    holders: unknown(
+      'a key in no known lock layout',
+      'name its layout with --convention if it is a lock',
+    ),
+    waiters: { kind: 'unknown', reason: 'not recognised as a lock' },
+    fence: { kind: 'unknown', reason: 'not recognised as a lock' },
+    heldForMs: unknown('not recognised as a lock'),
+    helpers: [],
+    notes: [],
+    weakOwner: false,
+  };
+}

@@ -1,0 +1,48 @@
+/** A single Redis server in an application test, as the lock service or as a dependency. */
+import { serviceTimeoutMs, startGatedProxy, type LockService } from '../../../chaos/app/services.ts';
+import { TargetError } from '../../../domain/errors.ts';
+import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
+import { serverLink } from '../client/redis-link.ts';
+import { tlsOptions } from '../../../platform/tls-options.ts';
+import { RedisLockStore, type SendCommand } from './lock-store.ts';
+import { RedisCodec } from '../wire.ts';
+
+export async function openRedis(target: Target): Promise<LockService> {
+  const [endpoint] = target.endpoints;
+  const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
+  const link = serverLink(
+    { target, requestTimeoutMs: serviceTimeoutMs, clientName: 'fencepost-test' },
+    endpoint,
+  );
+  const failure = await link.open();
+  if (failure !== undefined) throw failure;
+  const send: SendCommand = async (...command) => {
+    const reply = await link.send(...command);
+    if (reply.outcome === 'ok') return reply.value;
+    throw new TargetError(
+      `${command[0]} failed on ${displayTarget(target)}: ${reply.detail ?? reply.code}`,
+      {
+        code: 'observation-failed',
+      },
+    );
+  };
+  return {
+    endpoint,
+    url(proxy) {
+      const scheme = proxy === undefined && tls !== undefined ? 'rediss' : 'redis';
+      const url = new URL(`${scheme}://${displayEndpoint(proxy ?? endpoint)}`);
+      url.username = encodeURIComponent(target.username ?? '');
+      url.password = encodeURIComponent(target.password?.reveal() ?? '');
+      return target.path === '' ? url.href : `${url.href}/${target.path}`;
+    },
+    openProxy: (gate) => startGatedProxy(endpoint, tls, () => new RedisCodec(), gate),
+    store: new RedisLockStore(send, Number(target.path)),
+    async erase() {
+      await send('FLUSHALL');
+    },
+    close() {
+      link.close();
+      return Promise.resolve();
+    },
+  };
+}

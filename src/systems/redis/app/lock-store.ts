@@ -1,0 +1,104 @@
+/** Reads any Redis key as a lock: a string has one entry, and a collection has one per member. */
+import type { LockEntry, LockStore } from '../../../chaos/app/services.ts';
+import { isWholeName } from '../../../domain/glob.ts';
+import { textToBytes } from '../../../domain/text.ts';
+import { items, type Command, type RedisValue } from '../client/redis-link.ts';
+import { maxTokenBytes } from '../wire.ts';
+
+export type SendCommand = (...command: Command) => Promise<RedisValue>;
+
+/** Sets `kind` and `members` for KEYS[1] in database ARGV[1]. Reads one page of a collection. */
+const readMembers = `
+if ARGV[1] ~= '' then redis.call('SELECT', ARGV[1]) end
+local key = KEYS[1]
+local kind = redis.call('TYPE', key).ok
+local members = {}
+if kind == 'string' then members = { redis.call('GETRANGE', key, 0, ${maxTokenBytes - 1}) }
+elseif kind == 'zset' then members = redis.call('ZRANGE', key, 0, 63)
+elseif kind == 'list' then members = redis.call('LRANGE', key, 0, 63)
+elseif kind == 'set' and redis.call('SCARD', key) <= 64 then members = redis.call('SMEMBERS', key)
+elseif kind == 'hash' and redis.call('HLEN', key) <= 64 then members = redis.call('HKEYS', key)
+elseif kind ~= 'none' then members = { kind } end`;
+
+/** PEXPIRETIME requires Redis 7. */
+const readScript = `${readMembers}
+local deadline = redis.pcall('PEXPIRETIME', key)
+return { kind, redis.call('PTTL', key), type(deadline) == 'number' and deadline or -1, members }`;
+
+/** Expires the key if it has no members other than ARGV[2..]. */
+const expireScript = `${readMembers}
+local expected = {}
+for index = 2, #ARGV do expected[ARGV[index]] = true end
+for _, member in ipairs(members) do if not expected[member] then return 0 end end
+return redis.call('PEXPIRE', key, 1)`;
+
+const maxScanPages = 200;
+const dayMs = 86_400_000;
+
+export class RedisLockStore implements LockStore {
+  readonly #send: SendCommand;
+  readonly #database: number;
+  /** Values that were seen to contain a time in the future, with that time. */
+  readonly #clientDeadlinesMs = new Map<string, number>();
+
+  constructor(send: SendCommand, database: number) {
+    this.#send = send;
+    this.#database = database;
+  }
+
+  nameOf(record: string): string {
+    return record.slice(record.indexOf(':') + 1);
+  }
+
+  async find(pattern: string): Promise<readonly string[]> {
+    if (isWholeName(pattern)) return [`${this.#database}:${pattern}`];
+    const keys: RedisValue[] = [];
+    for (let page = 0, cursor = '0'; page < maxScanPages; page += 1) {
+      const [next, found] = items(
+        await this.#send('SCAN', cursor, 'MATCH', pattern, 'COUNT', 1000),
+      );
+      keys.push(...items(found));
+      cursor = String(next);
+      if (cursor === '0' || keys.length >= 1000) break;
+    }
+    return keys.map((key) => `${this.#database}:${String(key)}`);
+  }
+
+  async read(record: string): Promise<readonly LockEntry[]> {
+    const [kind, ttl, deadline, members] = items(await this.#run(readScript, record, []));
+    const ttlMs = Number(ttl);
+    const expiresAtMs = Number(deadline) > 0 ? Number(deadline) : undefined;
+    return items(members).flatMap((member, index): readonly LockEntry[] => {
+      const entry = { id: String(member), waiting: kind === 'list' && index > 0 };
+      if (ttlMs >= 0) return [{ ...entry, expiry: 'server', ttlMs, expiresAtMs }];
+      const deadlineMs = this.#clientDeadlineMs(entry.id);
+      if (deadlineMs === undefined) return [{ ...entry, expiry: 'never' }];
+      const leftMs = deadlineMs - Date.now();
+      return leftMs < 0 ? [] : [{ ...entry, expiry: 'client', ttlMs: leftMs }];
+    });
+  }
+
+  async end(record: string, entries: readonly LockEntry[]): Promise<void> {
+    await this.#run(
+      expireScript,
+      record,
+      entries.map(({ id }) => textToBytes(id)),
+    );
+  }
+
+  #run(script: string, record: string, args: readonly Uint8Array[]): Promise<RedisValue> {
+    const database = Number.parseInt(record, 10);
+    const select = database === this.#database ? '' : database;
+    return this.#send('EVAL', script, 1, textToBytes(this.nameOf(record)), select, ...args);
+  }
+
+  /** The SETNX and GETSET recipe sets no TTL. It stores the deadline, in seconds or milliseconds. */
+  #clientDeadlineMs(value: string): number | undefined {
+    const [digits = ''] = /(?<!\w)(?:\d{13}|\d{10})(?!\w)/.exec(value) ?? [];
+    const unitMs = digits.length === 10 ? 1000 : 1;
+    const leftMs = Number(digits) * unitMs - Date.now();
+    if (leftMs > 0 && leftMs < dayMs)
+      this.#clientDeadlinesMs.set(value, (Number(digits) + 1) * unitMs);
+    return this.#clientDeadlinesMs.get(value);
+  }
+}

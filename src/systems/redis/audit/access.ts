@@ -1,0 +1,64 @@
+/** Checks of who can reach and release locks. */
+import { valueOf } from '../../../domain/known.ts';
+import type { RedisCheck } from '../../../audit/check.ts';
+import { judgeBy, reading, type Reading } from '../../../audit/readings.ts';
+import { setting } from './readings.ts';
+
+/** Addresses at which only this machine reaches the server. */
+const loopback = /^-?(?:127(?:\.\d+){3}|::1|localhost)$/;
+
+export const openAccess: RedisCheck = {
+  id: 'R16',
+  title: 'open access',
+  severity: 'high',
+  reads: ['ACL GETUSER default', 'CONFIG GET bind, protected-mode', 'this connection'],
+  why: 'who reaches the port, or reads its traffic, can delete any lock',
+  fix: 'a password (ACL SETUSER default …), accounts of their own for applications, and TLS',
+  judge: (facts) => {
+    const { openToAll, encrypted } = facts.server;
+    const users = reading('ACL GETUSER default', openToAll, (open) => (open ? 'nopass' : 'closed'));
+    const bind = setting(facts, 'bind');
+    const local = valueOf(bind.answer)
+      ?.split(' ')
+      .every((address) => loopback.test(address));
+    const wanted = 'a password, and TLS unless bound to loopback';
+    const faults = [
+      ...(valueOf(openToAll) === true ? [withoutPassword(facts, users, local === false)] : []),
+      ...(!encrypted && local === false ? [inClear(bind)] : []),
+    ];
+    if (faults.length > 0) {
+      const found = faults.map(({ words }) => words).join('; ');
+      return judgeBy(
+        faults.flatMap(({ seen }) => seen),
+        () => ({ ok: false, found, wanted }),
+      );
+    }
+    return judgeBy(encrypted ? [users] : [users, bind], () => ({
+      ok: true,
+      found: `the default user is closed, ${encrypted ? 'TLS' : 'loopback only'}`,
+      wanted,
+    }));
+  },
+};
+
+interface Fault {
+  readonly words: string;
+  readonly seen: readonly Reading[];
+}
+
+/** Protected mode turns strangers away that have no password either. */
+function withoutPassword(
+  facts: Parameters<typeof setting>[0],
+  users: Reading,
+  reachable: boolean,
+): Fault {
+  const guard = setting(facts, 'protected-mode');
+  const words = 'the default user needs no password';
+  return reachable && valueOf(guard.answer) === 'yes'
+    ? { words: `${words} from this machine (protected-mode)`, seen: [users, guard] }
+    : { words, seen: [users] };
+}
+
+function inClear(bind: Reading): Fault {
+  return { words: `clear text, bound to "${valueOf(bind.answer) ?? ''}"`, seen: [bind] };
+}

@@ -1,0 +1,72 @@
+/** Check of the counters that give out fencing tokens: a number that falls back fences nobody. */
+import type { Weights } from '../../../domain/audit/audit-report.ts';
+import { valueOf } from '../../../domain/known.ts';
+import type { RedisCheck } from '../../../audit/check.ts';
+import { nothingSeen } from '../../../audit/locks.ts';
+import { either, judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import { info, setting } from './readings.ts';
+
+/** A fence counter shows that its locks rely on fencing, so a hazard fails without a profile. */
+const weights: Weights = { efficiency: 'low', undeclared: 'high' };
+
+export const lastingFences: RedisCheck = {
+  id: 'R18',
+  title: 'fences that never fall',
+  severity: 'high',
+  reads: [
+    'PTTL of at most 100 counters',
+    'CONFIG GET maxmemory, maxmemory-policy, appendonly, appendfsync',
+    'INFO connected_slaves',
+  ],
+  why: 'a counter that expires, is evicted or falls back with a restart or failover gives out old numbers again',
+  fix: 'no TTL on counters, noeviction, appendfsync always; over a failover only a counter in the resource’s own database lasts',
+  weights,
+  judge: (facts) => {
+    const { fenceKeys } = facts.server;
+    if (fenceKeys.kind === 'known' && fenceKeys.value.length === 0) {
+      return nothingSeen(facts.locks, notApplicable('no lock has a counter beside it: see R17'));
+    }
+    const keys = reading('PTTL', fenceKeys, (all) => {
+      const [first, ...more] = all.filter(({ ttlMs }) => ttlMs !== undefined);
+      if (first === undefined) return 'no TTL';
+      return `${first.key}${more.length === 0 ? '' : ` and ${more.length} more`} with a TTL`;
+    });
+    const readings = [
+      keys,
+      either(setting(facts, 'maxmemory-policy'), info(facts, 'maxmemory_policy')),
+      either(setting(facts, 'maxmemory'), info(facts, 'maxmemory')),
+      either(setting(facts, 'appendonly'), info(facts, 'aof_enabled')),
+      setting(facts, 'appendfsync'),
+      info(facts, 'connected_slaves'),
+    ];
+    const wanted = 'counters that last';
+    const hazards = hazardsOf(readings.map(({ answer }) => valueOf(answer)));
+    if (hazards.length === 0) {
+      return judgeBy(readings, () => ({
+        ok: true,
+        found: 'without a TTL, not evicted, on disk at once',
+        wanted,
+      }));
+    }
+    // One definite hazard fails the check, even if other settings could not be read.
+    const available = readings.filter(({ answer }) => answer.kind !== 'unknown');
+    return judgeBy(available, () => ({ ok: false, found: hazards.join('; '), wanted }));
+  },
+};
+
+/** An unread value is undefined and shows no hazard. Without a known counter there is none at all. */
+function hazardsOf(values: readonly (string | undefined)[]): readonly string[] {
+  const [ttl, policy = '', memory = '0', aof = '', fsync = 'always', replicas = '0'] = values;
+  if (ttl === undefined) return [];
+  return [
+    ttl === 'no TTL' ? '' : ttl,
+    memory !== '0' && policy.startsWith('allkeys') ? `may be evicted (${policy})` : '',
+    restartFault(aof, fsync),
+    replicas === '0' ? '' : 'may fall back by a failover (replicas follow later)',
+  ].filter((hazard) => hazard !== '');
+}
+
+function restartFault(appendOnly: string, fsync: string): string {
+  if (['no', '0'].includes(appendOnly)) return 'lost by a restart (no append-only file)';
+  return fsync === 'always' ? '' : `may fall back by a restart (appendfsync ${fsync})`;
+}

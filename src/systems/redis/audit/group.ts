@@ -1,0 +1,85 @@
+/** Judges a check of one Redis server on each of several, and joins what it says of them. */
+import type { Judgement } from '../../../domain/audit/audit-report.ts';
+import type { RedisFacts } from './facts.ts';
+import type { RedisGroupFacts } from './group-facts.ts';
+import type { AuditFacts, Check, Limits } from '../../../audit/check.ts';
+
+interface OnNode {
+  readonly endpoint: string;
+  readonly judgement: Judgement;
+}
+
+/** One failing server fails it; one of which nothing is known leaves it unknown. */
+export function judgeEveryNode(
+  check: Pick<Check<RedisFacts>, 'judge'>,
+  { server: { nodes }, locks }: AuditFacts<RedisGroupFacts>,
+  limits: Limits,
+): Judgement {
+  const judged = nodes.map(({ endpoint, facts }): OnNode => {
+    const judgement: Judgement =
+      facts.kind === 'unknown'
+        ? {
+            state: 'unknown',
+            reason: facts.reason,
+            remedy: facts.remedy ?? 'is it up?',
+            evidence: [],
+          }
+        : check.judge({ server: facts.value, locks }, limits);
+    return { endpoint, judgement };
+  });
+  const [first] = judged;
+  const same = new Set(judged.map(({ judgement }) => JSON.stringify(judgement))).size === 1;
+  if (first !== undefined && same) return first.judgement;
+  for (const state of ['fail', 'unknown', 'pass'] as const) {
+    const those = judged.filter(({ judgement }) => judgement.state === state);
+    if (those.length > 0) return joined(those);
+  }
+  return joined(judged);
+}
+
+/** All of one state. Of what is sound, the words of one server are enough. */
+function joined(nodes: readonly OnNode[]): Judgement {
+  const evidence = nodes.flatMap(({ endpoint, judgement }) =>
+    judgement.evidence.map(({ command, value }) => ({ command: `${endpoint} ${command}`, value })),
+  );
+  const [first] = nodes;
+  if (first === undefined)
+    return { state: 'unknown', reason: 'no server was asked', remedy: 'name one', evidence };
+  const { judgement } = first;
+  const words = (of: (one: Judgement) => string): string => byServers(nodes, of);
+  switch (judgement.state) {
+    case 'pass': {
+      const more =
+        nodes.length > 1 ? ` (${first.endpoint}; ${nodes.length - 1} more are sound too)` : '';
+      return { ...judgement, found: `${judgement.found}${more}`, evidence };
+    }
+    case 'fail':
+      return { ...judgement, found: words((one) => ('found' in one ? one.found : '')), evidence };
+    case 'unknown':
+      return {
+        ...judgement,
+        reason: words((one) => ('reason' in one ? one.reason : '')),
+        evidence,
+      };
+    case 'not-applicable':
+      return {
+        ...judgement,
+        reason: words((one) => ('reason' in one ? one.reason : '')),
+        evidence,
+      };
+  }
+}
+
+/** `10.0.0.1:6379 and 2 more: appendfsync no; 10.0.0.4:6379: no append-only file`. */
+function byServers(nodes: readonly OnNode[], of: (one: Judgement) => string): string {
+  const servers = new Map<string, string[]>();
+  for (const { endpoint, judgement } of nodes) {
+    const words = of(judgement);
+    servers.set(words, [...(servers.get(words) ?? []), endpoint]);
+  }
+  return [...servers]
+    .map(([words, [first = '', ...more]]) =>
+      more.length === 0 ? `${first}: ${words}` : `${first} and ${more.length} more: ${words}`,
+    )
+    .join('; ');
+}

@@ -1,0 +1,22 @@
+/** Replies as facts: what was refused, or is not offered, is unknown, with what would answer it. */
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import { isRefusal, isUnknownCommand } from '../client/errors.ts';
+
+/** The parsed reply; a refusal, or a command that this server does not offer, is unknown. */
+export function answered<T>(
+  reply: unknown,
+  command: string,
+  permission: string,
+  parse: (reply: unknown, what: string) => T,
+): Known<T> {
+  if (!(reply instanceof Error)) return known(parse(reply, command));
+  if (isRefusal(reply)) {
+    return unknown(`${command} was refused (NOPERM)`, `needs ${permission}`);
+  }
+  const ask = `ask whoever runs this server for the answer to ${command}`;
+  if (isUnknownCommand(reply)) return unknown(`${command} is not offered by this server`, ask);
+  if ('code' in reply && reply.code === 'server-error') {
+    return unknown(`${command}: ${reply.message}`, ask);
+  }
+  throw reply;
+}

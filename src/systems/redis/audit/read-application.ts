@@ -1,0 +1,158 @@
+/** What an application's account may do with its locks, asked of the server's own ACL: nothing is run. */
+import type { ApplicationRights, DeniedStep } from '../../../domain/audit/application-rights.ts';
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import type { Backend } from '../../../locks/backend.ts';
+import { answered } from './read-answer.ts';
+import { dangerousFor } from './read-rights.ts';
+import type { Command, RedisConnection } from '../client/connection.ts';
+import { storedKey } from '../backend/release/identity.ts';
+import { asText } from '../client/replies.ts';
+
+const mostLocks = 20;
+
+type Step = DeniedStep['step'];
+type StepCommand = readonly [step: Step, command: Command];
+
+/** The account that is asked about, and the locks that it is tried on. */
+interface Application {
+  readonly user: Text;
+  readonly locks: readonly LockSnapshot[];
+}
+
+/** What an audit reads of a server beside its settings. */
+export interface Sampled {
+  /** Those on this server. */
+  readonly locks: readonly LockSnapshot[];
+  readonly signal: AbortSignal;
+  /** With locks of every server: each has rules of its own for all of them. */
+  readonly application?: Application;
+}
+
+export type AuditArguments = Parameters<NonNullable<Backend['auditFacts']>>;
+
+/** Nothing where no account was named. */
+export function applicationOf(
+  user: Text | undefined,
+  locks: readonly LockSnapshot[],
+): Pick<Sampled, 'application'> {
+  return user === undefined ? {} : { application: { user, locks } };
+}
+
+/** A lock with the commands that its library sends. */
+interface Trial {
+  readonly name: Text;
+  readonly steps: readonly StepCommand[];
+}
+
+/**
+ * Which of the locks are its own, by the first command on the lock itself, and what it may do with the
+ * first of those. Locks of other applications are tried no further.
+ */
+export async function readApplication(
+  connection: RedisConnection,
+  { user, locks }: Application,
+  signal: AbortSignal,
+): Promise<Known<ApplicationRights>> {
+  const ask = { connection, user, signal };
+  const all = locks.flatMap((lock): readonly Trial[] => {
+    const key = lock.identity === undefined ? undefined : storedKey(lock.identity.record);
+    return key === undefined ? [] : [{ name: lock.ref.name, steps: stepsOf(key, lock) }];
+  });
+  const first = all.map(({ name, steps }) => ({ name, steps: steps.slice(0, 1) }));
+  const refused = await deniedSteps(ask, first);
+  if (refused.kind === 'unknown') return refused;
+  const others = new Set(refused.value.map(({ lock }) => lock));
+  const own = all.filter(({ name }) => !others.has(name));
+  const tried = (own.length > 0 ? own : all).slice(0, mostLocks);
+  const denied = await deniedSteps(ask, tried);
+  if (denied.kind === 'unknown') return denied;
+  const dangerous = await dangerousFor(connection, user, signal);
+  if (dangerous.kind === 'unknown') return dangerous;
+  const harm = dangerous.value.length === 0 ? [] : [`${user} may ${dangerous.value.join(', ')}`];
+  return known({ user, locks: tried.length, denied: denied.value, harm });
+}
+
+interface Ask {
+  readonly connection: RedisConnection;
+  readonly user: Text;
+  readonly signal: AbortSignal;
+}
+
+const trialsAtOnce = 100;
+
+async function deniedSteps(
+  { connection, user, signal }: Ask,
+  trials: readonly Trial[],
+): Promise<Known<readonly DeniedStep[]>> {
+  const denied: DeniedStep[] = [];
+  for (let at = 0; at < trials.length; at += trialsAtOnce) {
+    const tried = trials
+      .slice(at, at + trialsAtOnce)
+      .flatMap(({ name, steps }) => steps.map((step) => ({ name, step })));
+    const replies = await connection.sendAll(
+      tried.map(({ step: [, command] }) => dryRun(user, command)),
+      { signal },
+    );
+    for (const [index, reply] of replies.entries()) {
+      const one = tried[index];
+      if (reply instanceof Error && reply.message.includes(' not found')) {
+        return unknown(`there is no user ${user}`, '`ACL USERS` names them');
+      }
+      const word = answered(reply, `ACL DRYRUN ${user}`, '+acl|dryrun', asText);
+      if (word.kind === 'unknown') return word;
+      if (word.value === 'OK' || one === undefined) continue;
+      const [step, command] = one.step;
+      denied.push({ lock: one.name, step, command: wordsOf(command), why: word.value });
+    }
+  }
+  return known(denied);
+}
+
+function dryRun(user: Text, command: Command): Command {
+  return ['ACL', 'DRYRUN', Buffer.from(textToBytes(user)), ...command];
+}
+
+function wordsOf([name, ...rest]: Command): Text {
+  const [key] = rest.filter((argument) => Buffer.isBuffer(argument));
+  return stringToText(key === undefined ? name : `${name} ${bytesToText(key)}`);
+}
+
+/** Of what belongs to a lock, so many keys are tried. */
+const mostHelpers = 5;
+
+/** The commands of the library, by its layout: hashes are Redisson's, the rest is SET and a script. */
+function stepsOf(key: Buffer, { recognition, helpers }: LockSnapshot): readonly StepCommand[] {
+  const beside = helpers
+    .slice(0, mostHelpers)
+    .map((name): StepCommand => ['take', ['EVAL', 'return 0', 1, Buffer.from(textToBytes(name))]]);
+  return [
+    ...(recognition.convention.startsWith('redisson') ? redissonSteps(key) : plainSteps(key)),
+    ...beside,
+  ];
+}
+
+function plainSteps(key: Buffer): readonly StepCommand[] {
+  return [
+    ['take', ['SET', key, 'token', 'NX', 'PX', 1000]],
+    ['renew', ['PEXPIRE', key, 1000]],
+    ['release', ['EVAL', 'return 0', 1, key]],
+    ['release', ['DEL', key]],
+  ];
+}
+
+function redissonSteps(key: Buffer): readonly StepCommand[] {
+  // A name with a brace gets none of Redisson's.
+  const braced = key.includes('{') ? key : Buffer.concat([Buffer.from('{'), key, Buffer.from('}')]);
+  const beside = (prefix: string, suffix = ''): Buffer =>
+    Buffer.concat([Buffer.from(prefix), braced, Buffer.from(suffix)]);
+  return [
+    ['take', ['HINCRBY', key, 'owner', 1]],
+    ['take', ['EVAL', 'return 0', 1, key]],
+    ['renew', ['PEXPIRE', key, 1000]],
+    ['release', ['SET', beside('redisson_unlock_latch:', ':request'), 1, 'PX', 1000]],
+    ['release', ['PUBLISH', beside('redisson_lock__channel:'), '0']],
+    ['release', ['DEL', key]],
+  ];
+}

@@ -1,0 +1,98 @@
+/** Clock and short leases of a Redis server, which take a little while to be seen. */
+import { known, valueOf, type Known } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { RedisClock, ShortLock } from './facts.ts';
+import { answered } from './read-answer.ts';
+import type { RedisConnection } from '../client/connection.ts';
+import { storedKey } from '../backend/release/identity.ts';
+import { parseTime } from '../backend/page.ts';
+import { pause } from '../backend/pause.ts';
+import { asNumber } from '../client/replies.ts';
+
+const [clockSamples, clockPauseMs] = [20, 20];
+
+interface TimeSample {
+  readonly offsetMs: number;
+  /** Against the monotonic clock: its changes are the server clock's steps. */
+  readonly driftMs: number;
+  readonly roundTripMs: number;
+}
+
+/** Asks for the time over and over; refused, it is unknown. */
+export async function readClock(
+  connection: RedisConnection,
+  signal: AbortSignal,
+): Promise<Known<RedisClock>> {
+  const samples: TimeSample[] = [];
+  // Connecting is no round trip.
+  await connection.session(signal);
+  const start = performance.now();
+  for (let count = 0; count < clockSamples; count += 1) {
+    const [before, wallBefore] = [performance.now(), Date.now()];
+    const [reply] = await connection.sendAll([['TIME']], { signal });
+    const roundTripMs = performance.now() - before;
+    const time = answered(reply, 'TIME', '+time', (answer) => valueOf(parseTime(answer)) ?? NaN);
+    if (time.kind === 'unknown') return time;
+    const serverMs = time.value;
+    samples.push({
+      offsetMs: serverMs - (wallBefore + roundTripMs / 2),
+      driftMs: serverMs - (before + roundTripMs / 2),
+      roundTripMs,
+    });
+    await pause(clockPauseMs, signal);
+  }
+  return known(summary(samples, performance.now() - start));
+}
+
+function summary(samples: readonly TimeSample[], windowMs: number): RedisClock {
+  const byTrip = [...samples].sort((a, b) => a.roundTripMs - b.roundTripMs);
+  // A slow round trip says little of the clock: half of the samples, the quickest, are compared.
+  const quick = byTrip.slice(0, Math.ceil(byTrip.length / 2));
+  const drifts = quick.map(({ driftMs }) => driftMs);
+  return {
+    samples: samples.length,
+    windowMs: Math.round(windowMs),
+    roundTripMs: byTrip.at(-1)?.roundTripMs ?? 0,
+    offsetMs: Math.round(byTrip[0]?.offsetMs ?? 0),
+    stepMs: Math.round(Math.max(...drifts) - Math.min(...drifts)),
+  };
+}
+
+/** Below this a lock has little time left, whatever the network. */
+const shortMs = 1000;
+const [mostWatched, looks, lookPauseMs] = [20, 15, 100];
+
+/** Watches locks of this server that are about to end: one whose time goes up again has a short lease. */
+export async function watchShortLocks(
+  connection: RedisConnection,
+  locks: readonly LockSnapshot[],
+  clock: Known<RedisClock>,
+  signal: AbortSignal,
+): Promise<Known<readonly ShortLock[]>> {
+  const limitMs = Math.max(shortMs, 10 * (valueOf(clock)?.roundTripMs ?? 0));
+  const watched = locks
+    .filter(({ lease }) => lease.kind === 'ttl' && lease.ttlMs < limitMs)
+    .slice(0, mostWatched)
+    .flatMap(({ ref, identity }) => {
+      const key = identity === undefined ? undefined : storedKey(identity.record);
+      return key === undefined ? [] : [{ name: ref.name, key }];
+    });
+  const seen = watched.map(({ name }) => ({ name, mostMs: 0, lastMs: Infinity, renewed: false }));
+  for (let look = 0; look < looks && watched.length > 0; look += 1) {
+    const replies = await connection.sendAll(
+      watched.map(({ key }) => ['PTTL', key] as const),
+      { signal },
+    );
+    for (const [index, reply] of replies.entries()) {
+      const ttl = answered(reply, 'PTTL', '+pttl', asNumber);
+      if (ttl.kind === 'unknown') return ttl;
+      const one = seen[index];
+      if (one === undefined) continue;
+      if (ttl.value > one.lastMs) one.renewed = true;
+      one.lastMs = ttl.value < 0 ? 0 : ttl.value;
+      one.mostMs = Math.max(one.mostMs, one.lastMs);
+    }
+    await pause(lookPauseMs, signal);
+  }
+  return known(seen.map(({ name, mostMs, renewed }) => ({ name, mostMs, renewed })));
+}

@@ -1,0 +1,164 @@
+/** Reads what an audit judges of servers that belong together: each of them, and how they hang together. */
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import type {
+  ClusterFacts,
+  ClusterLine,
+  ClusterNodeFacts,
+  RedisNode,
+  RedlockFacts,
+  SentinelFacts,
+  SentinelWord,
+} from './group-facts.ts';
+import { FencepostError } from '../../../domain/errors.ts';
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { answered } from './read-answer.ts';
+import type { Sampled } from './read-application.ts';
+import { infoFields, readAuditFacts } from './read-facts.ts';
+import type { Command, RedisConnection } from '../client/connection.ts';
+import { isRefusal, tolerated } from '../client/errors.ts';
+import { asArray, asBuffer } from '../client/replies.ts';
+import type { Sentinels } from '../client/sentinel.ts';
+
+/** One server of several: that it does not answer is a fact of its own. */
+async function readNode(
+  connection: RedisConnection,
+  encrypted: boolean,
+  sampled: Sampled,
+): Promise<RedisNode> {
+  const { endpoint } = connection;
+  try {
+    const locks = sampled.locks.filter(({ server }) => server.endpoint === endpoint);
+    const facts = await readAuditFacts(connection, encrypted, { ...sampled, locks });
+    return { endpoint: connection.endpoint, facts: known(facts) };
+  } catch (error) {
+    const { message, hint } = tolerated(error);
+    return { endpoint, facts: unknown(message, hint) };
+  }
+}
+
+/** @throws {TargetError} no sentinel can be asked */
+export async function readSentinelFacts(
+  sentinels: Sentinels,
+  primary: RedisConnection,
+  encrypted: boolean,
+  sampled: Sampled,
+): Promise<SentinelFacts> {
+  const { signal } = sampled;
+  const at = new Date().toISOString();
+  await primary.session(signal);
+  const node = await readNode(primary, encrypted, sampled);
+  const asked: Command[] = [
+    ['SENTINEL', 'MASTER', sentinels.name],
+    ['SENTINEL', 'CKQUORUM', sentinels.name],
+  ];
+  const told = await sentinels.each(asked, signal);
+  return {
+    kind: 'redis-sentinel',
+    server: primary.endpoint,
+    at,
+    nodes: [node],
+    sentinels: told.map(({ sentinel, replies }) => ({
+      sentinel,
+      word:
+        replies instanceof FencepostError
+          ? unknown(replies.message, replies.remedy)
+          : wordOf(replies),
+    })),
+  };
+}
+
+function wordOf([primary, quorum]: readonly unknown[]): Known<SentinelWord> {
+  return answered(primary, 'SENTINEL MASTER', '+sentinel|master', (reply, what) => {
+    const flat = asArray(reply, what).map((one) => asBuffer(one, what).toString());
+    const field = (name: string): string => flat[flat.indexOf(name) + 1] ?? '';
+    return {
+      primary: stringToText(`${field('ip')}:${field('port')}`),
+      quorum: Number(field('quorum')),
+      others: Number(field('num-other-sentinels')),
+      downAfterMs: Number(field('down-after-milliseconds')),
+      ckquorum: quorumWord(quorum),
+    };
+  });
+}
+
+/** An error is the answer, too: that there is no quorum. A refusal is none. */
+function quorumWord(reply: unknown): Known<Text> {
+  const command = 'SENTINEL CKQUORUM';
+  return reply instanceof Error && !isRefusal(reply)
+    ? known(stringToText(reply.message))
+    : answered(reply, command, '+sentinel|ckquorum', (word) =>
+        bytesToText(asBuffer(word, command)),
+      );
+}
+
+/** Of every primary. */
+export async function readClusterFacts(
+  primaries: readonly RedisConnection[],
+  encrypted: boolean,
+  sampled: Sampled,
+): Promise<ClusterFacts> {
+  const at = new Date().toISOString();
+  const nodes = await Promise.all(
+    primaries.map(async (one): Promise<ClusterNodeFacts> => {
+      const node = await readNode(one, encrypted, sampled);
+      return { ...node, ...(await readClusterView(one, sampled.signal)) };
+    }),
+  );
+  return { kind: 'redis-cluster', server: serversOf(nodes), at, nodes };
+}
+
+async function readClusterView(
+  connection: RedisConnection,
+  signal: AbortSignal,
+): Promise<Pick<ClusterNodeFacts, 'info' | 'lines'>> {
+  try {
+    const [info, nodes] = await connection.sendAll(
+      [
+        ['CLUSTER', 'INFO'],
+        ['CLUSTER', 'NODES'],
+      ],
+      { signal },
+    );
+    return {
+      info: answered(info, 'CLUSTER INFO', '+cluster|info', infoFields),
+      lines: answered(nodes, 'CLUSTER NODES', '+cluster|nodes', (reply, what) =>
+        asBuffer(reply, what).toString().split('\n').flatMap(toLine),
+      ),
+    };
+  } catch (error) {
+    const { message, hint } = tolerated(error);
+    return { info: unknown(message, hint), lines: unknown(message, hint) };
+  }
+}
+
+/** `ID host:port@bus flags primary ping pong epoch link slot …`. */
+function toLine(line: string): readonly ClusterLine[] {
+  const [id, , flags, primary, , , , , ...slots] = line.trim().split(' ');
+  if (id === undefined || flags === undefined || primary === undefined) return [];
+  return [
+    {
+      id,
+      flags: flags.split(','),
+      replicaOf: primary === '-' ? undefined : primary,
+      moving: slots.filter((slot) => slot.startsWith('[')),
+    },
+  ];
+}
+
+/** Of every server that locks are taken on. */
+export async function readRedlockFacts(
+  members: readonly { readonly connection: RedisConnection }[],
+  encrypted: boolean,
+  sampled: Omit<Sampled, 'locks'>,
+): Promise<RedlockFacts> {
+  const at = new Date().toISOString();
+  const nodes = await Promise.all(
+    // What is left of a lock on each server is told by its snapshot, which joins them.
+    members.map(({ connection }) => readNode(connection, encrypted, { ...sampled, locks: [] })),
+  );
+  return { kind: 'redlock', server: serversOf(nodes), at, nodes };
+}
+
+function serversOf(nodes: readonly RedisNode[]): Text {
+  return stringToText(nodes.map(({ endpoint }) => endpoint).join(','));
+}

@@ -1,0 +1,101 @@
+/** The keys that count fences, and what the users of a server may do, asked of its own ACL. */
+import { known, partial, type Known } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { FenceKey, UserRights } from './facts.ts';
+import { textToBytes, type Text } from '../../../domain/text.ts';
+import { answered } from './read-answer.ts';
+import type { Command, RedisConnection } from '../client/connection.ts';
+import { asArray, asNumber, asText } from '../client/replies.ts';
+
+const mostFences = 100;
+/** How the layouts with a counter name it: Redisson's token, and fencepost's own. */
+const fenceName = /^redisson_lock_token:|\}:fence$/;
+
+/** What is left of each counter beside a sampled lock. */
+export async function readFenceKeys(
+  connection: RedisConnection,
+  locks: readonly LockSnapshot[],
+  signal: AbortSignal,
+): Promise<Known<readonly FenceKey[]>> {
+  const all = locks.flatMap(({ fence, helpers }) =>
+    fence.kind === 'token' ? helpers.filter((key) => fenceName.test(key)) : [],
+  );
+  const asked = all.slice(0, mostFences);
+  if (asked.length === 0) return known([]);
+  const replies = await connection.sendAll(
+    asked.map((key): Command => ['PTTL', bytesOf(key)]),
+    { signal },
+  );
+  const keys: FenceKey[] = [];
+  for (const [index, reply] of replies.entries()) {
+    const ttl = answered(reply, 'PTTL', '+pttl', asNumber);
+    if (ttl.kind === 'unknown') return ttl;
+    const key = asked[index];
+    if (key !== undefined && ttl.value !== -2) {
+      keys.push({ key, ttlMs: ttl.value < 0 ? undefined : ttl.value });
+    }
+  }
+  return all.length > asked.length
+    ? partial(keys, `of ${all.length} counters ${asked.length} were looked at`)
+    : known(keys);
+}
+
+/** One slip with any of these, and every lock is gone, or the server stands still. */
+const dangerous = [
+  ['FLUSHALL'],
+  ['KEYS', '*'],
+  ['CONFIG', 'SET', 'maxmemory', '0'],
+  ['DEBUG', 'SLEEP', '0'],
+] as const;
+const mostUsers = 50;
+
+/** Runs nothing: ACL DRYRUN tells what a user may. */
+export async function readUsers(
+  connection: RedisConnection,
+  account: Known<Text>,
+  signal: AbortSignal,
+): Promise<Known<readonly UserRights[]>> {
+  const how = { signal };
+  const [reply] = await connection.sendAll([['ACL', 'LIST']], how);
+  const lines = answered(reply, 'ACL LIST', '+acl|list', (list, what) =>
+    asArray(list, what).map((line) => asText(line, what)),
+  );
+  if (lines.kind === 'unknown') return lines;
+  const own = account.kind === 'unknown' ? undefined : account.value;
+  const users = lines.value.flatMap((line) => {
+    const [, name, state] = line.split(' ') as Text[];
+    return name !== undefined && state === 'on' && name !== own ? [name] : [];
+  });
+  const rights: UserRights[] = [];
+  for (const user of users.slice(0, mostUsers)) {
+    const may = await dangerousFor(connection, user, signal);
+    if (may.kind === 'unknown') return may;
+    rights.push({ user, may: may.value });
+  }
+  return users.length > mostUsers
+    ? partial(rights, `of ${users.length} users ${mostUsers} were looked at`)
+    : known(rights);
+}
+
+/** Which of the dangerous commands this user may run. */
+export async function dangerousFor(
+  connection: RedisConnection,
+  user: Text,
+  signal: AbortSignal,
+): Promise<Known<readonly string[]>> {
+  const replies = await connection.sendAll(
+    dangerous.map((command): Command => ['ACL', 'DRYRUN', bytesOf(user), ...command]),
+    { signal },
+  );
+  const may: string[] = [];
+  for (const [index, reply] of replies.entries()) {
+    const word = answered(reply, 'ACL DRYRUN', '+acl|dryrun', asText);
+    if (word.kind === 'unknown') return word;
+    if (word.value === 'OK') may.push(dangerous[index]?.[0] ?? '?');
+  }
+  return known(may);
+}
+
+function bytesOf(text: Text): Buffer {
+  return Buffer.from(textToBytes(text));
+}

@@ -1,0 +1,189 @@
+/** Checks of the servers of Redlock: that a majority of them means something. */
+import { formatDuration } from '../../../domain/duration.ts';
+import { mapKnown, valueOf } from '../../../domain/known.ts';
+import type { RedisNode } from './group-facts.ts';
+import type { Text } from '../../../domain/text.ts';
+import type { RedlockCheck } from '../../../audit/check.ts';
+import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import { judgeBy, judgeEach, judgeTogether, reading, type Reading } from '../../../audit/readings.ts';
+
+export const majority: RedlockCheck = {
+  id: 'K01',
+  title: 'number of servers',
+  severity: 'high',
+  reads: ['the target'],
+  why: 'a majority of fewer than three survives no loss, and an even number no more than one less',
+  fix: 'three or five servers, in the target and in every client',
+  judge: ({ server: { nodes } }) => ({
+    state: nodes.length >= 3 && nodes.length % 2 === 1 ? 'pass' : 'fail',
+    found: `${nodes.length} servers`,
+    wanted: '3 or 5',
+    evidence: [{ command: 'the target', value: nodes.map(({ endpoint }) => endpoint).join(', ') }],
+  }),
+};
+
+function infos(
+  nodes: readonly RedisNode[],
+  words: (info: ReadonlyMap<string, Text>) => string,
+): readonly Reading[] {
+  return nodes.map(({ endpoint, facts }) => {
+    const command = `INFO of ${endpoint}`;
+    return facts.kind === 'unknown'
+      ? { command, answer: facts }
+      : reading(command, facts.value.info, (info) => words(info));
+  });
+}
+
+export const independent: RedlockCheck = {
+  id: 'K02',
+  title: 'servers that are independent',
+  severity: 'high',
+  reads: ['INFO run_id, role, master_replid of every server'],
+  why: 'two names for one server, or a replica of another, give one vote twice',
+  fix: 'name each server once; replicas have no place among them',
+  judge: ({ server: { nodes } }) =>
+    judgeTogether(
+      infos(
+        nodes,
+        (info) =>
+          `${info.get('role') === 'slave' ? 'replica' : 'primary'}, run id ${info.get('run_id') ?? '?'}, replication ${info.get('master_replid') ?? '?'}`,
+      ),
+      [],
+      {
+        fault: (told) => {
+          const replicas = told.filter((one) => one.startsWith('replica')).length;
+          if (replicas > 0)
+            return `${replicas} of them ${replicas === 1 ? 'is a replica' : 'are replicas'}`;
+          return oneServer(nodes);
+        },
+        sound: (told) => `${told.length} primaries of their own`,
+        wanted: 'servers that know nothing of each other',
+      },
+    ),
+};
+
+/** Which two addresses reach the same server, where two do. */
+function oneServer(nodes: readonly RedisNode[]): string | undefined {
+  const seen = new Map<Text, string>();
+  for (const { endpoint, facts } of nodes) {
+    const info = facts.kind === 'unknown' ? undefined : valueOf(facts.value.info);
+    const runId = info?.get('run_id');
+    if (runId === undefined) continue;
+    const before = seen.get(runId);
+    if (before !== undefined) return `${before} and ${endpoint} are one server`;
+    seen.set(runId, endpoint);
+  }
+  return undefined;
+}
+
+export const spread: RedlockCheck = {
+  id: 'K03',
+  title: 'servers on several machines',
+  severity: 'med',
+  reads: ['the hosts in the target; of zones nothing is known'],
+  why: 'when a majority shares a machine, one failure ends every lock',
+  fix: 'no more than a minority of the servers on one machine, or in one zone',
+  judge: ({ server: { nodes } }) => {
+    const counts = new Map<string, number>();
+    for (const { endpoint } of nodes) {
+      const host = endpoint.replace(/:\d+$/, '');
+      counts.set(host, (counts.get(host) ?? 0) + 1);
+    }
+    const [host = '', count = 0] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? [];
+    return {
+      state: count > nodes.length / 2 ? 'fail' : 'pass',
+      found: `${count} of ${nodes.length} on ${host}`,
+      wanted: 'a minority on each',
+      evidence: [
+        { command: 'the target', value: nodes.map(({ endpoint }) => endpoint).join(', ') },
+      ],
+    };
+  },
+};
+
+export const remembered: RedlockCheck = {
+  id: 'K04',
+  title: 'restarts within a lease',
+  severity: 'high',
+  reads: [
+    'INFO uptime_in_seconds',
+    'CONFIG GET appendonly, appendfsync',
+    'the lease of --lease or the profile, and the longest TTL',
+  ],
+  why: 'a server that started again without its locks votes a second time for what it had granted',
+  fix: 'appendfsync always; or start a server again only after the longest lease has run out',
+  judge: ({ server: { nodes }, locks }, { leaseMs }) => {
+    const ttls = (valueOf(locks)?.locks ?? []).map(({ lease }) =>
+      lease.kind === 'ttl' ? lease.ttlMs : 0,
+    );
+    const longestMs = Math.max(leaseMs, ...ttls);
+    const readings = nodes.map(({ endpoint, facts }): Reading => {
+      const command = `INFO uptime_in_seconds, CONFIG GET appendfsync of ${endpoint}`;
+      if (facts.kind === 'unknown') return { command, answer: facts };
+      const { info, settings } = facts.value;
+      const [aof, fsync] = [settings.get('appendonly'), settings.get('appendfsync')];
+      const durable =
+        aof !== undefined &&
+        fsync !== undefined &&
+        valueOf(aof) === 'yes' &&
+        valueOf(fsync) === 'always';
+      const answer = mapKnown(
+        info,
+        (fields) =>
+          `${endpoint} up for ${fields.get('uptime_in_seconds') ?? '?'} s${durable ? ', writes at once' : ''}`,
+      );
+      return { command, answer };
+    });
+    return judgeEach(
+      readings,
+      (text) => {
+        const upMs = Number(/up for (\d+) s/.exec(text)?.[1] ?? NaN) * 1000;
+        return upMs < longestMs && !text.endsWith('at once') ? text : undefined;
+      },
+      `up for ${formatDuration(longestMs)}, the longest lease, or appendfsync always`,
+    );
+  },
+};
+
+export const wholeLocks: RedlockCheck = {
+  id: 'K05',
+  title: 'locks that a majority has',
+  severity: 'med',
+  reads: [sampleReads],
+  why: 'a lock on a minority, or with several owners, is what a client left behind that failed or gave up half way',
+  fix: '`fencepost show NAME` tells what each server has; let clients release on every server when they fail',
+  judge: ({ locks }) =>
+    judgeLocks(locks, 'one owner on a majority', ({ state }) =>
+      state === 'partial' ? 'on a minority only' : state === 'split' ? 'several owners' : undefined,
+    ),
+};
+
+/** What Redlock itself allows for: a hundredth of the lease, and 2 ms. */
+function allowedDriftMs(leaseMs: number): number {
+  return leaseMs / 100 + 2;
+}
+
+export const clocksTogether: RedlockCheck = {
+  id: 'K06',
+  title: 'clocks of the servers',
+  severity: 'high',
+  reads: ['TIME of every server, 20 times within a second'],
+  why: 'a lease is as long as the quickest clock makes it; clocks that are apart were stepped, or will be',
+  fix: 'one time source for all servers, slewed and never stepped',
+  judge: ({ server: { nodes } }, { leaseMs }) => {
+    const clocks = nodes.map(({ endpoint, facts }): Reading => {
+      const command = `TIME of ${endpoint}`;
+      if (facts.kind === 'unknown') return { command, answer: facts };
+      return reading(command, facts.value.clock, ({ offsetMs }) => `${offsetMs} ms`);
+    });
+    const offsets = (told: readonly string[]): number => {
+      const all = told.map(parseFloat);
+      return Math.max(...all) - Math.min(...all);
+    };
+    return judgeBy(clocks, (told) => ({
+      ok: offsets(told) <= allowedDriftMs(leaseMs),
+      found: `${offsets(told)} ms apart`,
+      wanted: `at most ${Math.round(allowedDriftMs(leaseMs))} ms, what a lease of ${formatDuration(leaseMs)} allows for`,
+    }));
+  },
+};

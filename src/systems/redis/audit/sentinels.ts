@@ -1,0 +1,114 @@
+/** Checks of the sentinels that decide over failovers. */
+import { formatDuration } from '../../../domain/duration.ts';
+import type { SentinelFacts, SentinelWord } from './group-facts.ts';
+import type { SentinelCheck } from '../../../audit/check.ts';
+import { isFencedElsewhere } from '../../../audit/lock-group.ts';
+import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import { judgeBy, judgeEach, judgeTogether, reading, type Reading } from '../../../audit/readings.ts';
+import { lostLock } from './durability.ts';
+
+function words(
+  { sentinels }: SentinelFacts,
+  command: string,
+  of: (word: SentinelWord) => string,
+): readonly Reading[] {
+  return sentinels.map(({ sentinel, word }) => reading(`${command} of ${sentinel}`, word, of));
+}
+
+export const sentinelCount: SentinelCheck = {
+  id: 'S01',
+  title: 'number of sentinels',
+  severity: 'high',
+  reads: ['SENTINEL MASTER of every sentinel: num-other-sentinels'],
+  why: 'a failover needs a majority: with fewer than three the loss of one stops it, and an even number adds nothing',
+  fix: 'three or five sentinels, each on a machine of its own',
+  judge: ({ server }) =>
+    judgeEach(
+      words(server, 'SENTINEL MASTER', ({ others }) => `${others + 1} sentinels`),
+      (text) => (parseInt(text, 10) >= 3 && parseInt(text, 10) % 2 === 1 ? undefined : text),
+      '3 or 5',
+    ),
+};
+
+export const quorumMajority: SentinelCheck = {
+  id: 'S02',
+  title: 'quorum of the sentinels',
+  severity: 'high',
+  reads: ['SENTINEL MASTER of every sentinel: quorum, num-other-sentinels'],
+  why: 'with a quorum below the majority a few sentinels, cut off, call a living primary down',
+  fix: 'SENTINEL SET NAME quorum N on every sentinel, N more than half of them',
+  judge: ({ server }) =>
+    judgeEach(
+      words(server, 'SENTINEL MASTER', ({ quorum, others }) => `${quorum} of ${others + 1}`),
+      (text) => {
+        const [quorum = 0, all = 0] = text.split(' of ').map(Number);
+        return quorum > all / 2 ? undefined : `quorum ${text}`;
+      },
+      'more than half',
+    ),
+};
+
+export const failoverInLease: SentinelCheck = {
+  id: 'S03',
+  title: 'leases that outlive a failover',
+  severity: 'high',
+  reads: [
+    'SENTINEL MASTER: down-after-milliseconds',
+    sampleReads,
+    'the lease of --lease or the profile',
+  ],
+  why: 'the promoted replica may not know a lock whose owner still works: it grants it a second time',
+  fix: 'fence the resource, or take locks by majority (Redlock) or from a consensus store; a shorter lease only makes it rarer',
+  weights: lostLock,
+  judge: ({ server, locks }, { leaseMs, groups = [] }) => {
+    const downAfter = words(server, 'SENTINEL MASTER', ({ downAfterMs }) => `${downAfterMs} ms`);
+    const wanted = 'a fence for locks whose lease outlives a failover';
+    const judged = judgeLocks(locks, wanted, ({ ref, fence }) =>
+      fence.kind === 'token' || isFencedElsewhere(ref.name, groups) ? undefined : 'no fence',
+    );
+    if (judged.state !== 'fail') return judged;
+    return judgeBy(downAfter.slice(0, 1), ([after = '']) => ({
+      ok: leaseMs < parseInt(after, 10),
+      found: `a lease of ${formatDuration(leaseMs)}, failover from ${formatDuration(parseInt(after, 10))} on: ${judged.found}`,
+      wanted,
+    }));
+  },
+};
+
+export const failoverPossible: SentinelCheck = {
+  id: 'S04',
+  title: 'a failover is possible',
+  severity: 'high',
+  reads: ['SENTINEL CKQUORUM on every sentinel'],
+  why: 'when the primary goes now, nobody takes its place: no lock is taken or renewed',
+  fix: 'start the sentinels that are missing; SENTINEL CKQUORUM NAME says how many are',
+  judge: ({ server }) =>
+    judgeEach(
+      server.sentinels.map(({ sentinel, word }) => {
+        const answer = word.kind === 'unknown' ? word : word.value.ckquorum;
+        return reading(`SENTINEL CKQUORUM of ${sentinel}`, answer, (text) => text);
+      }),
+      (text) => (text.startsWith('OK') ? undefined : text),
+      'OK from every sentinel',
+    ),
+};
+
+export const onePrimary: SentinelCheck = {
+  id: 'S05',
+  title: 'one primary for all sentinels',
+  severity: 'high',
+  reads: ['SENTINEL MASTER of every sentinel'],
+  why: 'clients of sentinels that name different primaries take the same lock twice',
+  fix: 'wait for a failover that is under way; else SENTINEL RESET NAME on the one that is wrong',
+  judge: ({ server }) =>
+    judgeTogether(
+      words(server, 'SENTINEL MASTER', ({ primary }) => primary),
+      [],
+      {
+        fault: (named) =>
+          new Set(named).size > 1 ? `they name ${[...new Set(named)].join(' and ')}` : undefined,
+        sound: ([primary = '']) => `all name ${primary}`,
+        wanted: 'one primary',
+      },
+    ),
+};

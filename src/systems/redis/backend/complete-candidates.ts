@@ -1,0 +1,70 @@
+/** Reads what a page of a listing lacks: the rest of large records, and the siblings of each lock. */
+import type { RedisRecord } from '../../../locks/conventions/convention.ts';
+import type { RequestOptions, Sender } from '../client/connection.ts';
+import { isPartial } from './large-records.ts';
+import type { RecordReader } from './reader.ts';
+import type { Recognised } from './recognise.ts';
+import { withSiblings, type Incomplete } from './siblings.ts';
+
+export interface Candidate {
+  readonly record: RedisRecord;
+  readonly recognised: Recognised | undefined;
+  /** Matches a convention, but is listed only because of `all`. */
+  readonly maybeData?: boolean;
+}
+
+/** Candidates that turn out not to be locks are dropped, unless `all` is set and the key exists. */
+export async function completed(
+  { sender, reader }: { readonly sender: Sender; readonly reader: RecordReader },
+  chosen: readonly Candidate[],
+  how: RequestOptions & { readonly all: boolean },
+): Promise<readonly Candidate[]> {
+  const rest = await readAgain(reader, chosen, how);
+  const wanted: Incomplete[] = [];
+  for (const { record, recognised } of rest) {
+    if (recognised === undefined) continue;
+    const { convention } = recognised;
+    if (isPartial(record) || convention.siblings(record).length > 0)
+      wanted.push({ record, convention });
+  }
+  if (wanted.length === 0) return rest;
+  const full = await withSiblings(sender, reader, wanted, how);
+  const byKey = new Map(full.map((record) => [record.key, record]));
+  return rest.flatMap((candidate): Candidate[] => {
+    const { record: first, recognised } = candidate;
+    const record = byKey.get(first.key) ?? first;
+    const provisional = record.type === 'none' || isPartial(first);
+    if (!provisional || recognised?.convention.matches(record) !== undefined)
+      return [{ ...candidate, record }];
+    return how.all && record.type !== 'none' ? [{ record, recognised: undefined }] : [];
+  });
+}
+
+/**
+ * Reads, in one request, sets of which a page has only one member and locks that were found by an
+ * auxiliary key. If such a lock exists, the scan lists it by its own key.
+ */
+async function readAgain(
+  reader: RecordReader,
+  chosen: readonly Candidate[],
+  how: RequestOptions,
+): Promise<readonly Candidate[]> {
+  const needed = ({ record }: Candidate): boolean =>
+    record.type === 'none' || (record.type !== 'hash' && isPartial(record));
+  const keys = chosen.filter(needed).map(({ record }) => record.key);
+  if (keys.length === 0) return chosen;
+  const page = await reader.available(keys, how);
+  const found = new Map(page.records.map((record) => [record.key, record]));
+  return chosen.flatMap((candidate) => {
+    if (!needed(candidate)) return [candidate];
+    const { record } = candidate;
+    const failure = page.unread.get(record.key);
+    if (failure !== undefined) {
+      return [
+        { ...candidate, record: { ...record, unread: new Map([[record.key, failure.message]]) } },
+      ];
+    }
+    const now = found.get(record.key);
+    return now?.type === record.type ? [{ ...candidate, record: now }] : [];
+  });
+}

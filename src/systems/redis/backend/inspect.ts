@@ -1,0 +1,255 @@
+/** One lock in full: finds the record behind a name, reads all that belongs to it, adds evidence. */
+import { UsageError } from '../../../domain/errors.ts';
+import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
+import { parseText, type Text } from '../../../domain/text.ts';
+import type { RedisConvention, RedisRecord, RedisSibling } from '../../../locks/conventions/convention.ts';
+import type { Sender } from '../client/connection.ts';
+import { isRefusal } from '../client/errors.ts';
+import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
+import { leftoversIn } from './release/leftovers.ts';
+import type { RecordReader, PartialPage } from './reader.ts';
+import { ownerOfHelper, recognise, type Recognised, type RedisConventions } from './recognise.ts';
+import { withSiblings, type Incomplete } from './siblings.ts';
+import { toSnapshot, type SnapshotContext } from './snapshot.ts';
+import { isPartial } from './large-records.ts';
+import { requireGrantRead } from './unread.ts';
+
+export interface InspectWorld {
+  readonly sender: Sender;
+  readonly reader: RecordReader;
+  readonly context: SnapshotContext;
+  readonly conventions: RedisConventions;
+  readonly signal: AbortSignal;
+  /** Set for one row of a listing: uses its lock name patterns, and skips expensive requests. */
+  readonly listing?: { readonly isLockName: (name: Text) => boolean };
+}
+
+/** A record and the layout it is read in; `recognised` undefined: nobody's lock. */
+export interface Found {
+  readonly record: RedisRecord;
+  readonly recognised: Recognised | undefined;
+  readonly idle: IdleTime;
+  readonly notes: readonly LockNote[];
+}
+
+/** @throws {UsageError} `wrong-type`, `unknown-convention` */
+export async function inspectLock(
+  world: InspectWorld,
+  ref: LockRef,
+): Promise<LockDetail | undefined> {
+  const found = await findLock(world, ref);
+  return found && toDetail(world, found, ref);
+}
+
+/** Adds the evidence about the owner and the leftovers to a record that was found. */
+export async function toDetail(
+  world: InspectWorld,
+  found: Found,
+  ref: LockRef,
+): Promise<LockDetail> {
+  const { record, recognised, idle, notes } = found;
+  const snapshot = toSnapshot(world.context, record, recognised, {
+    notes,
+    holder: ref.holder,
+  });
+  return {
+    ...snapshot,
+    key: record.key,
+    evidence: await gatherEvidence(world, snapshot, idle),
+    ...leftoversIn(world.context, record, recognised?.convention),
+    facts: factsOf(found, world.context),
+  };
+}
+
+/** The record behind a name, completed by its siblings. Idle times are read before anything else. */
+export async function findLock(world: InspectWorld, ref: LockRef): Promise<Found | undefined> {
+  const { conventions } = world;
+  const helper =
+    (ref.convention ?? ref.key) === undefined ? ownerOfHelper(ref.name, conventions) : undefined;
+  if (helper !== undefined) {
+    const lock = await findLock(world, { name: helper.lock, convention: helper.convention.id });
+    return lock && { ...lock, notes: [...lock.notes, helperNote(ref.name)] };
+  }
+  const forced = ref.convention === undefined ? undefined : conventions.byId(ref.convention);
+  return findRecord(world, ref, forced);
+}
+
+async function findRecord(
+  world: InspectWorld,
+  ref: LockRef,
+  forced: RedisConvention | undefined,
+): Promise<Found | undefined> {
+  const keys = candidateKeys(ref, world.conventions);
+  const idle = await idleTime(world, world.listing === undefined ? keys : []);
+  const page = await world.reader.available(keys, { signal: world.signal });
+  const present = keys.flatMap(
+    (key) => page.records.find((one) => one.key === key && one.type !== 'none') ?? [],
+  );
+  const [record] = surestFirst(world, ref.name, present, forced);
+  // Another key must not stand in for the one that the name refers to first.
+  const first = page.unread.get(keys[0] ?? ref.name);
+  if (first !== undefined && (record === undefined || forced !== undefined)) throw first;
+  if (record === undefined) return findAbsent(world, page, forced);
+  return {
+    ...(await readRecognised(world, record, forced)),
+    idle: idle.get(record.key) ?? { kind: 'unknown', reason: 'not asked' },
+    notes: [],
+  };
+}
+
+async function readRecognised(
+  world: InspectWorld,
+  first: RedisRecord,
+  forced: RedisConvention | undefined,
+): Promise<Pick<Found, 'record' | 'recognised'>> {
+  const recognised = recognisedAs(world, first, forced);
+  if (recognised === undefined) return { record: first, recognised };
+  const record = await complement(world, first, recognised.convention);
+  const refuted =
+    forced === undefined && isPartial(first) && recognised.convention.matches(record) === undefined;
+  return { record, recognised: refuted ? undefined : recognised };
+}
+
+/** The record of the typed name, unless that is nobody's lock and a layout keeps one for the name. */
+function surestFirst(
+  { conventions }: InspectWorld,
+  name: Text,
+  present: readonly RedisRecord[],
+  forced: RedisConvention | undefined,
+): readonly RedisRecord[] {
+  if (forced !== undefined || present.length < 2) return present;
+  const sure = present.filter((record) => {
+    const found = recognise(record, conventions.isLockName, conventions);
+    return found !== undefined && (found.confidence !== 'low' || conventions.isLockName(name));
+  });
+  return [...sure, ...present];
+}
+
+function recognisedAs(
+  { conventions, listing }: InspectWorld,
+  record: RedisRecord,
+  forced: RedisConvention | undefined,
+): Recognised | undefined {
+  return forced === undefined
+    ? recognise(record, (listing ?? conventions).isLockName, conventions)
+    : force(record, forced);
+}
+
+/** The typed name itself, then the keys that layouts derive from it. */
+export function candidateKeys(
+  { name, key, convention: id }: LockRef,
+  conventions: RedisConventions,
+): Text[] {
+  if (key !== undefined) return [key];
+  const derived = (convention: RedisConvention): Text[] =>
+    convention.keyOf === undefined || convention.nameOf?.(name) !== undefined
+      ? []
+      : [convention.keyOf(name)];
+  if (id === undefined) return [...new Set([name, ...conventions.all.flatMap(derived)])];
+  const forced = conventions.byId(id);
+  const keys = derived(forced);
+  // The name itself can be an auxiliary key, such as the counter of a semaphore.
+  const siblings = keys.flatMap((one) =>
+    forced.siblings({ key: one, type: 'none', ttlMs: undefined }),
+  );
+  return siblings.some((one) => one.key === name) ? keys : [...new Set([...keys, name])];
+}
+
+/** No record, but a counter or a queue may be left of it: then the lock is free, not unknown. */
+async function findAbsent(
+  world: InspectWorld,
+  page: PartialPage,
+  forced: RedisConvention | undefined,
+): Promise<Found | undefined> {
+  const conventions = (forced === undefined ? world.conventions.all : [forced]).filter(
+    (one) =>
+      one.types.includes('none') && (world.listing === undefined || one.nameOf !== undefined),
+  );
+  const unmatched: Incomplete[] = [];
+  for (const convention of conventions) {
+    const candidates = page.records.filter(
+      ({ key }) => convention.nameOf === undefined || convention.nameOf(key) !== undefined,
+    );
+    for (const absent of candidates) {
+      const record = await complement(world, absent, convention);
+      const confidence = convention.matches(record);
+      if (confidence === undefined) {
+        unmatched.push({ record, convention });
+        continue;
+      }
+      return {
+        record,
+        recognised: { convention, confidence, candidates: [], forced: forced !== undefined },
+        idle: { kind: 'unknown', reason: 'there is no record now' },
+        notes: [],
+      };
+    }
+  }
+  // The keys of other conventions are often outside an account's ACL. A node that is down is different.
+  for (const error of page.unread.values()) if (!isRefusal(error)) throw error;
+  for (const { record, convention } of unmatched) requireGrantRead(record, convention);
+  return undefined;
+}
+
+async function complement(
+  world: InspectWorld,
+  record: RedisRecord,
+  convention: RedisConvention,
+): Promise<RedisRecord> {
+  const [complete] = await withSiblings(world.sender, world.reader, [{ record, convention }], {
+    signal: world.signal,
+    inFull: world.listing === undefined,
+  });
+  return complete ?? record;
+}
+
+function force(record: RedisRecord, convention: RedisConvention): Recognised {
+  if (!convention.types.includes(record.type)) {
+    const wanted = convention.types.filter((type) => type !== 'none').join(' or ');
+    throw new UsageError(
+      `"${record.key}" holds a ${record.type}, and a ${convention.title} is a ${wanted}: that library's lock attempts fail with WRONGTYPE`,
+      {
+        code: 'wrong-type',
+        hint: 'the name is taken by something else; see what it is without --convention',
+        definite: true,
+      },
+    );
+  }
+  const confidence = convention.matches(record) ?? 'low';
+  return { convention, confidence, candidates: [], forced: true };
+}
+
+function helperNote(asked: Text): LockNote {
+  return {
+    code: 'asked-for-helper',
+    severity: 'info',
+    text: `${asked} belongs to this lock and is no lock itself`,
+  };
+}
+
+function factsOf({ record, recognised }: Found, context: SnapshotContext): Record<string, string> {
+  const facts: Record<string, string> = {
+    key: record.key,
+    type: record.type,
+    database: String(context.database),
+    pttlMs: record.ttlMs === undefined ? 'none' : String(record.ttlMs),
+    layout: recognised?.convention.id ?? 'none',
+  };
+  if (record.value !== undefined) facts['value'] = record.value;
+  if (record.tooBig !== undefined) facts['tooBig'] = String(record.tooBig);
+  for (const [name, value] of record.fields ?? []) facts[`field ${name}`] = value;
+  for (const one of record.siblings.values()) facts[`beside ${one.key}`] = siblingFact(one);
+  return facts;
+}
+
+function siblingFact(one: RedisSibling): string {
+  if (one.subscribers !== undefined) {
+    return one.subscribers.kind === 'unknown'
+      ? 'channel'
+      : `channel, ${one.subscribers.value} subscribers`;
+  }
+  const ttl = one.ttlMs === undefined ? 'no TTL' : `${one.ttlMs} ms left`;
+  const content =
+    one.value ?? (one.memberCount === undefined ? undefined : `${one.memberCount} members`);
+  return parseText([one.type, content, ttl].filter((part) => part !== undefined).join(', '));
+}

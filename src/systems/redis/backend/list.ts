@@ -1,0 +1,352 @@
+/**
+ * Lists locks: walks the keyspace page by page, keeps what is a lock, and reads what belongs to it.
+ * Memory does not grow with the number of keys; the next page is asked for while this one is read.
+ *
+ * SCAN may give a key twice when the server's hash table is resized meanwhile. The last names
+ * listed are remembered, so a repetition over more than four thousand locks is shown twice.
+ */
+import {
+  markMaybeData,
+  type ConventionId,
+  type LockNote,
+  type LockSnapshot,
+} from '../../../domain/lock/lock.ts';
+import { globMatcher } from '../../../domain/glob.ts';
+import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { RedisRecord } from '../../../locks/conventions/convention.ts';
+import { countOther, type ListTally, type LockQuery } from '../../../locks/backend.ts';
+import { ahead } from '../../../locks/streams.ts';
+import type { Sender } from '../client/connection.ts';
+import { tolerated } from '../client/errors.ts';
+import { absentRecord, type Page } from './page.ts';
+import { pause } from './pause.ts';
+import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recognise.ts';
+import type { RecordReader } from './reader.ts';
+import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
+import { completed, type Candidate } from './complete-candidates.ts';
+
+export interface ListWorld {
+  readonly sender: Sender;
+  readonly reader: RecordReader;
+  readonly conventions: RedisConventions;
+  /** Asked before the first page, and after the last one. */
+  context(): Promise<SnapshotContext>;
+}
+
+/** Names remembered against repetition, and owners against sharing: this many, to twice as many. */
+const memory = 4096;
+
+/** Streams the locks of one database, a page at a time. Counters in `tally` are live. */
+export async function* listLocks(
+  world: ListWorld,
+  query: LockQuery,
+  tally: ListTally,
+  signal: AbortSignal,
+): AsyncGenerator<readonly LockSnapshot[]> {
+  const context = await world.context();
+  tally.server = context.server;
+  const chooser = new Chooser(world.conventions, query, tally);
+  const owners = new Recent<string>();
+  const pace = pacer(query.ratePerSecond, signal);
+  const chosen = chosenPages(world, chooser, {
+    walks: walksFor(query, world.conventions),
+    pace,
+    signal,
+    all: query.all,
+  });
+  for await (const { locks } of ahead(chosen)) {
+    const complete = await locks;
+    if (complete.length > 0) yield describe(context, complete, owners);
+  }
+  const hole = await otherServerSince(world, context);
+  if (hole !== undefined) tally.holes.push(hole);
+}
+
+/** A connection that broke is opened again, and the place in the keyspace means nothing to another process. */
+async function otherServerSince(
+  world: ListWorld,
+  { runId, server }: SnapshotContext,
+): Promise<string | undefined> {
+  const now = await world.context().catch(tolerated);
+  if (now instanceof Error) {
+    return `whether ${server.endpoint} was the same server to the end is not known: ${now.message}`;
+  }
+  return now.runId === runId
+    ? undefined
+    : `${server.endpoint} was restarted or replaced during the listing: locks may be missing, list again`;
+}
+
+/** The locks at these keys as they are now; what is there no more, or is no lock, is left out. */
+export async function rereadLocks(
+  world: ListWorld,
+  query: LockQuery,
+  refs: readonly { readonly key: Text; readonly convention: ConventionId | undefined }[],
+  signal: AbortSignal,
+): Promise<readonly LockSnapshot[]> {
+  const { conventions, reader } = world;
+  const tally = { read: 0, others: 0, hidden: 0, holes: [] };
+  const chooser = new Chooser(conventions, query, tally);
+  const [context, page] = await Promise.all([
+    world.context(),
+    reader.keys(
+      refs.map(({ key }) => key),
+      { signal },
+    ),
+  ]);
+  const there = new Set(page.records.flatMap(({ key, type }) => (type === 'none' ? [] : [key])));
+  // A lock that is gone may have left its queue.
+  const left = refs.flatMap(({ key, convention: id }): Candidate[] => {
+    const convention = there.has(key) ? undefined : conventions.all.find((one) => one.id === id);
+    if (convention?.outlives === undefined) return [];
+    const record = absentRecord(key, page.serverTimeMs);
+    return [
+      { record, recognised: { convention, confidence: 'high', candidates: [], forced: false } },
+    ];
+  });
+  const chosen = [...chooser.choose(page, { done: () => false }), ...left];
+  return describe(
+    context,
+    await completed(world, chosen, { signal, all: query.all }),
+    new Recent<string>(),
+  );
+}
+
+interface ChosenPage {
+  /** In an object, because a generator waits for a promise that it yields. */
+  readonly locks: Promise<readonly Candidate[]>;
+}
+
+/** What is listed of each page; that which belongs to it is still on its way. */
+async function* chosenPages(
+  world: ListWorld,
+  chooser: Chooser,
+  {
+    walks,
+    pace,
+    signal,
+    all,
+  }: { all: boolean; walks: readonly Walk[]; pace: Pace; signal: AbortSignal },
+): AsyncGenerator<ChosenPage> {
+  for (const walk of walks) {
+    for await (const page of pagesOf(world, walk, pace, signal)) {
+      const locks = completed(world, chooser.choose(page, walk), { signal, all });
+      // Awaited a little later: a failure must not count as unhandled until then.
+      locks.catch(() => undefined);
+      yield { locks };
+    }
+  }
+}
+
+/** One walk through the keyspace; `done` are the keys that an earlier walk has shown. */
+interface Walk {
+  readonly match: Text | undefined;
+  readonly count: number | undefined;
+  readonly done: (key: Text) => boolean;
+}
+
+/** The pattern itself, then the keys of layouts whose locks are called otherwise than their keys. */
+export function keysFor(pattern: Text, conventions: RedisConventions): readonly Text[] {
+  const others = conventions.all.flatMap((one) => one.keysMatching?.(pattern) ?? []);
+  return [pattern, ...others];
+}
+
+function walksFor(
+  { pattern, ratePerSecond: count }: LockQuery,
+  conventions: RedisConventions,
+): Walk[] {
+  if (pattern === undefined || pattern === '*') {
+    return [{ match: undefined, count, done: () => false }];
+  }
+  const matches = keysFor(pattern, conventions);
+  return matches.map((match, index) => ({
+    match,
+    count,
+    done: globMatcher(matches.slice(0, index), 'exact'),
+  }));
+}
+
+/** The pages of one walk; while one is worked on, the next is on its way. */
+async function* pagesOf(
+  world: ListWorld,
+  walk: Walk,
+  pace: Pace,
+  signal: AbortSignal,
+): AsyncGenerator<Page> {
+  const match = walk.match === undefined ? undefined : Buffer.from(textToBytes(walk.match));
+  const ask = (cursor: string): Promise<Page> =>
+    world.reader.page({ cursor, match, count: walk.count }, { signal });
+  let next: Promise<Page> | undefined = ask('0');
+  try {
+    while (next !== undefined) {
+      const page: Page = await next;
+      await pace(match === undefined ? page.records.length : page.scanned);
+      next = page.cursor === '0' ? undefined : ask(page.cursor);
+      yield page;
+    }
+  } finally {
+    // The caller stopped early, or failed: the answer still on its way is not needed.
+    next?.catch(() => undefined);
+  }
+}
+
+/** Decides which records of a page are listed, and counts the others. */
+class Chooser {
+  readonly #conventions: RedisConventions;
+  readonly #query: LockQuery;
+  readonly #tally: ListTally;
+  readonly #locks = new Recent<Text>();
+  /** Locks that are gone and have a queue: their own, because the lock may yet turn up. */
+  readonly #orphans = new Recent<Text>();
+  readonly #isLockName: (name: Text) => boolean;
+
+  constructor(conventions: RedisConventions, query: LockQuery, tally: ListTally) {
+    this.#conventions = conventions;
+    this.#query = query;
+    this.#tally = tally;
+    this.#isLockName = conventions.lockNames(query.lockPatterns);
+  }
+
+  choose(page: Page, { done }: Pick<Walk, 'done'>): Candidate[] {
+    this.#tally.hidden += page.hidden;
+    const chosen: Candidate[] = [];
+    for (const one of page.records) {
+      if (done(one.key)) continue;
+      this.#tally.read += 1;
+      const candidate = this.#judge(one);
+      if (candidate === undefined) continue;
+      const shown = candidate.record.type === 'none' ? this.#orphans : this.#locks;
+      if (shown.add(lockKey(candidate))) chosen.push(candidate);
+    }
+    return chosen;
+  }
+
+  #judge(record: RedisRecord): Candidate | undefined {
+    // It went away between SCAN and the look at it.
+    if (record.type === 'none') return undefined;
+    const helper = ownerOfHelper(record.key, this.#conventions);
+    if (helper !== undefined) {
+      if (!this.#conventions.all.includes(helper.convention)) return undefined;
+      if (helper.convention.outlives?.(record.key) !== true) return undefined;
+      return this.#wanted({
+        record: absentRecord(helper.lock, record.serverTimeMs),
+        recognised: {
+          convention: helper.convention,
+          confidence: 'high',
+          candidates: [],
+          forced: false,
+        },
+      });
+    }
+    const recognised = recognise(record, this.#isLockName, this.#conventions);
+    const isClaimed = recognised !== undefined;
+    if (isLock(record, recognised, this.#isLockName)) return this.#wanted({ record, recognised });
+    if (this.#query.all) return this.#wanted({ record, recognised, maybeData: isClaimed });
+    countOther(this.#tally, record.key, {
+      isLockName: this.#isLockName(record.key),
+      isClaimed,
+    });
+    return undefined;
+  }
+
+  #wanted(candidate: Candidate): Candidate | undefined {
+    const { conventions } = this.#query;
+    if (conventions === undefined) return candidate;
+    const id = candidate.recognised?.convention.id;
+    return id !== undefined && conventions.includes(id) ? candidate : undefined;
+  }
+}
+
+/** One key for each lock, also where it is found by either of two. */
+function lockKey({ record, recognised }: Candidate): Text {
+  const name = recognised?.convention.nameOf?.(record.key);
+  return name === undefined ? record.key : (recognised?.convention.keyOf?.(name) ?? record.key);
+}
+
+function describe(
+  context: SnapshotContext,
+  candidates: readonly Candidate[],
+  known: Recent<string>,
+): LockSnapshot[] {
+  const rows = candidates.map((one) => toRow(context, one));
+  const owners = rows.map(ownersOf);
+  const here = new Set<string>();
+  const shared = new Set<string>();
+  for (const [index, row] of rows.entries()) {
+    for (const owner of owners[index] ?? []) {
+      // Beyond this page only the owners matter that a guarded release would rely on in vain.
+      const again = here.has(owner) || (isWeak(row) && !known.add(owner));
+      if (again) shared.add(owner);
+      here.add(owner);
+    }
+  }
+  if (shared.size === 0) return rows;
+  return rows.map((row, index) => {
+    const one = candidates[index];
+    const notes = (owners[index] ?? [])
+      .filter((owner) => shared.has(owner))
+      .map((owner) => sharedNote(owner, row));
+    return one === undefined || notes.length === 0 ? row : toRow(context, one, notes);
+  });
+}
+
+function toRow(
+  context: SnapshotContext,
+  { record, recognised, maybeData }: Candidate,
+  notes: readonly LockNote[] = [],
+): LockSnapshot {
+  const row = toSnapshot(context, record, recognised, { notes });
+  return maybeData === true ? markMaybeData(row) : row;
+}
+
+function isWeak({ notes }: LockSnapshot): boolean {
+  return notes.some((note) => note.code === 'weak-owner');
+}
+
+function sharedNote(owner: string, row: LockSnapshot): LockNote {
+  const weak = isWeak(row);
+  return {
+    code: 'shared-owner',
+    severity: weak ? 'warn' : 'info',
+    text: weak
+      ? `the owner value ${owner} is shared with another lock here: it names no single holder`
+      : `the owner ${owner} also holds another lock here`,
+  };
+}
+
+/**
+ * A set that forgets its oldest members, half of them at a time: taking single ones out of the
+ * front of a Set is slow, because their places stay behind.
+ */
+class Recent<T> {
+  #young = new Set<T>();
+  #old = new Set<T>();
+
+  has(member: T): boolean {
+    return this.#young.has(member) || this.#old.has(member);
+  }
+
+  /** False when it is in there already. */
+  add(member: T): boolean {
+    if (this.has(member)) return false;
+    this.#young.add(member);
+    if (this.#young.size >= memory) {
+      this.#old = this.#young;
+      this.#young = new Set();
+    }
+    return true;
+  }
+}
+
+type Pace = (read: number) => Promise<void>;
+
+/** Waits so that no more than `perSecond` are read on average since the start. */
+function pacer(perSecond: number | undefined, signal: AbortSignal): Pace {
+  if (perSecond === undefined) return () => Promise.resolve();
+  const start = performance.now();
+  let total = 0;
+  return async (read) => {
+    total += read;
+    const waitMs = start + (total / perSecond) * 1000 - performance.now();
+    if (waitMs > 0) await pause(waitMs, signal);
+  };
+}

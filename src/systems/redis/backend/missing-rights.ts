@@ -1,0 +1,30 @@
+/** What an account was refused, and the rights that it needs, from the server's own sentence. */
+import { stringToText, type Text } from '../../../domain/text.ts';
+
+function refusedCommand(text: string): Text | undefined {
+  const command = /'([^']+)' command|run the '([^']+)'/.exec(text);
+  const name = command?.[1] ?? command?.[2];
+  return name === undefined ? undefined : stringToText(name);
+}
+
+/** `run client|list`, `access one of the keys`. */
+export function refusedAction(text: string): string {
+  const command = refusedCommand(text);
+  if (command !== undefined) return `run ${command}`;
+  if (/channel/i.test(text)) return 'use one of the channels';
+  return 'access one of the keys';
+}
+
+/** All that looking at locks takes: who lacks one right often lacks the next one, too. */
+export const inspectorRights =
+  '+@read +info +role +time +eval_ro +evalsha_ro +client|list +client|setname +pubsub|numsub +pubsub|shardnumsub +ping +command|info';
+
+/** What to grant. */
+export function permissionRemedy(text: string, doing: 'connect' | 'read' | 'write'): string {
+  const command = refusedCommand(text);
+  if (command === undefined) {
+    return 'needs a key or channel pattern that covers it (ACL SETUSER … ~pattern &pattern)';
+  }
+  const needed = `needs +${command}`;
+  return doing === 'write' ? needed : `${needed}\nall that reading takes: ${inspectorRights}`;
+}

@@ -1,0 +1,212 @@
+/** The Redis adapter: one server, named by its address or by sentinels. Wires the parts of this folder. */
+import type { Endpoint, Target } from '../../../domain/target.ts';
+import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { redisConventions } from '../conventions/built-in.ts';
+import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.ts';
+import { flatten } from '../../../locks/streams.ts';
+import { known, valueOf } from '../../../domain/known.ts';
+import type { ServerView, LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { Probe } from '../../../domain/lock/server-info.ts';
+import type { ReleaseResult } from '../../../domain/lock/release.ts';
+import { applicationOf, type AuditArguments } from '../audit/read-application.ts';
+import { readAuditFacts } from '../audit/read-facts.ts';
+import { cleanLeftovers } from './release/clean.ts';
+import { redisColumns } from './columns.ts';
+import { RedisConnection } from '../client/connection.ts';
+import { followLocks } from './follow.ts';
+import { lockHistory } from './history.ts';
+import { inspectLock, type InspectWorld } from './inspect.ts';
+import { listLocks, type ListWorld } from './list.ts';
+import { previewRelease } from './release/preview.ts';
+import { probeServer } from './probe.ts';
+import { RecordReader } from './reader.ts';
+import { refused, releaseLock, type ReleaseWorld } from './release/release.ts';
+import {
+  agreement,
+  doubts,
+  health,
+  Sentinels,
+  stillPrimary,
+  type SentinelView,
+} from '../client/sentinel.ts';
+import { readServerFacts, toServerView, oneNode } from './server-view.ts';
+import { sampleLease } from './sample.ts';
+import { readSentinelFacts } from '../audit/read-groups.ts';
+import type { SnapshotContext } from './snapshot.ts';
+import { preflightClean, preflightRelease } from './release/preflight.ts';
+import { noteOtherDatabases } from './databases.ts';
+import { slotOf } from '../client/hash-slot.ts';
+
+/** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
+export function openRedisBackend(target: Target, options: BackendOptions): Promise<Backend> {
+  const connection = new RedisConnection(target, options);
+  return Promise.resolve({
+    ...redisBackend(target, connection, options, undefined),
+    auditFacts: (...[locks, signal, user]: AuditArguments) =>
+      readAuditFacts(connection, target.tls !== undefined, {
+        locks,
+        signal,
+        ...applicationOf(user, locks),
+      }),
+  });
+}
+
+/**
+ * Opens nothing yet. Every new connection goes to whom the sentinels name then.
+ * @throws {UsageError} when the target names no primary, or on a bad TLS file
+ */
+export function openSentinelBackend(target: Target, options: BackendOptions): Promise<Backend> {
+  const sentinels = new Sentinels(target, options);
+  const located = async (signal: AbortSignal): Promise<Endpoint> =>
+    (await sentinels.ask(signal)).primary;
+  const connection = new RedisConnection(target, options, located);
+  return Promise.resolve({
+    ...redisBackend(target, connection, options, sentinels),
+    auditFacts: (...[locks, signal, user]: AuditArguments) =>
+      readSentinelFacts(sentinels, connection, target.tls !== undefined, {
+        locks,
+        signal,
+        ...applicationOf(user, locks),
+      }),
+  });
+}
+
+function redisBackend(
+  target: Target,
+  connection: RedisConnection,
+  options: BackendOptions,
+  sentinels: Sentinels | undefined,
+): Backend {
+  const conventions = new ConventionSet(
+    options.conventions?.redis ?? [],
+    redisConventions,
+    options.onlyConventions,
+    options.lockPatterns,
+  );
+  const reader = new RecordReader(connection);
+  const context = (signal: AbortSignal): Promise<SnapshotContext> =>
+    readContext(connection, sentinels, signal);
+  const listWorld = (signal: AbortSignal): ListWorld => {
+    return { sender: connection, reader, conventions, context: () => context(signal) };
+  };
+  const world = async (signal: AbortSignal): Promise<InspectWorld> => ({
+    sender: connection,
+    reader,
+    conventions,
+    context: await context(signal),
+    signal,
+  });
+  return {
+    kind: 'redis',
+    display: connection.display,
+    columns: redisColumns,
+    list(query, signal) {
+      const tally = { read: 0, others: 0, hidden: 0, holes: [] };
+      const locks = listLocks(listWorld(signal), query, tally, signal);
+      return { locks: flatten(withScope(locks, { target, connection }, tally, signal)), tally };
+    },
+    follow: (query) => followLocks({ world: listWorld, conventions, connection }, query),
+    inspect: async (ref, signal) => inspectLock(await world(signal), ref),
+    async probe(signal) {
+      const found = await probeServer(connection, signal);
+      const view = await sentinels?.ask(signal);
+      return view === undefined ? found : { ...found, ...seenBySentinels(found, view) };
+    },
+    history: (ref, signal) => lockHistory(() => world(signal), ref),
+    sample: (seen, forMs, signal, onProgress) =>
+      sampleLease({ connection, reader, conventions, signal }, seen, forMs, onProgress),
+    preview: (seen, how) => previewRelease(conventions, seen, how),
+    ...writesOn({ connection, conventions }, sentinels),
+    close() {
+      connection.close();
+      sentinels?.close();
+      return Promise.resolve();
+    },
+  };
+}
+
+async function readContext(
+  connection: RedisConnection,
+  sentinels: Sentinels | undefined,
+  signal: AbortSignal,
+): Promise<SnapshotContext> {
+  const facts = await readServerFacts(connection, { signal });
+  const seen = named(await sentinels?.ask(signal), connection.endpoint);
+  return {
+    database: connection.database,
+    runId: valueOf(facts.runId),
+    server: { ...toServerView(connection, facts), ...seen },
+    ...(facts.mode === 'cluster' ? { slotOf } : {}),
+  };
+}
+
+/** After the last page, names what a listing of one database on one server leaves out. */
+async function* withScope(
+  pages: AsyncIterable<readonly LockSnapshot[]>,
+  { target, connection }: { readonly target: Target; readonly connection: RedisConnection },
+  tally: ListTally,
+  signal: AbortSignal,
+): AsyncGenerator<readonly LockSnapshot[]> {
+  let found = false;
+  for await (const page of pages) {
+    found = true;
+    yield page;
+  }
+  if (tally.server?.doubts?.includes(oneNode(connection.endpoint)) === true) {
+    tally.outOfReach = ['the other nodes of the cluster were not read'];
+  }
+  if (!found) await noteOtherDatabases(target, [connection], tally, signal);
+}
+
+/** Releases and cleans only where the sentinels, asked once more, see the primary still. */
+function writesOn(
+  world: ReleaseWorld,
+  sentinels: Sentinels | undefined,
+): Pick<Backend, 'preflight' | 'release' | 'cleaning'> {
+  const { connection } = world;
+  const replaced = async (signal: AbortSignal): Promise<ReleaseResult | undefined> => {
+    if (sentinels === undefined) return undefined;
+    // Connected first: until then there is no address to compare.
+    await connection.session(signal);
+    const still = stillPrimary(await sentinels.ask(signal), connection.endpoint);
+    return still.can ? undefined : refused(still.reason, still.remedy);
+  };
+  return {
+    preflight: (seen, how, signal) => preflightRelease(world, seen, how, signal),
+    release: async (seen, how, signal) =>
+      (await replaced(signal)) ?? releaseLock(world, seen, how, signal),
+    cleaning: {
+      can: true,
+      preflight: (seen, signal) => preflightClean(connection, seen, signal),
+      clean: async (seen, how, signal) =>
+        (await replaced(signal)) ??
+        cleanLeftovers({ connection, sender: connection }, seen, how, signal),
+    },
+  };
+}
+
+/** What the sentinels add to the view of the server at this address. */
+function named(
+  view: SentinelView | undefined,
+  endpoint: string,
+): Pick<ServerView, 'via' | 'doubts'> {
+  if (view === undefined) return {};
+  const still = stillPrimary(view, endpoint);
+  return {
+    via: agreement(view),
+    doubts: [...doubts(view), ...(still.can ? [] : [still.reason])],
+  };
+}
+
+function seenBySentinels(found: Probe, view: SentinelView): Partial<Probe> {
+  const ownWord = found.healthy;
+  const { endpoint } = found.server;
+  const topology = valueOf(found.topology) ?? 'primary';
+  return {
+    topology: known(`${topology} (${agreement(view)})`),
+    server: { ...found.server, ...named(view, endpoint) },
+    writable: found.writable.can ? stillPrimary(view, endpoint) : found.writable,
+    // The server's own no first: it knows of a failover before the sentinels agree on one.
+    healthy: ownWord.kind === 'known' && !ownWord.value.can ? ownWord : known(health(view)),
+  };
+}

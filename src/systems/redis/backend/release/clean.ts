@@ -1,0 +1,143 @@
+/** Carries a cleaning out: asks for the role, sends one script once, and says what happened. */
+import { FencepostError, Interrupted } from '../../../../domain/errors.ts';
+import { known, unknown, type Known } from '../../../../domain/known.ts';
+import type { LockDetail } from '../../../../domain/lock/lock.ts';
+import type { ReleaseResult } from '../../../../domain/lock/release.ts';
+import { bytesToText, stringToText, type Text, parseText } from '../../../../domain/text.ts';
+import type { Command, RedisConnection, Sender } from '../../client/connection.ts';
+import { readLeftovers, type StoredLeftovers } from './leftovers.ts';
+import { refused, roleProblem, unabortable, wrongWay } from './release.ts';
+import { keyBytes } from './release-command.ts';
+import { asArray, asNumber } from '../../client/replies.ts';
+import { cleanScript } from '../scripts/clean.ts';
+import { countSubscribers } from '../siblings.ts';
+import { formatDuration } from '../../../../domain/duration.ts';
+
+/** @throws {TargetError} when the server cannot be reached: nothing was sent */
+export async function cleanLeftovers(
+  { connection, sender }: { readonly connection: RedisConnection; readonly sender: Sender },
+  seen: LockDetail,
+  { timeoutMs }: { readonly timeoutMs: number },
+  signal: AbortSignal,
+): Promise<ReleaseResult> {
+  const stored = readLeftovers(seen);
+  if (stored.database !== connection.database) throw wrongWay('leftovers of another database');
+  const session = await connection.session(signal);
+  const otherSide = await roleProblem(session, { runId: stored.runId }, signal);
+  if (otherSide !== undefined) return otherSide;
+  const listeners =
+    stored.entries.length === 0 ? await countListeners(sender, stored, signal) : undefined;
+  if (signal.aborted) throw new Interrupted();
+  try {
+    const how = { signal: unabortable(), doing: 'write', timeoutMs } as const;
+    const result = interpret(
+      asArray(await session.send(cleanCommand(stored), how), 'the clean script'),
+    );
+    return listeners === undefined ? result : notificationOnly(result, listeners, seen);
+  } catch (error) {
+    if (!(error instanceof FencepostError)) throw error;
+    if (error.definite) return refused(error.message, error.remedy);
+    const reason = 'the reply was lost: look again which entries are still there';
+    return { outcome: 'unknown', reason, reply: error.message, fenceRaisedTo: undefined };
+  }
+}
+
+/** Subscribers on all nodes. In a Cluster, PUBLISH counts only those of the node that runs it. */
+async function countListeners(
+  sender: Sender,
+  { wake }: StoredLeftovers,
+  signal: AbortSignal,
+): Promise<Known<number>> {
+  if (wake === undefined) return known(0);
+  let { channel } = wake;
+  if (wake.list !== undefined) {
+    const head = await sender.send(['LINDEX', keyBytes(wake.list), 0], { signal });
+    if (head === null) return known(0);
+    channel = parseText(`${channel}:${wordOf(head)}`);
+  }
+  return (await countSubscribers(sender, [channel], { signal })).get(channel) ?? known(0);
+}
+
+/** With no entry to remove, the command succeeds only if a waiter received the notification. */
+function notificationOnly(
+  result: ReleaseResult,
+  listeners: Known<number>,
+  seen: LockDetail,
+): ReleaseResult {
+  if (result.outcome !== 'released') return result;
+  const { woken, reply, fenceRaisedTo } = result;
+  if (woken.kind === 'unknown') return { ...refused(woken.reason), reply };
+  if (woken.value > 0) return result;
+  if (seen.server.slot !== undefined) {
+    if (listeners.kind === 'unknown') {
+      const reason = `nothing was removed, and no waiter is known to have been notified: ${listeners.reason}`;
+      return { outcome: 'unknown', reason, reply, fenceRaisedTo };
+    }
+    if (listeners.value > 0) return { ...result, woken: listeners };
+  }
+  return {
+    ...refused(
+      'nothing changed: no entry can be removed yet, and no waiter received the notification',
+      blockedRemedy(seen),
+    ),
+    reply,
+  };
+}
+
+function blockedRemedy({ waiters }: LockDetail): string {
+  const head = waiters.kind === 'exact' ? waiters.list[0] : undefined;
+  if (head === undefined) return 'run `fencepost show` to see the current waiters';
+  const blocks = `${head.owner ?? 'the first waiter'} blocks the queue`;
+  return head.lease?.kind === 'ttl'
+    ? `${blocks} for another ${formatDuration(head.lease.ttlMs)}; run clean again after that`
+    : `${blocks} and has no timeout; if its process is gone, remove it from the queue with LREM`;
+}
+
+function cleanCommand({ lock, entries, counter, wake }: StoredLeftovers): Command {
+  const keys: Text[] = [lock];
+  const numberOf = (key: Text | undefined): string => {
+    if (key === undefined) return '';
+    const at = keys.indexOf(key);
+    return String(at === -1 ? keys.push(key) : at + 1);
+  };
+  const rest = [
+    numberOf(counter),
+    wake === undefined ? '' : keyBytes(wake.channel),
+    wake?.message ?? '',
+    numberOf(wake?.list),
+    ...entries.flatMap(({ times, member, dueMs, queue }) => [
+      numberOf(times),
+      numberOf(queue?.list),
+      queue?.place ?? '',
+      keyBytes(member),
+      String(dueMs),
+    ]),
+  ];
+  return ['EVAL', cleanScript, keys.length, ...keys.map(keyBytes), ...rest];
+}
+
+function interpret(answer: readonly unknown[]): ReleaseResult {
+  const [outcome = '', second = '', third = '', fourth = ''] = answer.map(wordOf);
+  const base = { reply: stringToText(answer.map(wordOf).join(' ')), fenceRaisedTo: undefined };
+  switch (outcome) {
+    case 'changed':
+      return { ...base, outcome: 'changed-hands', now: `${second} ${third}` };
+    case 'refused':
+      // Before Redis 7 a refusal may come after some entries are gone.
+      return third === '0'
+        ? { ...refused(second), reply: base.reply }
+        : { ...base, outcome: 'unknown', reason: `refused after ${third} entries: ${second}` };
+    case 'cleaned': {
+      const told = asNumber(answer[2], 'the clean script');
+      const woken = told < 0 ? unknown(`the message was refused: ${fourth}`) : known(told);
+      return { ...base, outcome: 'released', woken };
+    }
+    default:
+      throw wrongWay(`the answer ${base.reply}`);
+  }
+}
+
+/** Members may be any bytes. */
+function wordOf(part: unknown): string {
+  return Buffer.isBuffer(part) ? bytesToText(part) : stringToText(String(part));
+}

@@ -1,0 +1,104 @@
+/** What is left of a lock on Redis, as a plan shows it, and as the cleaning compares it again. */
+import { createHash } from 'node:crypto';
+import { z } from 'zod';
+import { InternalError } from '../../../../domain/errors.ts';
+import type { IdentityRecord, Leftovers, LockDetail } from '../../../../domain/lock/lock.ts';
+import type { ReleasedRecord } from '../../../../domain/lock/release.ts';
+import { parseText, type Text } from '../../../../domain/text.ts';
+import type {
+  RedisConvention,
+  RedisLeftover,
+  RedisLeftovers,
+  RedisRecord,
+} from '../../../../locks/conventions/convention.ts';
+import type { GrantSource } from './identity.ts';
+
+/** Bounds the time for which one script blocks the server. */
+const maxEntries = 5_000;
+
+const text = z.string().transform(parseText);
+const stored = z.object({
+  database: z.number(),
+  runId: z.string().optional(),
+  lock: text,
+  entries: z.array(
+    z.object({
+      times: text,
+      member: text,
+      dueMs: z.number(),
+      queue: z.object({ list: text, place: z.enum(['head', 'absent']) }).optional(),
+    }),
+  ),
+  counter: text.optional(),
+  wake: z.object({ channel: text, message: z.string(), list: text.optional() }).optional(),
+});
+
+/** What a cleaning compares and takes away. */
+export type StoredLeftovers = z.output<typeof stored>;
+
+/** `{ leftovers }` where something is left, else nothing. */
+export function leftoversIn(
+  source: GrantSource,
+  record: RedisRecord,
+  convention: RedisConvention | undefined,
+): Pick<LockDetail, 'leftovers'> {
+  const all = convention?.leftovers?.(record);
+  if (all === undefined) return {};
+  const found = { ...all, entries: all.entries.slice(0, maxEntries) };
+  const { database, runId } = source;
+  const json = JSON.stringify({ database, runId, lock: record.key, ...found });
+  // Without the server process: a restart does not make other leftovers of them.
+  const named = JSON.stringify({ database, lock: record.key, ...found });
+  const digest = createHash('sha256').update(named).digest('hex');
+  const leftovers: Leftovers = {
+    identity: { expect: `c1.${digest.slice(0, 8)}`, record: json as IdentityRecord },
+    removes: found.entries.map(removal),
+    wakes: wakes(found),
+  };
+  return { leftovers };
+}
+
+function removal({ times, member, dueMs, queue }: RedisLeftover): ReleasedRecord {
+  const passed = `its time, ${new Date(dueMs).toISOString()} by the server's clock, has passed`;
+  switch (queue?.place) {
+    case 'head':
+      return {
+        record: parseText(`${member} in ${queue.list} and ${times}`),
+        condition: `it still is at the head of the queue and ${passed}`,
+      };
+    case 'absent':
+      return {
+        record: parseText(`${member} in ${times}`),
+        condition: `it is not in ${queue.list} and ${passed}`,
+      };
+    case undefined:
+      return { record: parseText(`${member} in ${times}`), condition: passed };
+  }
+}
+
+function wakes({ counter, entries, wake }: RedisLeftovers): readonly string[] {
+  const back = counter === undefined ? [] : [`INCRBY ${counter} ${entries.length}`];
+  if (wake === undefined) return back;
+  const { channel, message, list } = wake;
+  if (counter !== undefined) return [...back, `PUBLISH ${channel} with the new count`];
+  const where = list === undefined ? channel : `${channel}:<head of the queue>`;
+  return [...back, `PUBLISH ${where} ${message}, unless somebody holds the lock`];
+}
+
+/** @throws {InternalError} when there are none, or they are not ours */
+export function readLeftovers({ leftovers }: LockDetail): StoredLeftovers {
+  const parsed = stored.safeParse(
+    leftovers === undefined ? undefined : (JSON.parse(leftovers.identity.record) as unknown),
+  );
+  if (parsed.success) return parsed.data;
+  throw new InternalError('leftovers of another backend were passed to Redis', {
+    code: 'foreign-identity',
+    cause: parsed.error,
+    definite: true,
+  });
+}
+
+/** Key of the lock that they belong to: in a cluster it tells the node. */
+export function leftoversKey(seen: LockDetail): Text {
+  return readLeftovers(seen).lock;
+}

@@ -1,0 +1,156 @@
+/** Reads the TTL of one Redis grant for the lease sampler. */
+import { unknown, valueOf } from '../../../domain/known.ts';
+import type { Lease, RenewalSample } from '../../../domain/lock/lease.ts';
+import { noSample } from '../../../domain/lock/liveness.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { watchedLease } from '../../../domain/lock/lock-now.ts';
+import type { RedisConvention, RedisRecord, RedisSibling } from '../../../locks/conventions/convention.ts';
+import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
+import {
+  changedHands,
+  gone,
+  sampleTtl,
+  type LeaseReading,
+  type LeaseSource,
+} from '../../../locks/lease-sampler.ts';
+import type { RedisConnection } from '../client/connection.ts';
+import { unreadable } from '../client/errors.ts';
+import { grantBytes } from './release/grant.ts';
+import { readIdentity, type StoredRecord } from './release/identity.ts';
+import { pause } from './pause.ts';
+import type { RecordReader } from './reader.ts';
+import type { RedisConventions } from './recognise.ts';
+import { readServerFacts } from './server-view.ts';
+import { withSiblings } from './siblings.ts';
+import { isPartial } from './large-records.ts';
+import { requireGrantRead } from './unread.ts';
+
+interface World {
+  readonly connection: RedisConnection;
+  readonly reader: RecordReader;
+  readonly conventions: RedisConventions;
+  readonly signal: AbortSignal;
+}
+
+export async function sampleLease(
+  world: World,
+  seen: LockSnapshot,
+  forMs: number | 'auto',
+  onProgress?: (elapsedMs: number, totalMs: number) => void,
+): Promise<RenewalSample> {
+  const lease = watchedLease(seen);
+  if (seen.identity === undefined || lease.kind !== 'ttl') {
+    return noSample(
+      'not-applicable',
+      lease.kind === 'never' ? 'a lock without a TTL is never renewed' : 'nobody holds it',
+    );
+  }
+  if (lease.ttlMs <= 0) return noSample('not-applicable', 'its own time has run out');
+  const stored = readIdentity(seen.identity.record, world.conventions);
+  const role = valueOf(seen.server.role);
+  // The lease of a Redlock summarizes several servers: compare with this server's own TTL.
+  const inspectedTtlMs = 'copies' in seen ? (stored.record.ttlMs ?? Infinity) : lease.ttlMs;
+  const grantedMs = valueOf(lease.grantedMs);
+  let incarnation = grantBytes(stored.record, stored.convention, stored.holder);
+  const source: LeaseSource = {
+    inspected: {
+      maxTtlMs: inspectedTtlMs,
+      epoch: 'copies' in seen ? undefined : epochOf(stored.runId, role),
+    },
+    toleranceMs: 5,
+    isReplica: role === 'replica',
+    minWindowMs: 0,
+    minIntervalMs: 50,
+    neededMs: (ttlMs) =>
+      role === 'replica'
+        ? unknown('this server is a replica, which may not have received the latest renewal')
+        : overdueAfterMs(stored.convention.renewal, seen.recognition, { ttlMs, grantedMs }),
+    async read() {
+      const reading = await readLease(world, stored, incarnation);
+      ({ incarnation } = reading.observation);
+      return reading;
+    },
+    pause: (ms) => pause(ms, world.signal),
+  };
+  return sampleTtl(source, forMs, onProgress);
+}
+
+function epochOf(runId: string | undefined, role: string | undefined): string | undefined {
+  return runId === undefined && role === undefined ? undefined : `${runId ?? '?'} ${role ?? '?'}`;
+}
+
+async function readLease(
+  world: World,
+  stored: StoredRecord,
+  previous: string | undefined,
+): Promise<LeaseReading> {
+  const { connection, reader, signal } = world;
+  const { key } = stored.record;
+  const { convention, holder } = stored;
+  const sentMs = performance.now();
+  const [found] = (await reader.keys([key], { signal })).records;
+  if (found === undefined) throw unreadable(key);
+  const record = await withParts(world, stored, found);
+  const receivedMs = performance.now();
+  // Read after the TTL, so that a TTL from a new server never carries the old epoch.
+  const facts = await readServerFacts(connection, { signal });
+  const epoch = epochOf(valueOf(facts.runId), valueOf(facts.role));
+  const ttlMs = leftFor(record, stored);
+  const incarnation = grantBytes(record, convention, holder) ?? otherType(record, convention);
+  const rewritten = incarnation !== previous;
+  let end: LeaseReading['end'];
+  if (incarnation === undefined) end = gone;
+  else if (rewritten && !sameOwners(stored, record)) end = changedHands;
+  else if (ttlMs === undefined)
+    end = { outcome: 'not-applicable', note: 'the lock has no TTL any more' };
+  return {
+    observation: { atMs: (sentMs + receivedMs) / 2, ttlMs, incarnation, epoch },
+    earliestDeadlineMs: sentMs + (ttlMs ?? 0),
+    latestDeadlineMs: receivedMs + (ttlMs ?? 0),
+    rewritten,
+    end,
+  };
+}
+
+/** Layouts whose holders have parts of their own may keep them, or their times, in helpers. */
+async function withParts(
+  { connection: sender, reader, signal }: World,
+  { convention }: StoredRecord,
+  record: RedisRecord,
+): Promise<RedisRecord> {
+  if (convention.grantOf === undefined && !isPartial(record)) return record;
+  const [complete] = await withSiblings(sender, reader, [{ record, convention }], { signal });
+  return requireGrantRead(complete ?? record, convention);
+}
+
+/** Time left of the holder that is watched; undefined: it has no end. */
+function leftFor(record: RedisRecord, { convention, holder }: StoredRecord): number | undefined {
+  if (convention.grantOf === undefined) return record.ttlMs;
+  const { holders, lease } = convention.decode(record);
+  const ref = { name: record.key, ...(holder === undefined ? {} : { holder }) };
+  const watched = watchedLease({
+    ref,
+    holders,
+    lease: lease ?? keyLease(record),
+  });
+  return watched.kind === 'ttl' ? watched.ttlMs : undefined;
+}
+
+function keyLease({ ttlMs }: RedisRecord): Lease {
+  return ttlMs === undefined
+    ? { kind: 'never' }
+    : { kind: 'ttl', ttlMs, grantedMs: unknown('not recorded') };
+}
+
+/** The name is taken by something else: no grant of this layout, and not gone either. */
+function otherType({ type }: RedisRecord, convention: RedisConvention): string | undefined {
+  return convention.grantOf !== undefined || type === 'none' ? undefined : type;
+}
+
+function sameOwners({ record: { fields }, convention }: StoredRecord, now: RedisSibling): boolean {
+  if (fields === undefined || now.fields === undefined) return false;
+  // Where a grant has fields of its own (owner, fence), any other value is another grant.
+  if (convention.grantFields !== undefined) return false;
+  const names = (of: ReadonlyMap<string, string>): string => [...of.keys()].sort().join('\n');
+  return names(fields) === names(now.fields);
+}

@@ -1,0 +1,151 @@
+/** Reads what conventions want to see beside a record: helper keys, and subscribers of channels. */
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import { textToBytes, type Text } from '../../../domain/text.ts';
+import type {
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+  RedisSiblingRequest,
+} from '../../../locks/conventions/convention.ts';
+import type { Command, RequestOptions, Sender } from '../client/connection.ts';
+import { isRefusal, isUnknownCommand, tolerated } from '../client/errors.ts';
+import type { RecordReader } from './reader.ts';
+import { asArray, asBuffer, asNumber } from '../client/replies.ts';
+import { isPartial, readInFull } from './large-records.ts';
+
+/** Keys or channels asked for at once. */
+const batch = 200;
+
+/** For one lock in full, questions are asked that are too dear for each row of a listing. */
+export interface SiblingOptions extends RequestOptions {
+  readonly inFull?: boolean;
+}
+
+/** A record that has still to be completed by what its convention asks for. */
+export interface Incomplete {
+  readonly record: RedisRecord;
+  readonly convention: RedisConvention;
+}
+
+/** The same records, in order, read in full and with their siblings; absent keys are missing from the map. */
+export async function withSiblings(
+  sender: Sender,
+  reader: RecordReader,
+  wanted: readonly Incomplete[],
+  how: SiblingOptions,
+): Promise<RedisRecord[]> {
+  const records: RedisRecord[] = [];
+  const requests: (readonly RedisSiblingRequest[])[] = [];
+  for (const { record, convention } of wanted) {
+    const full = await readInFull(sender, record, how);
+    records.push(full);
+    requests.push(convention.siblings(full));
+  }
+  const channels = namesOf(requests, 'channel');
+  const { found, unread } = await readKeys(sender, reader, namesOf(requests, 'key'), how);
+  for (const [key, subscribers] of await countSubscribers(sender, channels, how)) {
+    found.set(key, { key, type: 'none', ttlMs: undefined, subscribers });
+  }
+  const blocking = namesOf(requests, 'blocked');
+  if (how.inFull === true && blocking.length > 0) {
+    const blocked = await countBlocked(sender, how);
+    for (const key of blocking) {
+      found.set(key, { ...(found.get(key) ?? { key, type: 'none', ttlMs: undefined }), blocked });
+    }
+  }
+  return records.map((record, index) => {
+    const own = requests[index] ?? [];
+    const siblings = new Map(entriesFor(own, found));
+    const missing = [...(record.unread ?? []), ...entriesFor(own, unread)];
+    return missing.length === 0
+      ? { ...record, siblings }
+      : { ...record, siblings, unread: new Map(missing) };
+  });
+}
+
+function entriesFor<T>(
+  requests: readonly RedisSiblingRequest[],
+  all: ReadonlyMap<Text, T>,
+): (readonly [Text, T])[] {
+  return requests.flatMap(({ key }) => {
+    const one = all.get(key);
+    return one === undefined ? [] : [[key, one] as const];
+  });
+}
+
+async function readKeys(
+  sender: Sender,
+  reader: RecordReader,
+  keys: readonly Text[],
+  how: RequestOptions,
+): Promise<{ found: Map<Text, RedisSibling>; unread: Map<Text, string> }> {
+  const found = new Map<Text, RedisSibling>();
+  const unread = new Map<Text, string>();
+  for (let at = 0; at < keys.length; at += batch) {
+    const page = await reader.available(keys.slice(at, at + batch), how);
+    for (const [key, error] of page.unread) unread.set(key, error.message);
+    for (const one of page.records) {
+      if (one.type === 'none') continue;
+      const full = await readInFull(sender, one, how);
+      if (full.type !== 'none') found.set(one.key, full);
+      if (isPartial(full)) unread.set(one.key, 'only some of its entries were read');
+    }
+  }
+  return { found, unread };
+}
+
+function namesOf(
+  requests: readonly (readonly RedisSiblingRequest[])[],
+  what: RedisSiblingRequest['what'],
+): Text[] {
+  return [...new Set(requests.flat().flatMap((one) => (one.what === what ? [one.key] : [])))];
+}
+
+/**
+ * Subscribers of each channel. The sharded kind counts too (7.0 and later): Redisson uses it where
+ * it can. A failure leaves all of them unknown.
+ */
+export async function countSubscribers(
+  sender: Sender,
+  channels: readonly Text[],
+  how: RequestOptions,
+): Promise<Map<Text, Known<number>>> {
+  const counts = new Map<Text, Known<number>>();
+  for (let at = 0; at < channels.length; at += batch) {
+    const part = channels.slice(at, at + batch);
+    const names = part.map((channel) => Buffer.from(textToBytes(channel)));
+    const ask = (subcommand: string): Command => ['PUBSUB', subcommand, ...names];
+    const [plain, sharded] = await sender.sendAll([ask('NUMSUB'), ask('SHARDNUMSUB')], how);
+    for (const [index, channel] of part.entries()) {
+      counts.set(
+        channel,
+        plain instanceof Error
+          ? notCounted(plain)
+          : known(countAt(plain, index) + (sharded instanceof Error ? 0 : countAt(sharded, index))),
+      );
+    }
+  }
+  return counts;
+}
+
+function notCounted(error: Error): Known<number> {
+  return isRefusal(error)
+    ? unknown('this account may not count subscribers', 'needs +pubsub|numsub')
+    : unknown(`subscribers could not be counted: ${tolerated(error).message}`);
+}
+
+/** NUMSUB answers {channel, count, channel, count, …} in the order asked. */
+function countAt(reply: unknown, index: number): number {
+  return asNumber(asArray(reply, 'PUBSUB NUMSUB')[index * 2 + 1], 'PUBSUB NUMSUB');
+}
+
+/** Clients that sleep in a blocking pop of a list, whichever list it is. */
+async function countBlocked(sender: Sender, how: RequestOptions): Promise<Known<number>> {
+  const [answer] = await sender.sendAll([['CLIENT', 'LIST']], how);
+  if (answer instanceof Error) {
+    if (!isRefusal(answer) && !isUnknownCommand(answer)) throw answer;
+    return unknown('this account may not list the clients', 'needs +client|list');
+  }
+  const rows = asBuffer(answer, 'CLIENT LIST').toString().split('\n');
+  return known(rows.filter((row) => /\bcmd=b(?:[lr]pop|lmpop|rpoplpush|lmove)\b/.test(row)).length);
+}

@@ -1,0 +1,335 @@
+/**
+ * The adapter of a Redis Cluster: every lock is read and released on the node that serves its slot,
+ * by the same parts that serve a single server. A listing walks all primaries side by side.
+ */
+import { Interrupted } from '../../../../domain/errors.ts';
+import { ConventionSet } from '../../../../locks/conventions/convention-set.ts';
+import { redisConventions } from '../../conventions/built-in.ts';
+import { groupId } from '../../../../domain/lock/cluster-id.ts';
+import { known, unknown, valueOf } from '../../../../domain/known.ts';
+import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
+import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
+import type { Probe } from '../../../../domain/lock/server-info.ts';
+import { displayEndpoint, type Target } from '../../../../domain/target.ts';
+import { textToBytes, type Text } from '../../../../domain/text.ts';
+import type { RedisRecord } from '../../../../locks/conventions/convention.ts';
+import { cleanLeftovers } from '../release/clean.ts';
+import { redisColumns } from '../columns.ts';
+import type { ClusterFacts } from '../../audit/group-facts.ts';
+import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../../locks/backend.ts';
+import { flatten } from '../../../../locks/streams.ts';
+import { applicationOf, type AuditArguments } from '../../audit/read-application.ts';
+import { readClusterFacts } from '../../audit/read-groups.ts';
+import { differingSlot, type ClusterMap, type ClusterNode } from '../../client/cluster-map.ts';
+import { ClusterSender } from '../../client/cluster-sender.ts';
+import { Cluster } from '../../client/cluster.ts';
+import type { RedisConnection, RequestOptions } from '../../client/connection.ts';
+import { redirection, tolerated } from '../../client/errors.ts';
+import { slotOf } from '../../client/hash-slot.ts';
+import { lockHistory } from '../history.ts';
+import { readIdentity } from '../release/identity.ts';
+import { inspectLock, type InspectWorld, candidateKeys } from '../inspect.ts';
+import { leftoversKey } from '../release/leftovers.ts';
+import { listLocks, type ListWorld } from '../list.ts';
+import { mergePages } from './merge-pages.ts';
+import type { Page } from '../page.ts';
+import { previewRelease } from '../release/preview.ts';
+import { probeServer } from '../probe.ts';
+import { RecordReader, type PageRequest } from '../reader.ts';
+import type { RedisConventions } from '../recognise.ts';
+import { releaseLock, type ReleaseWorld } from '../release/release.ts';
+import { sampleLease } from '../sample.ts';
+import { readServerFacts, toServerView } from '../server-view.ts';
+import type { SnapshotContext } from '../snapshot.ts';
+import { preflightClean, preflightRelease } from '../release/preflight.ts';
+import { grantOf } from '../release/grant.ts';
+
+/** Opens nothing yet. @throws {UsageError} when the target names a database, or on a bad TLS file */
+export function openClusterBackend(target: Target, options: BackendOptions): Promise<Backend> {
+  const conventions = new ConventionSet(
+    options.conventions?.redis ?? [],
+    redisConventions,
+    options.onlyConventions,
+    options.lockPatterns,
+  );
+  return Promise.resolve(new ClusterBackend(new Cluster(target, options), conventions));
+}
+
+/** What one node is read by: its own pages, and whatever belongs to their locks, wherever it is. */
+interface Site {
+  readonly connection: RedisConnection;
+  readonly sender: ClusterSender;
+  readonly reader: RecordReader;
+}
+
+class ClusterBackend implements Backend {
+  readonly kind = 'redis-cluster';
+  readonly columns = redisColumns;
+  readonly cleaning: Cleaning = {
+    can: true,
+    preflight: async (seen, signal) =>
+      preflightClean(await this.#cluster.ownerOf(leftoversKey(seen), signal), seen, signal),
+    clean: async (seen, how, signal) => {
+      await this.#cluster.refresh(signal);
+      return cleanLeftovers(await this.#siteOf(leftoversKey(seen), signal), seen, how, signal);
+    },
+  };
+  readonly #cluster: Cluster;
+  readonly #conventions: RedisConventions;
+
+  constructor(cluster: Cluster, conventions: RedisConventions) {
+    this.#cluster = cluster;
+    this.#conventions = conventions;
+  }
+
+  get display(): string {
+    return this.#cluster.display;
+  }
+
+  async probe(signal: AbortSignal): Promise<Probe> {
+    const map = await this.#cluster.refresh(signal);
+    const [first] = map.primaries;
+    const probes = await Promise.all(
+      map.primaries.map(({ endpoint }) =>
+        probeServer(this.#cluster.at(endpoint), signal).catch(tolerated),
+      ),
+    );
+    const found = probes.find((one) => !(one instanceof Error));
+    if (first === undefined || found === undefined || found instanceof Error) {
+      throw probes.find((one) => one instanceof Error) ?? new Interrupted();
+    }
+    const down = probes.find((one) => one instanceof Error);
+    const replicas = map.nodes.length - map.primaries.length;
+    return {
+      ...found,
+      topology: known(`cluster of ${map.primaries.length} primaries, ${replicas} replicas`),
+      clusterId: clusterIdOf(map),
+      server: { ...found.server, doubts: this.#cluster.doubts },
+      healthy: known(
+        down === undefined ? map.health : { can: false, reason: `a primary: ${down.message}` },
+      ),
+    };
+  }
+
+  list(query: LockQuery, signal: AbortSignal): ReturnType<Backend['list']> {
+    const tally: ListTally = { read: 0, others: 0, hidden: 0, holes: [] };
+    return { locks: flatten(this.#pages(query, tally, signal)), tally };
+  }
+
+  async *#pages(
+    query: LockQuery,
+    tally: ListTally,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly LockSnapshot[]> {
+    // Anew for each listing: a scan is never told that the slots have gone elsewhere.
+    const map = await this.#cluster.refresh(signal);
+    const { disputed } = this.#cluster;
+    if (!map.health.can) tally.holes.push(map.health.reason);
+    const { ratePerSecond, ...rest } = query;
+    const share =
+      ratePerSecond === undefined ? undefined : ratePerSecond / Math.max(1, map.primaries.length);
+    const streams = map.primaries.map((node) =>
+      listLocks(this.#listWorld(node, signal), { ...rest, ratePerSecond: share }, tally, signal),
+    );
+    let failed = 0;
+    yield* mergePages(streams, (error, index) => {
+      failed += 1;
+      const failure = tolerated(error);
+      // The others may be well; only when none is there is nothing to show.
+      if (failed === streams.length) throw failure;
+      const node = map.primaries[index];
+      const where = node === undefined ? '?' : displayEndpoint(node.endpoint);
+      tally.holes.push(`the locks of ${where}: ${failure.message}`);
+    });
+    const moved = await this.#movedSince(map, disputed, signal);
+    if (moved !== undefined) tally.holes.push(moved);
+  }
+
+  /** A lock may have gone from a node not yet read to a part of another that was read already. */
+  async #movedSince(
+    before: ClusterMap,
+    disputed: boolean,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const now = await this.#cluster.refresh(signal).catch(tolerated);
+    if (now instanceof Error) {
+      return `whether slots changed their node during the listing is not known: ${now.message}`;
+    }
+    // The nodes hear of a move one after the other.
+    const changed =
+      differingSlot(before, now) !== undefined || (!disputed && this.#cluster.disputed);
+    return changed
+      ? 'slots changed their node during the listing: locks may be missing, list again'
+      : undefined;
+  }
+
+  #listWorld(node: ClusterNode, signal: AbortSignal): ListWorld {
+    const site = this.#site(this.#cluster.at(node.endpoint));
+    const reader = new NodeReader(site.sender, this.#cluster, node);
+    return {
+      ...site,
+      reader,
+      conventions: this.#conventions,
+      context: () => this.#context(site, signal),
+    };
+  }
+
+  async inspect(ref: LockRef, signal: AbortSignal): ReturnType<Backend['inspect']> {
+    const { world, home } = await this.#reachableWorld(ref, signal);
+    const seen = await inspectLock(world, ref);
+    if (seen === undefined) return undefined;
+    const key = seen.identity === undefined ? (seen.key ?? home) : this.#keyOf(seen);
+    if (slotOf(key) === slotOf(home)) return withMove(seen, world.sender.aheadAt(key));
+    // Found under a key of another slot than the name's: then another node answers for it.
+    const there = await this.#world(key, signal);
+    const again = await inspectLock(there, ref);
+    return again && withMove(again, there.sender.aheadAt(key));
+  }
+
+  history(ref: LockRef, signal: AbortSignal): ReturnType<Backend['history']> {
+    return lockHistory(async () => (await this.#reachableWorld(ref, signal)).world, ref);
+  }
+
+  async sample(...args: Parameters<Backend['sample']>): ReturnType<Backend['sample']> {
+    const [seen, forMs, signal, onProgress] = args;
+    const { connection, reader } = await this.#siteOf(this.#keyOf(seen), signal);
+    const conventions = this.#conventions;
+    return sampleLease({ connection, reader, conventions, signal }, seen, forMs, onProgress);
+  }
+
+  preview(...[seen, how]: Parameters<Backend['preview']>): ReturnType<Backend['preview']> {
+    return previewRelease(this.#conventions, seen, how);
+  }
+
+  async preflight(...args: Parameters<Backend['preflight']>): ReturnType<Backend['preflight']> {
+    const [seen, how, signal] = args;
+    const connection = await this.#cluster.ownerOf(this.#keyOf(seen), signal);
+    return preflightRelease({ connection, conventions: this.#conventions }, seen, how, signal);
+  }
+
+  async release(...args: Parameters<Backend['release']>): ReturnType<Backend['release']> {
+    const [seen, how, signal] = args;
+    await this.#cluster.refresh(signal);
+    const { connection, sender, reader } = await this.#siteOf(this.#keyOf(seen), signal);
+    const world: ReleaseWorld = {
+      connection,
+      conventions: this.#conventions,
+      reading: { sender, reader },
+      ahead: (to) => this.#cluster.atAnnounced(to, connection),
+    };
+    return releaseLock(world, seen, how, signal);
+  }
+
+  async auditFacts(...[locks, signal, user]: AuditArguments): Promise<ClusterFacts> {
+    const { primaries } = await this.#cluster.refresh(signal);
+    const nodes = primaries.map(({ endpoint }) => this.#cluster.at(endpoint));
+    const sampled = { locks, signal, ...applicationOf(user, locks) };
+    return readClusterFacts(nodes, this.#cluster.encrypted, sampled);
+  }
+
+  close(): Promise<void> {
+    this.#cluster.close();
+    return Promise.resolve();
+  }
+
+  /** The key that holds the grant. Its slot selects the node. */
+  #keyOf(seen: LockSnapshot): Text {
+    if (seen.identity === undefined) return seen.ref.name;
+    const { record, convention, holder } = readIdentity(seen.identity.record, this.#conventions);
+    return (grantOf(record, convention, holder) ?? record).key;
+  }
+
+  async #siteOf(key: Text, signal: AbortSignal): Promise<Site> {
+    return this.#site(await this.#cluster.ownerOf(key, signal));
+  }
+
+  #site(connection: RedisConnection): Site {
+    const sender = new ClusterSender(this.#cluster, connection);
+    return { connection, sender, reader: new RecordReader(sender, slotOf) };
+  }
+
+  /** The node of the first key that the name can refer to and that is reachable. */
+  async #reachableWorld(
+    ref: LockRef,
+    signal: AbortSignal,
+  ): Promise<{ world: InspectWorld & Site; home: Text }> {
+    const map = await this.#cluster.map(signal);
+    const failures = new Map<string | undefined, Error>();
+    for (const home of candidateKeys(ref, this.#conventions)) {
+      const node = map.ownerOf(slotOf(home))?.id;
+      const world = failures.get(node) ?? (await this.#world(home, signal).catch(tolerated));
+      if (!(world instanceof Error)) return { world, home };
+      failures.set(node, world);
+    }
+    throw [...failures.values()][0] ?? new Interrupted();
+  }
+
+  async #world(name: Text, signal: AbortSignal): Promise<InspectWorld & Site> {
+    await this.#cluster.map(signal);
+    const site = await this.#siteOf(name, signal);
+    return {
+      ...site,
+      conventions: this.#conventions,
+      context: await this.#context(site, signal),
+      signal,
+    };
+  }
+
+  async #context({ connection }: Site, signal: AbortSignal): Promise<SnapshotContext> {
+    const facts = await readServerFacts(connection, { signal });
+    return {
+      database: 0,
+      runId: valueOf(facts.runId),
+      server: { ...toServerView(connection, facts), doubts: this.#cluster.doubts },
+      slotOf,
+    };
+  }
+}
+
+/**
+ * Pages of one node. A node may also hold keys that it does not serve: one that came ahead of its
+ * slot is a lock, and read where it is; a copy that was left behind is none.
+ */
+class NodeReader extends RecordReader {
+  readonly #cluster: Cluster;
+  readonly #node: ClusterNode;
+
+  constructor(sender: ClusterSender, cluster: Cluster, node: ClusterNode) {
+    super(sender, slotOf);
+    this.#cluster = cluster;
+    this.#node = node;
+  }
+
+  override async page(request: PageRequest, how: RequestOptions): Promise<Page> {
+    const page = await super.page(request, how);
+    const map = await this.#cluster.map(how.signal);
+    const isOwn = ({ key }: RedisRecord): boolean => map.ownerOf(slotOf(key))?.id === this.#node.id;
+    const foreign = page.records.filter((record) => !isOwn(record));
+    if (foreign.length === 0) return page;
+    const ahead: Text[] = [];
+    for (const { key } of foreign) if (await this.#isAhead(key, how)) ahead.push(key);
+    const elsewhere = await this.keys(ahead, how);
+    return { ...page, records: [...page.records.filter(isOwn), ...elsewhere.records] };
+  }
+
+  /** Whether the node that serves the slot, by the map, says that this key or the whole slot has gone. */
+  async #isAhead(key: Text, how: RequestOptions): Promise<boolean> {
+    const owner = await this.#cluster.ownerOf(key, how.signal);
+    const [answer] = await owner.sendAll([['EXISTS', Buffer.from(textToBytes(key))]], how);
+    return redirection(answer) !== undefined;
+  }
+}
+
+/** The lock with where it is, when it has left the node that serves its slot. */
+function withMove(seen: LockDetail, node: string | undefined): LockDetail {
+  if (node === undefined) return seen;
+  const text = `its slot is on its way to ${node}, and the lock is there already`;
+  return { ...seen, notes: [...seen.notes, { code: 'slot-moving', severity: 'info', text }] };
+}
+
+/** CLUSTER SLOTS leaves out replicas that fail, and nodes without slots. */
+function clusterIdOf({ nodes }: ClusterMap): Probe['clusterId'] {
+  if (nodes.length === 0) return unknown('no node serves a slot');
+  const ids = nodes.map(({ id }) => id);
+  return known(groupId('nodes', ids));
+}

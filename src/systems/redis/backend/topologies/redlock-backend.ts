@@ -1,0 +1,376 @@
+/** The adapter of independent servers that share their locks by majority (Redlock). */
+import pLimit from 'p-limit';
+import { ConventionSet } from '../../../../locks/conventions/convention-set.ts';
+import { redisConventions } from '../../conventions/built-in.ts';
+import { FencepostError, Interrupted } from '../../../../domain/errors.ts';
+import type { FenceRecord } from '../../../../domain/lock/fence.ts';
+import { unknown, type Known } from '../../../../domain/known.ts';
+import type { RenewalSample } from '../../../../domain/lock/lease.ts';
+import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
+import type { Probe } from '../../../../domain/lock/server-info.ts';
+import type { ReleasePreview, ReleaseResult, Preflight } from '../../../../domain/lock/release.ts';
+import type { RedlockFacts } from '../../audit/group-facts.ts';
+import { displayTarget, type Target } from '../../../../domain/target.ts';
+import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
+import { redlockColumns } from '../columns.ts';
+import type { Backend, BackendOptions, ListTally, LockHistory, LockQuery } from '../../../../locks/backend.ts';
+import { flatten } from '../../../../locks/streams.ts';
+import { applicationOf, type AuditArguments } from '../../audit/read-application.ts';
+import { readRedlockFacts } from '../../audit/read-groups.ts';
+import { RedisConnection } from '../../client/connection.ts';
+import { tolerated } from '../../client/errors.ts';
+import { toDetail, type InspectWorld } from '../inspect.ts';
+import { listLocks } from '../list.ts';
+import { clockOffset, probeServer } from '../probe.ts';
+import { RecordReader } from '../reader.ts';
+import type { RedisConventions } from '../recognise.ts';
+import {
+  firstGrant,
+  grantOn,
+  joinOutcomes,
+  previewRedlock,
+  unreached,
+  type NodeOutcome,
+  joinPreflights,
+  untouched,
+} from './redlock-release.ts';
+import {
+  combine,
+  copiesOf,
+  heldRecords,
+  majorityUnread,
+  readRedlockIdentity,
+  type NodeView,
+} from './redlock-view.ts';
+import { joinProbes, refuseTwice, withUnproven, type AnsweringServer } from './redlock-servers.ts';
+import { releaseLock } from '../release/release.ts';
+import { combineSamples } from './redlock-sample.ts';
+import { sampleLease } from '../sample.ts';
+import type { SnapshotContext } from '../snapshot.ts';
+import { majorityOf } from './redlock-votes.ts';
+import { readCopies, type Source, contextOf, hasOwner, type Member } from './redlock-read.ts';
+import type { Text } from '../../../../domain/text.ts';
+import { preflightRelease } from '../release/preflight.ts';
+import { noteOtherDatabases } from '../databases.ts';
+
+/** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
+export function openRedlockBackend(target: Target, options: BackendOptions): Promise<Backend> {
+  return Promise.resolve(new RedlockBackend(target, options));
+}
+
+/** Locks of a page that are looked up on the other servers at once. */
+const atOnce = 64;
+
+class RedlockBackend implements Backend {
+  readonly kind = 'redlock';
+  readonly columns = redlockColumns;
+  readonly cleaning: Cleaning = {
+    can: false,
+    reason: 'what is left of a lock is left on each server by itself, not on a majority',
+    remedy: 'clean one server at a time: --target redis://HOST:PORT',
+  };
+  readonly display: string;
+  readonly #target: Target;
+  readonly #members: readonly Member[];
+  readonly #conventions: RedisConventions;
+
+  constructor(target: Target, options: BackendOptions) {
+    this.display = displayTarget(target);
+    this.#target = target;
+    this.#conventions = new ConventionSet(
+      options.conventions?.redis ?? [],
+      redisConventions,
+      options.onlyConventions,
+      options.lockPatterns,
+    );
+    this.#members = target.endpoints.map((endpoint) => {
+      const server: Target = { ...target, kind: 'redis', endpoints: [endpoint] };
+      const connection = new RedisConnection(server, options);
+      return { endpoint: connection.endpoint, connection, reader: new RecordReader(connection) };
+    });
+  }
+
+  async probe(signal: AbortSignal): Promise<Probe> {
+    const probes = await this.#each(({ connection }) => probeServer(connection, signal));
+    const endpoints = this.#members.map(({ endpoint }) => endpoint);
+    const joined = joinProbes(this.display, endpoints, probes);
+    if (joined !== undefined) return joined;
+    throw probes[0] instanceof Error ? probes[0] : new Interrupted();
+  }
+
+  list(query: LockQuery, signal: AbortSignal): ReturnType<Backend['list']> {
+    const tally: ListTally = { read: 0, others: 0, hidden: 0, holes: [] };
+    return { locks: flatten(this.#pages(query, tally, signal)), tally };
+  }
+
+  /**
+   * Walks one server after the other; each lock is shown once, so their keys are kept in memory. A server that
+   * did not answer at first is unread in all of the listing: nothing waits for it again.
+   */
+  async *#pages(
+    query: LockQuery,
+    tally: ListTally,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly LockSnapshot[]> {
+    const atFirst = await this.#contexts(signal);
+    const failures: FencepostError[] = [];
+    const listed = new Set<Text>();
+    let found = false;
+    for (const [index, member] of this.#members.entries()) {
+      try {
+        const answer = atFirst[index];
+        if (answer instanceof FencepostError) throw answer;
+        for await (const page of this.#walk(member, query, tally, signal)) {
+          const refs = page
+            .map(({ ref }) => this.#byKey(ref))
+            .filter(({ key }) => !listed.has(key));
+          for (const { key } of refs) listed.add(key);
+          const combined = await this.#combined(refs, query, atFirst, signal);
+          found ||= combined.length > 0;
+          if (combined.length > 0) yield combined;
+        }
+      } catch (error) {
+        const failure = tolerated(error);
+        failures.push(failure);
+        if (failures.length === this.#members.length) throw failure;
+        tally.holes.push(`${member.endpoint}: ${failure.message}`);
+      }
+    }
+    // One of several is not who answered.
+    delete tally.server;
+    if (!found)
+      await noteOtherDatabases(
+        this.#target,
+        this.#members
+          .filter((_, at) => !(atFirst[at] instanceof Error))
+          .map(({ connection }) => connection),
+        tally,
+        signal,
+      );
+    // None was seen, and a majority may have some: that is no empty listing.
+    if (!found && failures.length >= majorityOf(this.#members.length)) {
+      const whys = failures.map(({ message }) => message);
+      throw majorityUnread(this.display, this.#members.length, whys);
+    }
+  }
+
+  #walk(
+    member: Member,
+    query: LockQuery,
+    tally: ListTally,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly LockSnapshot[]> {
+    const { connection, reader } = member;
+    const context = (): Promise<SnapshotContext> => contextOf(member, signal);
+    const world = { sender: connection, reader, conventions: this.#conventions, context };
+    return listLocks(world, query, tally, signal);
+  }
+
+  #byKey({ name, convention }: LockRef): LockRef & { readonly key: Text } {
+    const derived =
+      convention === undefined ? name : this.#conventions.byId(convention).keyOf?.(name);
+    return { name, key: derived ?? name };
+  }
+
+  /** Reads these locks on all servers. */
+  async #combined(
+    refs: readonly LockRef[],
+    query: LockQuery,
+    atFirst: readonly (SnapshotContext | FencepostError)[],
+    signal: AbortSignal,
+  ): Promise<readonly LockSnapshot[]> {
+    if (refs.length === 0) return [];
+    const limit = pLimit(atOnce);
+    const contexts = await this.#each((member, index) => {
+      const answer = atFirst[index];
+      return answer instanceof FencepostError ? Promise.reject(answer) : contextOf(member, signal);
+    });
+    const listing = { isLockName: this.#conventions.lockNames(query.lockPatterns) };
+    const sources = this.#sources(contexts, { signal, listing });
+    const found = await Promise.all(refs.map((ref) => limit(() => readCopies(sources, ref))));
+    return found.flatMap((readings) => {
+      const lock = combine(readings.map(({ view }) => view));
+      return lock === undefined ? [] : [withUnproven(lock, answering(contexts))];
+    });
+  }
+
+  #sources(
+    contexts: readonly (SnapshotContext | FencepostError)[],
+    how: Pick<InspectWorld, 'signal' | 'listing'>,
+  ): readonly Source[] {
+    const conventions = this.#conventions;
+    return this.#members.map(({ endpoint, connection: sender, reader }, index) => {
+      const context = contexts[index] ?? new Interrupted();
+      const failed = context instanceof FencepostError;
+      return {
+        endpoint,
+        world: failed ? context : { sender, reader, conventions, context, ...how },
+      };
+    });
+  }
+
+  /** @throws {UsageError} `one-server-twice` */
+  async #contexts(signal: AbortSignal): Promise<readonly (SnapshotContext | FencepostError)[]> {
+    const contexts = await this.#each((member) => contextOf(member, signal));
+    refuseTwice(this.display, answering(contexts));
+    return contexts;
+  }
+
+  async inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined> {
+    const contexts = await this.#contexts(signal);
+    const readings = await readCopies(this.#sources(contexts, { signal }), ref);
+    const views = readings.map(({ view }) => view);
+    const lock = combine(views, ref.holder);
+    if (lock === undefined) {
+      const unread = views.filter((view) => view.kind === 'unread');
+      if (unread.length < majorityOf(views.length)) return undefined;
+      throw majorityUnread(
+        this.display,
+        views.length,
+        unread.map(({ why }) => why),
+      );
+    }
+    // The evidence must be about the selected owner.
+    const endpoint = firstGrant(lock)[0]?.server.endpoint;
+    const own = readings.filter(({ view }) => view.endpoint === endpoint);
+    const [copy] = [...own, ...readings].flatMap((one) => one.copy ?? []);
+    if (copy === undefined) return undefined;
+    const { evidence, facts } = await toDetail(copy.world, copy.found, ref);
+    const clocks = await this.#each(({ connection }) => clockOffset(connection, { signal }));
+    return {
+      ...withUnproven(lock, answering(contexts)),
+      key: copy.found.record.key,
+      evidence,
+      copies: copiesOf(views, clocks),
+      facts,
+    };
+  }
+
+  history(ref: LockRef, signal: AbortSignal): LockHistory {
+    const views = async (): Promise<readonly NodeView[]> => {
+      const sources = this.#sources(await this.#contexts(signal), { signal });
+      return (await readCopies(sources, ref)).map(({ view }) => view);
+    };
+    const none: Known<string> = unknown(
+      'Redis keeps no history of this layout: only the present holder is known',
+    );
+    return { records: presentHolders(views), completeness: () => none };
+  }
+
+  /** Observes every server that has a copy. */
+  async sample(...args: Parameters<Backend['sample']>): Promise<RenewalSample> {
+    const [seen, forMs, signal, onProgress] = args;
+    if (seen.identity === undefined) return this.#sampleOne(seen, args);
+    const { nodes, grants } = readRedlockIdentity(seen.identity.record);
+    const sample = await combineSamples(
+      grants.flatMap((grant) => {
+        const member = this.#memberAt(grant.endpoint);
+        return member === undefined
+          ? []
+          : [this.#sampleOn(member, grantOn(seen, grant), [forMs, signal, onProgress])];
+      }),
+      nodes,
+    );
+    return sample ?? this.#sampleOne(seen, args);
+  }
+
+  #sampleOne(seen: LockSnapshot, args: Parameters<Backend['sample']>): Promise<RenewalSample> {
+    const [member] = this.#members;
+    if (member === undefined) throw new Interrupted();
+    const [, forMs, signal, onProgress] = args;
+    return this.#sampleOn(member, { ...seen, identity: undefined }, [forMs, signal, onProgress]);
+  }
+
+  #sampleOn(
+    { connection, reader }: Member,
+    seen: LockSnapshot,
+    [forMs, signal, onProgress]: readonly [
+      number | 'auto',
+      AbortSignal,
+      Parameters<Backend['sample']>[3],
+    ],
+  ): Promise<RenewalSample> {
+    const conventions = this.#conventions;
+    return sampleLease({ connection, reader, conventions, signal }, seen, forMs, onProgress);
+  }
+
+  preview(...[seen, how]: Parameters<Backend['preview']>): ReleasePreview {
+    return previewRedlock(this.#conventions, seen, how);
+  }
+
+  async release(...args: Parameters<Backend['release']>): Promise<ReleaseResult> {
+    const [seen, how, signal] = args;
+    const { possible } = this.preview(seen, how);
+    if (!possible.can || seen.identity === undefined) {
+      const { reason } = possible.can ? { reason: 'there is no record to release' } : possible;
+      return { outcome: 'refused', reason, reply: 'nothing was sent', fenceRaisedTo: undefined };
+    }
+    if (signal.aborted) throw new Interrupted();
+    const { nodes, grants } = readRedlockIdentity(seen.identity.record);
+    const outcomes = await Promise.all(
+      this.#members.map(async (member): Promise<NodeOutcome> => {
+        const { endpoint, connection } = member;
+        const grant = grants.find((one) => one.endpoint === endpoint);
+        try {
+          const world = { connection, conventions: this.#conventions };
+          const result = grant && (await releaseLock(world, grantOn(seen, grant), how, signal));
+          if (result !== undefined && result.outcome !== 'changed-hands')
+            return { endpoint, result };
+          return untouched(
+            endpoint,
+            result,
+            await hasOwner(member, this.#conventions, seen, signal),
+          );
+        } catch (error) {
+          return unreached(endpoint, error);
+        }
+      }),
+    );
+    return joinOutcomes({ nodes, grants }, outcomes);
+  }
+
+  async preflight(...[seen, how, signal]: Parameters<Backend['preflight']>): Promise<Preflight> {
+    if (seen.identity === undefined) return { result: 'ok' };
+    const { nodes, grants } = readRedlockIdentity(seen.identity.record);
+    const checks = grants.flatMap((grant) => {
+      const connection = this.#memberAt(grant.endpoint)?.connection;
+      if (connection === undefined) return [];
+      const world = { connection, conventions: this.#conventions };
+      return [preflightRelease(world, grantOn(seen, grant), how, signal)];
+    });
+    return joinPreflights(nodes, await Promise.all(checks));
+  }
+
+  auditFacts(...[locks, signal, user]: AuditArguments): Promise<RedlockFacts> {
+    const application = applicationOf(user, locks.flatMap(firstGrant));
+    return readRedlockFacts(this.#members, this.#target.tls !== undefined, {
+      signal,
+      ...application,
+    });
+  }
+
+  close(): Promise<void> {
+    for (const { connection } of this.#members) connection.close();
+    return Promise.resolve();
+  }
+
+  #memberAt(endpoint: string): Member | undefined {
+    return this.#members.find((member) => member.endpoint === endpoint);
+  }
+
+  #each<T>(ask: (member: Member, index: number) => Promise<T>): Promise<(T | FencepostError)[]> {
+    return Promise.all(this.#members.map((member, index) => ask(member, index).catch(tolerated)));
+  }
+}
+
+function answering(contexts: readonly (SnapshotContext | FencepostError)[]): AnsweringServer[] {
+  return contexts.flatMap((one) =>
+    one instanceof FencepostError ? [] : [{ endpoint: one.server.endpoint, runId: one.runId }],
+  );
+}
+
+async function* presentHolders(
+  views: () => Promise<readonly NodeView[]>,
+): AsyncGenerator<FenceRecord> {
+  yield* heldRecords(await views());
+}

@@ -1,0 +1,107 @@
+/** Reads one lock on every server of a Redlock, in the same way as on a single server. */
+import { FencepostError, UsageError } from '../../../../domain/errors.ts';
+import { valueOf } from '../../../../domain/known.ts';
+import { markMaybeData, type LockRef, type LockSnapshot } from '../../../../domain/lock/lock.ts';
+import { tolerated } from '../../client/errors.ts';
+import { findLock, type Found, type InspectWorld } from '../inspect.ts';
+import type { NodeView } from './redlock-view.ts';
+import { toSnapshot, ownersOf, type SnapshotContext } from '../snapshot.ts';
+import type { RedisConnection } from '../../client/connection.ts';
+import type { RecordReader } from '../reader.ts';
+import { isLock, type RedisConventions } from '../recognise.ts';
+import { firstGrant } from './redlock-release.ts';
+import { readIdentity } from '../release/identity.ts';
+import { readServerFacts, toServerView } from '../server-view.ts';
+
+/** One of the servers. */
+export interface Member {
+  readonly endpoint: string;
+  readonly connection: RedisConnection;
+  readonly reader: RecordReader;
+}
+
+/** A server, or the reason why it cannot be read. */
+export interface Source {
+  readonly endpoint: string;
+  readonly world: InspectWorld | FencepostError;
+}
+
+export interface Reading {
+  readonly view: NodeView;
+  readonly copy?: { readonly world: InspectWorld; readonly found: Found };
+  readonly error?: FencepostError;
+}
+
+/** @throws {UsageError} if the convention is unknown or fits none of the copies */
+export async function readCopies(
+  sources: readonly Source[],
+  ref: LockRef,
+): Promise<readonly Reading[]> {
+  const readings = await Promise.all(sources.map((source) => readCopy(source, ref)));
+  const keys = new Set(readings.flatMap(({ copy }) => copy?.found.record.key ?? []));
+  const [first] = keys;
+  if (first === undefined) {
+    for (const { error } of readings) if (error instanceof UsageError) throw error;
+    return readings;
+  }
+  // One name can refer to several keys. Only copies of the same key form one lock.
+  return keys.size === 1
+    ? readings
+    : readCopies(sources, { ...ref, key: keys.has(ref.name) ? ref.name : first });
+}
+
+async function readCopy({ endpoint, world }: Source, ref: LockRef): Promise<Reading> {
+  try {
+    if (world instanceof FencepostError) throw world;
+    const found = await findLock(world, ref);
+    if (found === undefined) return { view: { kind: 'lacks', endpoint } };
+    const { record, recognised, notes } = found;
+    const read = toSnapshot(world.context, record, recognised, { notes, holder: ref.holder });
+    const lock = mayBeData(world, found) ? markMaybeData(read) : read;
+    // A counter or a queue without its lock is not a copy.
+    if (record.type === 'none' && valueOf(lock.holders)?.length === 0)
+      return { view: { kind: 'lacks', endpoint } };
+    return { view: { kind: 'has', endpoint, lock }, copy: { world, found } };
+  } catch (caught) {
+    const error = tolerated(caught);
+    return { view: { kind: 'unread', endpoint, why: error.message }, error };
+  }
+}
+
+function mayBeData({ listing }: InspectWorld, { record, recognised }: Found): boolean {
+  if (listing === undefined || recognised === undefined) return false;
+  return !isLock(record, recognised, listing.isLockName);
+}
+
+/** Whether the selected owner has a copy on this server now. */
+export async function hasOwner(
+  member: Member,
+  conventions: RedisConventions,
+  seen: LockSnapshot,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { endpoint, connection: sender, reader } = member;
+  const planned = firstGrant(seen)[0]?.identity;
+  if (planned === undefined) return false;
+  const { key } = readIdentity(planned.record, conventions).record;
+  const world = { sender, reader, conventions, context: await contextOf(member, signal), signal };
+  const { view, error } = await readCopy({ endpoint, world }, { ...seen.ref, key });
+  if (error !== undefined) throw error;
+  if (view.kind !== 'has') return false;
+  const owner = seen.ref.holder ?? ownersOf(seen)[0];
+  return owner === undefined
+    ? view.lock.identity?.expect === planned.expect
+    : ownersOf(view.lock).includes(owner);
+}
+
+export async function contextOf(
+  { connection }: Member,
+  signal: AbortSignal,
+): Promise<SnapshotContext> {
+  const facts = await readServerFacts(connection, { signal });
+  return {
+    database: connection.database,
+    runId: valueOf(facts.runId),
+    server: toServerView(connection, facts),
+  };
+}

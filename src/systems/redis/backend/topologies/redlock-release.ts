@@ -1,0 +1,176 @@
+/**
+ * Releases one grant on every server of a Redlock, each by its own compare-and-delete: there is no
+ * step that covers them all. It is released when a majority is known to lack it; what could not be
+ * done or proven is told server by server.
+ */
+import { FencepostError } from '../../../../domain/errors.ts';
+import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
+import type {
+  ReleaseOptions,
+  ReleasePreview,
+  ReleaseResult,
+  Preflight,
+} from '../../../../domain/lock/release.ts';
+import { stringToText } from '../../../../domain/text.ts';
+import { previewRelease } from '../release/preview.ts';
+import type { RedisConventions } from '../recognise.ts';
+import { readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
+import { majorityOf } from './redlock-votes.ts';
+import { refused } from '../release/release.ts';
+
+/** How one server came out of it. */
+export interface NodeOutcome {
+  readonly endpoint: string;
+  /** `lacks`: it had no such grant to begin with. */
+  readonly result: ReleaseResult | { readonly outcome: 'lacks' };
+  /** The record changed, but its owner did not: for example, the hold count rose. */
+  readonly sameOwner?: boolean;
+}
+
+/** The snapshot as one server's own release wants it. */
+export function grantOn(
+  seen: LockSnapshot,
+  grant: RedlockIdentity['grants'][number],
+): LockSnapshot {
+  const { endpoint, expect, record } = grant;
+  const { role } = seen.server;
+  return { ...seen, identity: { expect, record }, server: { endpoint, role } };
+}
+
+/** The lock as one of its servers has it; none where nobody holds it. */
+export function firstGrant(seen: LockSnapshot): readonly LockSnapshot[] {
+  if (seen.identity === undefined) return [];
+  const [first] = readRedlockIdentity(seen.identity.record).grants;
+  return first === undefined ? [] : [grantOn(seen, first)];
+}
+
+export function previewRedlock(
+  conventions: RedisConventions,
+  seen: LockSnapshot,
+  how: Pick<ReleaseOptions, 'hold' | 'endSession'>,
+): ReleasePreview {
+  if (seen.identity === undefined) return previewRelease(conventions, seen, how);
+  const { nodes, grants } = readRedlockIdentity(seen.identity.record);
+  const [first] = grants;
+  if (first === undefined) return previewRelease(conventions, seen, how);
+  const { endSession } = how;
+  const plan = previewRelease(
+    conventions,
+    grantOn(seen, first),
+    endSession === undefined ? {} : { endSession },
+  );
+  const [condition] = plan.deletes;
+  const refused = how.hold === undefined ? undefined : noHold;
+  return {
+    ...plan,
+    deletes: grants.map(({ endpoint }) => ({
+      record: stringToText(`${condition?.record ?? seen.ref.name} on ${endpoint}`),
+      condition: condition?.condition ?? '',
+    })),
+    atomicity: `one script on each of ${nodes} servers, side by side: no step covers them all, and it is released when ${majorityOf(nodes)} lack it`,
+    possible: plan.possible.can && refused !== undefined ? refused : plan.possible,
+  };
+}
+
+const noHold = {
+  can: false,
+  reason: 'no step replaces a record on several servers, and half a hold keeps nobody out',
+  remedy: 'leave --hold out',
+} as const;
+
+/** Joins what the servers answered. Pure. */
+export function joinOutcomes(
+  { nodes, grants }: RedlockIdentity,
+  outcomes: readonly NodeOutcome[],
+): ReleaseResult {
+  const majority = majorityOf(nodes);
+  const results = outcomes.map(({ result }) => result);
+  const reply = outcomes.map(lineOf).join('; ');
+  const base = { reply: stringToText(reply), fenceRaisedTo: highestFence(results) };
+  const lacking = outcomes.filter(lacks).length;
+  const planned = outcomes.filter(({ endpoint }) =>
+    grants.some((one) => one.endpoint === endpoint),
+  );
+  // An owner without a majority is released only when all its copies are gone.
+  const ended = lacking >= majority && (grants.length >= majority || planned.every(lacks));
+  const released = results.find((one) => one.outcome === 'released');
+  if (released !== undefined && ended)
+    return { ...base, outcome: 'released', woken: released.woken };
+  if (released === undefined && planned.every(({ result }) => result.outcome !== 'unknown')) {
+    const unchanged =
+      results.find((one) => one.outcome === 'refused') ??
+      results.find((one) => one.outcome === 'changed-hands');
+    if (unchanged !== undefined) return { ...unchanged, ...base };
+    if (ended) return { ...base, outcome: 'already-gone' };
+  }
+  const problem =
+    lacking >= majority
+      ? 'some copies may remain'
+      : `${lacking} of ${nodes} servers are known to lack it, and it takes ${majority}`;
+  return { ...base, outcome: 'unknown', reason: `${problem}: ${reply}` };
+}
+
+/** A server where nothing was deleted, because its copy changed or the plan had none (no `result`). */
+export function untouched(
+  endpoint: string,
+  result: ReleaseResult | undefined,
+  sameOwner: boolean,
+): NodeOutcome {
+  if (result !== undefined) return { endpoint, result, sameOwner };
+  if (!sameOwner) return { endpoint, result: { outcome: 'lacks' } };
+  return {
+    endpoint,
+    result: refused('the owner has a copy here that the plan did not include', 'plan again'),
+  };
+}
+
+/** A server that would refuse can be overridden if the others suffice to end the majority. */
+export function joinPreflights(nodes: number, checks: readonly Preflight[]): Preflight {
+  const failing = checks.filter((one) => one.result !== 'ok');
+  const denied = failing.filter(({ result }) => result === 'denied');
+  const [first] = denied;
+  if (first === undefined)
+    return failing.find(({ result }) => result === 'incomplete') ?? failing[0] ?? { result: 'ok' };
+  const enough = Math.min(checks.length, nodes - denied.length) >= majorityOf(nodes);
+  return enough ? { ...first, result: 'incomplete' } : first;
+}
+
+function highestFence(results: readonly NodeOutcome['result'][]): bigint | undefined {
+  let highest: bigint | undefined;
+  for (const result of results) {
+    const raised = result.outcome === 'lacks' ? undefined : result.fenceRaisedTo;
+    if (raised !== undefined && (highest === undefined || raised > highest)) highest = raised;
+  }
+  return highest;
+}
+
+/** The grant seen is not there (any more). */
+function lacks({ result: { outcome }, sameOwner = false }: NodeOutcome): boolean {
+  return !sameOwner && ['lacks', 'released', 'already-gone', 'changed-hands'].includes(outcome);
+}
+
+function lineOf({ endpoint, result }: NodeOutcome): string {
+  switch (result.outcome) {
+    case 'lacks':
+      return `${endpoint}: had none`;
+    case 'refused':
+    case 'unknown':
+      return `${endpoint}: ${result.outcome}, ${result.reason}`;
+    case 'changed-hands':
+      return `${endpoint}: changed hands, ${result.now}`;
+    case 'released':
+    case 'already-gone':
+    case 'foreign-removed':
+      return `${endpoint}: ${result.outcome.replace('-', ' ')}`;
+  }
+}
+
+/** A server that cannot be reached: nothing was sent to it, and nothing is known of it. */
+export function unreached(endpoint: string, error: unknown): NodeOutcome {
+  if (!(error instanceof FencepostError)) throw error;
+  const reason = error.message;
+  return {
+    endpoint,
+    result: { outcome: 'unknown', reason, reply: 'nothing was sent', fenceRaisedTo: undefined },
+  };
+}

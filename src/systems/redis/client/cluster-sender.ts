@@ -1,0 +1,155 @@
+/**
+ * Sends each command to the node that serves its key, and what has no key to one node, its home.
+ * A read that is told to go elsewhere goes there: MOVED (the map is old) or ASK (this key has gone
+ * ahead of its slot). A write is never sent a second time.
+ */
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Cluster } from './cluster.ts';
+import type { Command, RedisConnection, RequestOptions, Sender } from './connection.ts';
+import { redirection, tolerated } from './errors.ts';
+import { asArray, asNumber } from './replies.ts';
+import type { FencepostError } from '../../../domain/errors.ts';
+
+/** Redirections followed for one command: more of them would be two nodes pointing at each other. */
+const hops = 5;
+
+const keyless = new Set(
+  'SCAN INFO ROLE TIME PUBSUB CLIENT HELLO PING CONFIG CLUSTER ACL COMMAND'.split(' '),
+);
+const keyAtSecond = new Set('OBJECT MEMORY XINFO'.split(' '));
+
+interface Answer {
+  readonly node: RedisConnection;
+  readonly reply: unknown;
+}
+
+export class ClusterSender implements Sender {
+  readonly #cluster: Cluster;
+  readonly #home: RedisConnection;
+  readonly #ahead = new Map<Text, string>();
+  readonly #failed = new Map<RedisConnection, FencepostError>();
+
+  constructor(cluster: Cluster, home: RedisConnection) {
+    this.#cluster = cluster;
+    this.#home = home;
+  }
+
+  /** `host:port` of the node that has this key although another serves its slot, if a read met it. */
+  aheadAt(key: Text): string | undefined {
+    return this.#ahead.get(key);
+  }
+
+  async send(command: Command, how: RequestOptions): Promise<unknown> {
+    const [answer] = await this.sendAll([command], how);
+    if (answer instanceof Error) throw answer;
+    return answer;
+  }
+
+  async sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]> {
+    const answers: unknown[] = new Array<unknown>(commands.length);
+    const groups = new Map<RedisConnection, number[]>();
+    for (const [index, command] of commands.entries()) {
+      const node = await this.#nodeFor(command, how).catch(tolerated);
+      if (node instanceof Error) {
+        answers[index] = node;
+        continue;
+      }
+      const group = groups.get(node);
+      if (group === undefined) groups.set(node, [index]);
+      else group.push(index);
+    }
+    await Promise.all(
+      [...groups].map(async ([node, indexes]) => {
+        const group = indexes.flatMap((index) => {
+          const command = commands[index];
+          return command === undefined ? [] : [command];
+        });
+        const replies = await this.#sendTo(node, group, how);
+        await Promise.all(
+          indexes.map(async (index, at) => {
+            const command = group[at];
+            if (command !== undefined)
+              answers[index] = await this.#settle(command, { node, reply: replies[at] }, how);
+          }),
+        );
+      }),
+    );
+    return answers;
+  }
+
+  /** If a node other than the home node fails, only its commands fail, and it is not tried again. */
+  async #sendTo(
+    node: RedisConnection,
+    commands: readonly Command[],
+    how: RequestOptions,
+  ): Promise<unknown[]> {
+    if (node === this.#home) return node.sendAll(commands, how);
+    const replies = this.#failed.get(node) ?? (await node.sendAll(commands, how).catch(tolerated));
+    if (Array.isArray(replies)) return replies;
+    this.#failed.set(node, replies);
+    return commands.map(() => replies);
+  }
+
+  async #nodeFor(command: Command, how: RequestOptions): Promise<RedisConnection> {
+    const key = keyOf(command);
+    return key === undefined ? this.#home : this.#cluster.ownerOf(key, how.signal);
+  }
+
+  async #settle(command: Command, first: Answer, how: RequestOptions): Promise<unknown> {
+    if (isSubscriberCount(command)) return this.#countEverywhere(command, first.reply, how);
+    let { node, reply } = first;
+    for (let hop = 0; hop < hops && how.doing !== 'write'; hop += 1) {
+      const there = redirection(reply);
+      if (there === undefined) return reply;
+      if (there.kind === 'moved') await this.#cluster.refresh(how.signal);
+      node = this.#cluster.atAnnounced(there.to, node);
+      const key = keyOf(command);
+      if (there.kind === 'ask' && key !== undefined) this.#ahead.set(key, node.endpoint);
+      reply = await this.#one(node, there.kind === 'ask' ? [['ASKING'], command] : [command], how);
+    }
+    return reply;
+  }
+
+  async #one(
+    node: RedisConnection,
+    commands: readonly Command[],
+    how: RequestOptions,
+  ): Promise<unknown> {
+    return (await this.#sendTo(node, commands, how)).at(-1);
+  }
+
+  /** A node knows only the subscribers that are connected to it: all of them are asked. */
+  async #countEverywhere(command: Command, own: unknown, how: RequestOptions): Promise<unknown> {
+    const { nodes } = await this.#cluster.map(how.signal);
+    const others = nodes.map(({ endpoint }) => this.#cluster.at(endpoint));
+    const replies = await Promise.all(
+      others.filter((node) => node !== this.#home).map((node) => this.#one(node, [command], how)),
+    );
+    const all = [own, ...replies];
+    const failed = all.find((one) => one instanceof Error);
+    if (failed !== undefined) return failed;
+    const lists = all.map((one) => asArray(one, 'PUBSUB NUMSUB'));
+    return (lists[0] ?? []).map((item, index) =>
+      index % 2 === 0
+        ? item
+        : lists.reduce((sum, list) => sum + asNumber(list[index], 'PUBSUB NUMSUB'), 0),
+    );
+  }
+}
+
+function isSubscriberCount([name, subcommand]: Command): boolean {
+  return name === 'PUBSUB' && String(subcommand).endsWith('NUMSUB');
+}
+
+/** The command's (first) key: all keys of one command are in one slot, or it would be refused. */
+function keyOf(command: Command): Text | undefined {
+  const [name, ...args] = command;
+  if (keyless.has(name)) return undefined;
+  if (name.startsWith('EVAL')) return Number(args[1]) > 0 ? toText(args[2]) : undefined;
+  return toText(args[keyAtSecond.has(name) ? 1 : 0]);
+}
+
+function toText(argument: Command[number] | undefined): Text | undefined {
+  if (argument === undefined) return undefined;
+  return Buffer.isBuffer(argument) ? bytesToText(argument) : stringToText(String(argument));
+}

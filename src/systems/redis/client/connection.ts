@@ -1,0 +1,373 @@
+/**
+ * One connection to one Redis server, opened when first used and opened again after it broke.
+ * Nothing is ever sent twice: ioredis's retries, offline queue across connections and re-sending
+ * are off, and authentication, database and name are sent here, where a refusal can be told.
+ */
+import { isIP } from 'node:net';
+import { Redis } from 'ioredis';
+import { Interrupted, UsageError } from '../../../domain/errors.ts';
+import { untilAborted } from '../../../domain/waiting.ts';
+import { readTlsFiles, type TlsFiles } from '../../../platform/tls-files.ts';
+import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
+import type { BackendOptions } from '../../../locks/backend.ts';
+import { isRefusal, isUnknownCommand, requestTimeout, toFencepostError } from './errors.ts';
+import type { ErrorContext } from './errors.ts';
+
+export type Argument = string | Buffer | number;
+export type Command = readonly [name: string, ...args: Argument[]];
+
+/** The part of ioredis that this adapter uses. */
+interface RedisClient {
+  readonly status: string;
+  connect(): Promise<void>;
+  callBuffer(command: string, args: Argument[]): Promise<unknown>;
+  pipeline(): RedisPipeline;
+  psubscribe(...patterns: string[]): Promise<unknown>;
+  disconnect(): void;
+  on(event: 'error', listener: (error: Error) => void): unknown;
+  on(event: 'end', listener: () => void): unknown;
+  on(
+    event: 'pmessageBuffer',
+    listener: (pattern: string, channel: Buffer, message: Buffer) => void,
+  ): unknown;
+}
+
+interface RedisPipeline {
+  callBuffer(command: string, args: Argument[]): unknown;
+  exec(): Promise<[Error | null, unknown][] | null>;
+}
+
+interface Connected {
+  readonly client: RedisClient;
+  /** Why it ended, if it did. */
+  readonly cause: () => Error | undefined;
+}
+
+/** How one request may end besides by its reply: by the deadline or by the caller's signal. */
+export interface RequestOptions {
+  readonly signal: AbortSignal;
+  /** `write`: an error may mean that it was done. Default `read`. */
+  readonly doing?: 'read' | 'write';
+  readonly timeoutMs?: number;
+}
+
+/** Sends requests. Replies are as on the wire: strings are Buffers. */
+export interface Sender {
+  /** @throws {TargetError | PermissionError} as toFencepostError says */
+  send(command: Command, how: RequestOptions): Promise<unknown>;
+  /** Sends all at once; for each, in order, its reply or a FencepostError. */
+  sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]>;
+}
+
+/** One living connection: all its requests go to the same server process. */
+export interface Session extends Sender {
+  /** Grows with every new connection of this backend. */
+  readonly number: number;
+}
+
+/** Finds out where the server is now. @throws {TargetError} when nobody knows */
+export type Locate = (signal: AbortSignal) => Promise<Endpoint>;
+
+/** Opens when first used, and again after it broke. Holds no more than one socket. */
+export class RedisConnection implements Sender {
+  readonly display: string;
+  readonly database: number;
+  readonly #locate: Locate;
+  readonly #target: Target;
+  readonly #options: BackendOptions;
+  readonly #tls: TlsFiles | undefined;
+  #endpoint: Endpoint;
+  #current: { readonly session: Session; readonly client: RedisClient } | undefined;
+  #opening: Promise<Session> | undefined;
+  #count = 0;
+  #closed = false;
+
+  /**
+   * @param locate asked for the server before every connect; default: the target's first endpoint
+   * @throws {UsageError} on a database that is no number, or an unreadable TLS file
+   */
+  constructor(target: Target, options: BackendOptions, locate?: Locate) {
+    const [first] = target.endpoints;
+    this.#target = target;
+    this.#options = options;
+    this.#locate = locate ?? (() => Promise.resolve(first));
+    this.#endpoint = first;
+    this.display = displayTarget(target);
+    // Behind sentinels the path is the primary's name.
+    this.database = target.kind === 'redis-sentinel' ? 0 : parseDatabase(target);
+    this.#tls = target.tls === undefined ? undefined : readTlsFiles(target.tls);
+  }
+
+  /** `host:port` of the present connection, or of the last one. */
+  get endpoint(): string {
+    return displayEndpoint(this.#endpoint);
+  }
+
+  get host(): string {
+    return this.#endpoint.host;
+  }
+
+  /** The present connection, or a new one. */
+  async session(signal: AbortSignal): Promise<Session> {
+    if (signal.aborted) throw new Interrupted();
+    if (this.#closed) throw toFencepostError(new Error('closed'), this.#context('connect'));
+    if (this.#current?.client.status === 'ready') return this.#current.session;
+    this.#opening ??= this.#open(signal).finally(() => {
+      this.#opening = undefined;
+    });
+    return untilAborted(this.#opening, signal, {});
+  }
+
+  async send(command: Command, how: RequestOptions): Promise<unknown> {
+    return (await this.session(how.signal)).send(command, how);
+  }
+
+  async sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]> {
+    return (await this.session(how.signal)).sendAll(commands, how);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#current?.client.disconnect();
+    this.#current = undefined;
+  }
+
+  /**
+   * Listens to channels on a connection of its own, until `signal` is aborted or it is lost.
+   * @throws {PermissionError} this account may not @throws {TargetError} as any request
+   */
+  async listen(
+    patterns: readonly string[],
+    on: { readonly told: (channel: Buffer) => void; readonly lost: () => void },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { client } = await this.#connect(signal);
+    const end = (): void => {
+      client.disconnect();
+    };
+    client.on('pmessageBuffer', (_pattern, channel) => {
+      on.told(channel);
+    });
+    signal.addEventListener('abort', end);
+    const at = this.#context('read');
+    try {
+      await withDeadline(() => client.psubscribe(...patterns), {
+        drop: end,
+        timeoutMs: this.#options.requestTimeoutMs,
+        at,
+        signal,
+      });
+    } catch (error) {
+      signal.removeEventListener('abort', end);
+      end();
+      throw toFencepostError(error, at);
+    }
+    client.on('end', () => {
+      signal.removeEventListener('abort', end);
+      if (!signal.aborted) on.lost();
+    });
+  }
+
+  async #open(signal: AbortSignal): Promise<Session> {
+    const { client, cause } = await this.#connect(signal);
+    const session = this.#bind(client, cause);
+    this.#current = { session, client };
+    return session;
+  }
+
+  async #connect(signal: AbortSignal): Promise<Connected> {
+    this.#endpoint = await this.#locate(signal);
+    const { client, cause } = this.#client();
+    const commands = handshake(this.#target, this.database, this.#options.clientName);
+    const at = this.#context('connect');
+    try {
+      const connectAndGreet = async (): Promise<unknown[]> => {
+        await client.connect();
+        return pipeline(client, commands);
+      };
+      const drop = (): void => {
+        client.disconnect();
+      };
+      const answers = await withDeadline(connectAndGreet, {
+        drop,
+        timeoutMs: this.#options.connectTimeoutMs,
+        at,
+      });
+      checkHandshake(commands, answers, at);
+      if (this.#closed) throw new Error('closed');
+    } catch (error) {
+      client.disconnect();
+      throw toFencepostError(isClosed(error) ? (cause() ?? error) : error, at);
+    }
+    return { client, cause };
+  }
+
+  /** None for an address: TLS knows names only. */
+  #serverName(): string {
+    const { host } = this.#endpoint;
+    return this.#target.tls?.serverName ?? (isIP(host) === 0 ? host : '');
+  }
+
+  #client(): Connected {
+    const { host, port } = this.#endpoint;
+    const client: RedisClient = new Redis({
+      host,
+      port,
+      ...(this.#tls === undefined ? {} : { tls: { ...this.#tls, servername: this.#serverName() } }),
+      // RESP2: every server speaks it, HELLO is not needed, and no reply here gains by RESP3.
+      protocol: 2,
+      lazyConnect: true,
+      retryStrategy: null,
+      reconnectOnError: null,
+      maxRetriesPerRequest: 0,
+      autoResendUnfulfilledCommands: false,
+      enableOfflineQueue: false,
+      enableReadyCheck: false,
+      disableClientInfo: true,
+      connectTimeout: this.#options.connectTimeoutMs,
+    });
+    let first: Error | undefined;
+    // The reason of a failed connect comes by this event, not in the rejection.
+    client.on('error', (error) => {
+      first ??= error;
+    });
+    return { client, cause: () => first };
+  }
+
+  #bind(client: RedisClient, cause: () => Error | undefined): Session {
+    const drop = (): void => {
+      client.disconnect();
+      // Its socket closes a little later; until then ioredis still calls it ready.
+      if (this.#current?.client === client) this.#current = undefined;
+    };
+    const run = async <T>(work: () => Promise<T>, how: RequestOptions): Promise<T> => {
+      const at = this.#context(how.doing ?? 'read');
+      const timeoutMs = how.timeoutMs ?? this.#options.requestTimeoutMs;
+      if (how.signal.aborted) throw new Interrupted();
+      try {
+        return await withDeadline(work, { drop, timeoutMs, at, signal: how.signal });
+      } catch (error) {
+        throw toFencepostError(isClosed(error) ? (cause() ?? error) : error, at);
+      }
+    };
+    this.#count += 1;
+    return {
+      number: this.#count,
+      send: ([name, ...args], how) => run(() => client.callBuffer(name, args), how),
+      sendAll: async (commands, how) => {
+        const answers = await run(() => pipeline(client, commands), how);
+        const at = this.#context(how.doing ?? 'read');
+        return answers.map((one) => (one instanceof Error ? toFencepostError(one, at) : one));
+      },
+    };
+  }
+
+  #context(doing: ErrorContext['doing']): ErrorContext {
+    const { tls, username, password } = this.#target;
+    const hasPassword = password !== undefined;
+    return { display: this.display, doing, tls: tls !== undefined, username, hasPassword };
+  }
+}
+
+async function pipeline(client: RedisClient, commands: readonly Command[]): Promise<unknown[]> {
+  if (commands.length === 0) return [];
+  const batch = client.pipeline();
+  for (const [name, ...args] of commands) batch.callBuffer(name, args);
+  const answers = (await batch.exec()) ?? [];
+  for (const [error] of answers) {
+    // A reply that says no concerns one command; a broken connection concerns them all.
+    if (error !== null && error.name !== 'ReplyError') throw error;
+  }
+  return answers.map(([error, value]) => error ?? value);
+}
+
+/** AUTH and SELECT must succeed; the name, and leaving idle times alone (7.2), are best effort. */
+function handshake(target: Target, database: number, clientName: string): readonly Command[] {
+  const commands: Command[] = [];
+  const { username } = target;
+  const password = target.password?.reveal();
+  if (username !== undefined) {
+    // Without a password too: going on as the default user would act under another name.
+    commands.push(['AUTH', username, password ?? '']);
+  } else if (password !== undefined) commands.push(['AUTH', password]);
+  commands.push(['CLIENT', 'SETNAME', clientName], ['CLIENT', 'NO-TOUCH', 'ON']);
+  if (database !== 0) commands.push(['SELECT', database]);
+  return commands;
+}
+
+function checkHandshake(
+  commands: readonly Command[],
+  answers: readonly unknown[],
+  at: ErrorContext,
+): void {
+  for (const [index, answer] of answers.entries()) {
+    if (!(answer instanceof Error)) continue;
+    const name = commands[index]?.[0];
+    // A password for a server that has none is no reason to stop.
+    if (
+      name === 'AUTH' &&
+      /without any password configured|no password is set/i.test(answer.message)
+    ) {
+      continue;
+    }
+    const error = toFencepostError(answer, at);
+    const tolerable = isRefusal(error) || isUnknownCommand(error) || error.code === 'server-error';
+    if (name === 'CLIENT' && tolerable) continue;
+    throw error;
+  }
+}
+
+/**
+ * Runs `work` under a deadline and the caller's signal. After either the connection is dropped:
+ * its replies would be out of step with our questions.
+ */
+async function withDeadline<T>(
+  work: () => Promise<T>,
+  limit: {
+    readonly drop: () => void;
+    readonly timeoutMs: number;
+    readonly at: ErrorContext;
+    readonly signal?: AbortSignal;
+  },
+): Promise<T> {
+  const { drop, timeoutMs, at, signal } = limit;
+  let timer: NodeJS.Timeout | undefined;
+  let onAbort: (() => void) | undefined;
+  const cut = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => {
+      reject(requestTimeout(timeoutMs, at));
+      drop();
+    }, timeoutMs);
+    onAbort = () => {
+      reject(new Interrupted());
+      drop();
+    };
+    signal?.addEventListener('abort', onAbort, { once: true });
+  });
+  try {
+    return await Promise.race([work(), cut]);
+  } finally {
+    clearTimeout(timer);
+    if (onAbort !== undefined) signal?.removeEventListener('abort', onAbort);
+  }
+}
+
+function isClosed(error: unknown): boolean {
+  return (
+    error instanceof Error &&
+    /Connection is closed|connection close|isn't writeable/.test(error.message)
+  );
+}
+
+function parseDatabase(target: Target): number {
+  if (target.path === '') return 0;
+  const number = /^\d{1,5}$/.test(target.path) ? Number(target.path) : undefined;
+  if (number === undefined) {
+    throw new UsageError(`"${target.path}" is not a Redis database number`, {
+      code: 'bad-target',
+      hint: 'write redis://host:port or redis://host:port/0',
+      definite: true,
+    });
+  }
+  return number;
+}

@@ -1,0 +1,50 @@
+/**
+ * Who one is to a sentinel. Sentinels have users of their own: those that the target names; else the
+ * account of the servers is tried, and then none.
+ */
+import { readFileSync } from 'node:fs';
+import { systemReason, UsageError } from '../../../domain/errors.ts';
+import { Secret, type Target } from '../../../domain/target.ts';
+
+/** With what one signs on; both undefined: not at all. */
+export type Account = Pick<Target, 'username' | 'password'>;
+
+/**
+ * Accounts to try in this order.
+ * @throws {UsageError} `password-file` when the file that the target names cannot be read, or is empty
+ */
+export function sentinelAccounts(target: Target): readonly [Account, ...Account[]] {
+  const { sentinelAccount: own, username, password } = target;
+  if (own === undefined) {
+    return [
+      { username, password },
+      { username: undefined, password: undefined },
+    ];
+  }
+  const { passwordFile } = own;
+  return [
+    {
+      username: own.username,
+      password: passwordFile === undefined ? undefined : readPassword(passwordFile),
+    },
+  ];
+}
+
+function readPassword(file: string): Secret {
+  let password: string;
+  try {
+    password = readFileSync(file, 'utf8').replace(/\r?\n$/, '');
+  } catch (cause) {
+    throw unusable(`cannot read "${file}": ${systemReason(cause)}`);
+  }
+  if (password === '') throw unusable(`"${file}" is empty`);
+  return new Secret(password);
+}
+
+function unusable(what: string): UsageError {
+  return new UsageError(`${what}, which should hold the password of the sentinels`, {
+    code: 'password-file',
+    hint: 'give sentinel-password-file= in the URL a readable file with the password and nothing else',
+    definite: true,
+  });
+}

@@ -1,0 +1,239 @@
+/**
+ * The Redis primary that has the lock dies, a replica takes its place, and the old one comes back as a
+ * replica. Unlike lose-primary it holds nothing back before: whether the lock survives is up to what
+ * was replicated by then, and for the invariants to tell.
+ */
+import { z } from 'zod';
+import { FaultNotApplied } from '../../../domain/errors.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { displayEndpoint } from '../../../domain/target.ts';
+import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
+import { isNamed } from './failover.ts';
+import type { ActiveFault, Fault, FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import { infoOf, isWatched } from './one-redis.ts';
+import {
+  factsOf,
+  isFollowing,
+  openReplicated,
+  refusalAt,
+  withoutReplicas,
+  type DataServer,
+  type ReplicationFacts,
+  type Replicated,
+} from './redis-servers.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+const withinMsByDefault = 60_000;
+/** For replicas to get what the primary had when it was asked, and for its file to be complete. */
+const inStepWithinMs = 5000;
+
+/** How the primary is ended and brought back; tests break it to see that the evidence notices. */
+interface PrimaryCrasher {
+  kill(nodes: Replicated): Promise<void>;
+  bringBack(nodes: Replicated): Promise<void>;
+}
+
+const byKilling: PrimaryCrasher = {
+  kill: ({ servers, primary }) => servers.kill(primary.name),
+  bringBack: ({ servers, primary }) => servers.start(primary.name, { empty: false }),
+};
+
+/** @param broken what of the shipped injector is swapped out @param withinMs for each change */
+export function createCrashPrimary(
+  broken: Partial<PrimaryCrasher> = {},
+  withinMs = withinMsByDefault,
+): Fault {
+  return {
+    name: 'crash-primary',
+    title: 'kill the primary; a replica takes its place, and it comes back as a replica',
+    options: z.strictObject({}),
+    kind: 'instant',
+    silences: false,
+    needsServers: 3,
+    unavailable,
+    live: ({ kind }) => (kind === 'redis' ? ['kill', 'start', 'promote'] : ['kill', 'start']),
+    undo: 'the killed server is started again with its data; the new primary stays it',
+    begin: (context) => beginCrash(context, { ...byKilling, ...broken }, withinMs),
+  };
+}
+
+export const crashPrimary: Fault = createCrashPrimary();
+
+function unavailable(place: FaultPlace): string | undefined {
+  if (place.kind === 'redis' && place.live === undefined) {
+    return 'without Sentinel or Cluster nobody puts a replica in its place';
+  }
+  return withoutReplicas(place);
+}
+
+async function beginCrash(
+  context: FaultContext,
+  crasher: PrimaryCrasher,
+  withinMs: number,
+): Promise<ActiveFault> {
+  const { target, signal, observer, lock } = context;
+  const nodes = await openReplicated(context);
+  const { primary, servers } = nodes;
+  try {
+    if (servers.shared) await requireKeptData(nodes, context);
+    const before = await factsOf(primary.link);
+    await context.willDo(`primary ${primary.name} killed`, { type: 'ends-with-run' });
+    return await context.lookAway(async () => {
+      await crasher.kill(nodes);
+      const refusal = await refusalAt(target, primary.endpoint);
+      if (target.kind === 'redis') await promoteFurthest(nodes, refusal);
+      const promoted = await promotedOf(nodes, context, withinMs);
+      let state: ObservedState | undefined;
+      const seen = async (): Promise<boolean> =>
+        (state = await observer.state(lock).catch(() => undefined)) !== undefined;
+      await untilTrue(seen, withinMs, signal);
+      await crasher.bringBack(nodes);
+      const follows = async (): Promise<boolean> => {
+        const now = await factsOf(primary.link);
+        return now.role === 'slave' && now.linkUp && isFollowing(now, promoted.endpoint, target);
+      };
+      const back = await untilTrue(follows, withinMs, signal);
+      const after = await factsOf(primary.link);
+      const anew = after.runId !== undefined && after.runId !== before.runId;
+      return {
+        target: primary.name,
+        evidence: [
+          goneEvidence(primary, refusal, anew, context),
+          placeEvidence(promoted, state, context),
+          backEvidence(primary, promoted, back ? undefined : placeOf(after), context),
+        ],
+        end: () => Promise.resolve([]),
+      };
+    });
+  } finally {
+    nodes.close();
+  }
+}
+
+/**
+ * Data of others must outlast it: the primary has its own on disk, and every replica has what the
+ * primary had a moment ago, whichever is promoted.
+ */
+async function requireKeptData(
+  { primary, replicas }: Replicated,
+  { target, signal }: FaultContext,
+): Promise<void> {
+  if (!(await untilTrue(() => isOnDisk(primary), inStepWithinMs, signal, 250))) {
+    const risk = 'it could come back without its data';
+    throw notApplied(`${primary.name} has no complete append-only file: ${risk}`);
+  }
+  if (target.kind === 'redis' && (await isWatched(primary.link))) {
+    throw notApplied(`a Sentinel watches ${primary.name}, or may: name it in the target`);
+  }
+  const { offset: had } = await factsOf(primary.link);
+  for (const { name, link } of replicas) {
+    const inStep = async (): Promise<boolean> => {
+      const { linkUp, offset } = await factsOf(link);
+      return linkUp && had !== undefined && offset !== undefined && offset >= had;
+    };
+    if (await untilTrue(inStep, inStepWithinMs, signal)) continue;
+    throw notApplied(`${name} is not in step with ${primary.name}: writes of others could be lost`);
+  }
+}
+
+/** While the file is written anew it may lack what was there before it was switched on. */
+async function isOnDisk({ link }: DataServer): Promise<boolean> {
+  const info = await infoOf(link);
+  const rewritten =
+    info('aof_rewrite_in_progress') === '0' && info('aof_rewrite_scheduled') === '0';
+  return info('aof_enabled') === '1' && info('aof_last_write_status') === 'ok' && rewritten;
+}
+
+/** By hand; never beside a primary that lives. @param refusal of the old one */
+async function promoteFurthest(
+  { primary, replicas, servers }: Replicated,
+  refusal: string | undefined,
+): Promise<void> {
+  if (refusal === undefined) {
+    throw notApplied(`${primary.name} lets clients in again: no replica is promoted beside it`);
+  }
+  let furthest: { readonly name: string; readonly offset: bigint } | undefined;
+  for (const { name, link } of replicas) {
+    const { offset } = await factsOf(link);
+    if (offset === undefined || (furthest !== undefined && offset <= furthest.offset)) continue;
+    furthest = { name, offset };
+  }
+  if (furthest === undefined) throw notApplied('no replica answers');
+  await servers.promote?.(furthest.name);
+}
+
+async function promotedOf(
+  { replicas }: Replicated,
+  context: FaultContext,
+  withinMs: number,
+): Promise<DataServer> {
+  let promoted: DataServer | undefined;
+  const found = async (): Promise<boolean> => {
+    const roles = await Promise.all(replicas.map(async ({ link }) => (await factsOf(link)).role));
+    promoted = replicas[roles.indexOf('master')];
+    return promoted !== undefined && (await isNamed(promoted, context));
+  };
+  await untilTrue(found, withinMs, context.signal);
+  if (promoted !== undefined) return promoted;
+  throw notApplied(`no replica took its place within ${withinMs} ms`);
+}
+
+function notApplied(message: string): FaultNotApplied {
+  return new FaultNotApplied(message, { code: 'fault-not-applied' });
+}
+
+function goneEvidence(
+  { name }: DataServer,
+  refusal: string | undefined,
+  anew: boolean,
+  { nowNs }: FaultContext,
+): Evidence {
+  const since = `its run id is ${anew ? 'new' : 'as before, or not known'}`;
+  return {
+    source: name,
+    atNs: nowNs(),
+    fact: `${refusal ?? `${name} still let clients in`}; ${since}`,
+    proves: 'the primary died',
+    holds: refusal !== undefined && anew,
+  };
+}
+
+function placeEvidence(
+  { name }: DataServer,
+  state: ObservedState | undefined,
+  { nowNs }: FaultContext,
+): Evidence {
+  const held = state?.kind === 'held' ? `has the lock of ${state.owner}` : 'does not have the lock';
+  return {
+    source: 'observer',
+    atNs: nowNs(),
+    fact: state === undefined ? `${name} could not be asked` : `${name} leads and ${held}`,
+    proves: 'a replica took its place',
+    holds: state !== undefined,
+  };
+}
+
+/** @param elsewhere what it does instead */
+function backEvidence(
+  { name }: DataServer,
+  promoted: DataServer,
+  elsewhere: string | undefined,
+  { nowNs }: FaultContext,
+): Evidence {
+  return {
+    source: name,
+    atNs: nowNs(),
+    fact:
+      elsewhere === undefined
+        ? `${name} follows ${promoted.name}`
+        : `${name} does not follow ${promoted.name}: it ${elsewhere}`,
+    proves: 'it is back, and there is one primary',
+    holds: elsewhere === undefined,
+  };
+}
+
+function placeOf({ role, follows, linkUp }: ReplicationFacts): string {
+  if (role === undefined) return 'does not answer';
+  if (follows === undefined) return 'leads';
+  return `follows ${displayEndpoint(follows)}, link ${linkUp ? 'up' : 'down'}`;
+}

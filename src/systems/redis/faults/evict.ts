@@ -1,0 +1,99 @@
+/**
+ * Eviction: a Redis server that is full throws the lock's key away, long before its lease ends:
+ * because it has a TTL, or, under a policy for all keys, with the counter of the fences beside it.
+ * Done by lowering `maxmemory` under that policy for a moment.
+ */
+import { z } from 'zod';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import type { ServerLink } from '../client/redis-link.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import {
+  infoOf,
+  memoryLimits,
+  openOneRedis,
+  setMemory,
+  withoutDecidingRedis,
+} from './one-redis.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+/** How memory is taken and given back; tests break it to see that the evidence notices. */
+export interface MemoryTaker {
+  readonly take: (link: ServerLink, lock: string, policy: string) => Promise<void>;
+  readonly giveBack: (link: ServerLink, maxmemory: string, policy: string) => Promise<void>;
+}
+
+const byConfig: MemoryTaker = {
+  take: (link, _lock, policy) => setMemory(link, '1', policy),
+  giveBack: setMemory,
+};
+
+const policies = ['volatile-ttl', 'volatile-lru', 'volatile-random', 'allkeys-lru'] as const;
+
+const evictedWithinMs = 3000;
+
+/** @param broken what of the shipped injector is swapped out @param withinMs for the eviction */
+export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evictedWithinMs): Fault {
+  return {
+    name: 'evict',
+    title: "let a full server evict the lock's key before its lease ends",
+    options: z.strictObject({ policy: z.enum(policies).optional() }),
+    kind: 'instant',
+    silences: false,
+    needsServers: 1,
+    unavailable: withoutDecidingRedis,
+    live: () => 'locks of others would be evicted, too',
+    undo: 'maxmemory and its policy are set back; by the reaper: the server ends',
+    begin: (context) => beginEvict(context, { ...byConfig, ...broken }, withinMs),
+  };
+}
+
+export const evict: Fault = createEvict();
+
+async function beginEvict(
+  context: FaultContext,
+  taker: MemoryTaker,
+  withinMs: number,
+): Promise<ActiveFault> {
+  const { observer, lock, options, nowNs, signal } = context;
+  const one = await openOneRedis(context);
+  const { name, held } = one;
+  const link = one.connect();
+  try {
+    const before = await infoOf(link);
+    const [limit, policy] = memoryLimits(before);
+    await context.willDo(`maxmemory of ${name} taken away`, { type: 'ends-with-run' });
+    await taker.take(link, lock, String(options['policy'] ?? policies[0]));
+    const gone = async (): Promise<boolean> => (await observer.state(lock)).kind === 'absent';
+    const absent = await untilTrue(gone, withinMs, signal);
+    const after = await infoOf(link);
+    await taker.giveBack(link, limit, policy);
+    const back = memoryLimits(await infoOf(link));
+    const grew = (field: string): number => Number(after(field)) - Number(before(field));
+    const evidence: readonly Evidence[] = [
+      {
+        source: name,
+        atNs: nowNs(),
+        fact: `${grew('evicted_keys')} keys evicted, ${grew('expired_keys')} expired`,
+        proves: 'it evicted, and nothing had run out',
+        holds: grew('evicted_keys') > 0 && grew('expired_keys') === 0,
+      },
+      {
+        source: 'observer connection',
+        atNs: nowNs(),
+        fact: `${absent ? 'no lock' : 'the lock is there'}; its TTL was ${held.ttlMs} ms before`,
+        proves: 'the lock went before its time',
+        holds: absent && held.ttlMs > 0,
+      },
+      {
+        source: name,
+        atNs: nowNs(),
+        fact: `maxmemory ${back.join(', policy ')}`,
+        proves: 'its memory is given back',
+        holds: back[0] === limit && back[1] === policy,
+      },
+    ];
+    return { target: name, evidence, end: () => Promise.resolve([]) };
+  } finally {
+    link.close();
+  }
+}

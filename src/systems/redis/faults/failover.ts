@@ -1,0 +1,187 @@
+/**
+ * A clean failover: the primary that has the lock hands over to a replica and stays as its replica, by
+ * Sentinel or by CLUSTER FAILOVER. The replica is waited for, so that nothing is lost: the lock must be
+ * there afterwards, with the same holder. Nobody dies.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import { FaultNotApplied } from '../../../domain/errors.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { reachableAt, type Endpoint, type Target } from '../../../domain/target.ts';
+import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
+import { items, type ServerLink } from '../client/redis-link.ts';
+import { openSentinel } from '../client/redis-sentinel-link.ts';
+import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import {
+  factsOf,
+  isFollowing,
+  openReplicated,
+  order,
+  withoutReplicas,
+  type DataServer,
+  type Replicated,
+  type ReplicationFacts,
+} from './redis-servers.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+/** How it is brought about; tests break it to see that the evidence notices. */
+export type FailoverStarter = (nodes: Replicated, context: FaultContext) => Promise<void>;
+
+const byCommand: FailoverStarter = async ({ replicas }, { target }) => {
+  if (target.kind === 'redis-cluster') return order(replicas[0], 'CLUSTER', 'FAILOVER');
+  const [endpoint] = target.endpoints;
+  const link = await sentinelAt(target, endpoint);
+  try {
+    const sentinel = { name: 'the first sentinel', endpoint, link };
+    await order(sentinel, 'SENTINEL', 'FAILOVER', target.path);
+  } finally {
+    link.close();
+  }
+};
+
+function sentinelAt(target: Target, endpoint: Endpoint): Promise<ServerLink> {
+  return openSentinel({ target, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
+}
+
+/** Whether every sentinel sends clients to that server; without any: true. */
+export async function isNamed(
+  { endpoint }: DataServer,
+  { target }: FaultContext,
+): Promise<boolean> {
+  if (target.kind !== 'redis-sentinel') return true;
+  const named = target.endpoints.map(async (sentinel) => {
+    const link = await sentinelAt(target, sentinel);
+    const reply = await link.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', target.path);
+    link.close();
+    const [host, port] = reply.outcome === 'ok' ? items(reply.value) : [];
+    const announced = { host: String(host), port: Number(port) };
+    return isDeepStrictEqual(reachableAt(target, announced), endpoint);
+  });
+  return (await Promise.all(named)).every((right) => right);
+}
+
+/** Sentinel turns the old primary into a replica ten seconds after it has promoted another. */
+const withinMsByDefault = 60_000;
+
+/** @param start the injector instead of the shipped one @param withinMs for each change */
+export function createFailover(start = byCommand, withinMs = withinMsByDefault): Fault {
+  return {
+    name: 'failover',
+    title: 'let the primary hand over to a replica that has everything',
+    options: z.strictObject({}),
+    kind: 'instant',
+    silences: false,
+    needsServers: 3,
+    unavailable: (place) =>
+      place.kind === 'redis'
+        ? 'without Sentinel or Cluster nobody tells clients of a new primary'
+        : withoutReplicas(place),
+    live: ({ kind }) =>
+      kind === 'redis-sentinel'
+        ? 'Sentinel lets the old primary take writes of others that are then lost'
+        : [],
+    undo: 'nothing to undo: every server serves on, and the new primary stays it',
+    begin: (context) => beginFailover(context, start, withinMs),
+  };
+}
+
+export const failover: Fault = createFailover();
+
+async function beginFailover(
+  context: FaultContext,
+  start: FailoverStarter,
+  withinMs: number,
+): Promise<ActiveFault> {
+  const { observer, lock, signal } = context;
+  const nodes = await openReplicated(context);
+  const { primary, replicas } = nodes;
+  try {
+    const held = await observer.state(lock);
+    const before = await factsOf(primary.link);
+    await context.willDo(`failover of ${primary.name}`, { type: 'ends-with-run' });
+    return await context.lookAway(async () => {
+      await start(nodes, context);
+      let promoted: DataServer | undefined;
+      const isOver = async (): Promise<boolean> => {
+        const old = await factsOf(primary.link);
+        promoted = replicas.find(({ endpoint }) => isFollowing(old, endpoint, context.target));
+        if (promoted === undefined || !old.linkUp) return false;
+        const leads = (await factsOf(promoted.link)).role === 'master';
+        return leads && (await isNamed(promoted, context));
+      };
+      const over = await untilTrue(isOver, withinMs, signal);
+      if (!over || promoted === undefined) {
+        throw new FaultNotApplied(`${primary.name} did not hand over within ${withinMs} ms`, {
+          code: 'fault-not-applied',
+          definite: true,
+        });
+      }
+      let state: ObservedState | undefined;
+      const seen = async (): Promise<boolean> =>
+        (state = await observer.state(lock).catch(() => undefined)) !== undefined;
+      await untilTrue(seen, withinMs, signal);
+      const evidence = [
+        await rolesEvidence(primary, promoted, before, context),
+        await historyEvidence(promoted, before, context),
+        keptEvidence(promoted, held, state, context),
+      ];
+      return { target: primary.name, evidence, end: () => Promise.resolve([]) };
+    });
+  } finally {
+    nodes.close();
+  }
+}
+
+async function rolesEvidence(
+  old: DataServer,
+  promoted: DataServer,
+  before: ReplicationFacts,
+  { nowNs }: FaultContext,
+): Promise<Evidence> {
+  const [left, now] = [await factsOf(old.link), await factsOf(promoted.link)];
+  const alive = left.runId !== undefined && left.runId === before.runId;
+  return {
+    source: `${old.name} and ${promoted.name}`,
+    atNs: nowNs(),
+    fact:
+      `${promoted.name} is ${now.role ?? 'unknown'}, ${old.name} is its replica, ` +
+      `its run id ${alive ? 'as before' : 'new'}`,
+    proves: 'the primary handed over, and nobody died',
+    holds: before.role === 'master' && now.role === 'master' && alive,
+  };
+}
+
+async function historyEvidence(
+  promoted: DataServer,
+  before: ReplicationFacts,
+  { nowNs }: FaultContext,
+): Promise<Evidence> {
+  const { before: shared } = await factsOf(promoted.link);
+  const had = shared?.replicationId === before.replicationId ? shared?.offset : undefined;
+  const all = had !== undefined && before.offset !== undefined && had >= before.offset;
+  return {
+    source: promoted.name,
+    atNs: nowNs(),
+    fact: `${promoted.name} goes on after ${had ?? '?'} bytes of writes; there were ${before.offset ?? '?'}`,
+    proves: `${promoted.name} had every write of the old primary`,
+    holds: all,
+  };
+}
+
+function keptEvidence(
+  { name }: DataServer,
+  held: ObservedState,
+  state: ObservedState | undefined,
+  { nowNs }: FaultContext,
+): Evidence {
+  const same = held.kind === 'held' && state?.kind === 'held' && state.owner === held.owner;
+  const now = state?.kind === 'held' ? `has the lock of ${state.owner}` : 'does not have the lock';
+  return {
+    source: 'observer',
+    atNs: nowNs(),
+    fact: state === undefined ? `${name} could not be asked for the lock` : `${name} ${now}`,
+    proves: 'the grant went over with the primary',
+    holds: same,
+  };
+}

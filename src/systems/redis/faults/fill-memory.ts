@@ -1,0 +1,102 @@
+/**
+ * A Redis server that is full and evicts nothing: it keeps the locks that it has, lets their holders
+ * renew and release them, and gives no new one to anybody.
+ */
+import { z } from 'zod';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import type { ServerLink } from '../client/redis-link.ts';
+import { endOnce, type ActiveFault, type Fault, type FaultContext } from '../../../chaos/faults/fault.ts';
+import {
+  infoOf,
+  memoryLimits,
+  openOneRedis,
+  setMemory,
+  withoutDecidingRedis,
+} from './one-redis.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+/** How memory is used up and given back; tests break it to see that the evidence notices. */
+export interface MemoryFiller {
+  readonly fill: (link: ServerLink) => Promise<void>;
+  readonly giveBack: (link: ServerLink, maxmemory: string, policy: string) => Promise<void>;
+}
+
+const byConfig: MemoryFiller = {
+  fill: (link) => setMemory(link, '1', 'noeviction'),
+  giveBack: setMemory,
+};
+
+const changedWithinMs = 3000;
+
+/** @param broken what of the shipped injector is swapped out @param withinMs for each change */
+export function createFillMemory(
+  broken: Partial<MemoryFiller> = {},
+  withinMs = changedWithinMs,
+): Fault {
+  return {
+    name: 'fill-memory',
+    title: 'let a server be full, and refuse what would need memory',
+    options: z.strictObject({}),
+    kind: 'lasting',
+    silences: false,
+    needsServers: 1,
+    unavailable: withoutDecidingRedis,
+    live: () => 'writes of others would be refused, too',
+    undo: 'maxmemory and its policy are set back; by the reaper: the server ends',
+    begin: (context) => beginFill(context, { ...byConfig, ...broken }, withinMs),
+  };
+}
+
+export const fillMemory: Fault = createFillMemory();
+
+async function beginFill(
+  context: FaultContext,
+  filler: MemoryFiller,
+  withinMs: number,
+): Promise<ActiveFault> {
+  const { observer, lock, owner, nowNs, signal } = context;
+  const one = await openOneRedis(context);
+  const { name } = one;
+  const link = one.connect();
+  const before = await infoOf(link);
+  const [limit, policy] = memoryLimits(before);
+  /** What a write is answered: a key of our own, which goes by itself, in the slot of the lock. */
+  const answered = async (): Promise<string> => {
+    const reply = await link.send('SET', `{${lock}}/full`, '1', 'PX', '60000');
+    return reply.outcome === 'ok' ? 'OK' : reply.code;
+  };
+  const writes = async (wanted: string, proves: string): Promise<Evidence> => {
+    let told = '';
+    const holds = await untilTrue(
+      async () => (told = await answered()) === wanted,
+      withinMs,
+      signal,
+    );
+    return { source: name, atNs: nowNs(), fact: `a write is answered ${told}`, proves, holds };
+  };
+  const keeps = async (): Promise<Evidence> => {
+    const state = await observer.state(lock);
+    const grew = Number((await infoOf(link))('evicted_keys')) - Number(before('evicted_keys'));
+    const held = state.kind === 'held' && state.owner === owner;
+    const fact = `${held ? 'the lock is there' : 'the lock is gone'}, ${grew} keys evicted`;
+    const proves = 'a full server keeps the locks that it has';
+    return { source: name, atNs: nowNs(), fact, proves, holds: held && grew === 0 };
+  };
+  const end = async (): Promise<readonly Evidence[]> => {
+    const lasted = await writes('OOM', 'it was full until now');
+    await filler.giveBack(link, limit, policy);
+    const evidence = [lasted, await writes('OK', 'its memory is given back')];
+    link.close();
+    return evidence;
+  };
+  try {
+    await context.willDo(`memory of ${name} used up`, { type: 'ends-with-run' });
+    await filler.fill(link);
+    const evidence = [await writes('OOM', 'it is full'), await keeps()];
+    return { target: name, evidence, end: endOnce(end) };
+  } catch (error) {
+    await setMemory(link, limit, policy);
+    link.close();
+    throw error;
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * Holds the replication of the Redis primary that has the lock: its replicas, or the one that is named,
+ * miss what is written from then on. (A stopped replica loses nothing: what it missed waits in its
+ * socket.)
+ */
+import { z } from 'zod';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { endOnce, type ActiveFault, type Fault, type FaultContext } from '../../../chaos/faults/fault.ts';
+import {
+  cannotChoose,
+  openReplicated,
+  order,
+  replicaOption,
+  valueAt,
+  withoutReplicas,
+  type DataServer,
+} from './redis-servers.ts';
+import { holder, prepareHold, type Holder } from './replication-holds.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+const arrivesWithinMs = 3000;
+
+/** @param broken what of the shipped injector is swapped out */
+export function createHoldReplication(broken: Partial<Holder> = {}): Fault {
+  return {
+    name: 'hold-replication',
+    title: 'let no write of the primary reach its replicas, or the one that `replica` numbers',
+    options: z.strictObject(replicaOption),
+    kind: 'lasting',
+    silences: false,
+    needsServers: 3,
+    unavailable: (place, options) => withoutReplicas(place) ?? cannotChoose(place, options),
+    live: () => 'it takes proxies between the servers, which only --lab has',
+    undo: 'replicas follow the primary directly again; by the reaper: the servers end',
+    begin: (context) => beginHold(context, { ...holder, ...broken }),
+  };
+}
+
+export const holdReplication: Fault = createHoldReplication();
+
+async function beginHold(context: FaultContext, how: Holder): Promise<ActiveFault> {
+  const nodes = await openReplicated(context);
+  const { primary, replicas, chosen } = nodes;
+  const cutOff = chosen === undefined ? replicas : [chosen];
+  const others = replicas.filter((replica) => !cutOff.includes(replica));
+  // In a Cluster it must lie in the lock's slot.
+  const marker = `{${context.lock}}/held`;
+  let lift = (): Promise<void> => Promise.resolve();
+  const end = async (): Promise<readonly Evidence[]> => {
+    // The others may have turned to a promoted one, and lost it again.
+    const evidence = await markerEvidence(cutOff, [], marker, context);
+    await lift();
+    await primary.link.send('DEL', marker);
+    nodes.close();
+    return evidence;
+  };
+  try {
+    await context.willDo(`replication of ${primary.name} held`, { type: 'ends-with-run' });
+    const prepared = await prepareHold(nodes, cutOff, context, how);
+    lift = () => prepared.lift();
+    await prepared.hold();
+    await order(primary, 'SET', marker, '1', 'PX', '600000');
+    const evidence = [
+      ...(await prepared.evidence()),
+      ...(await markerEvidence(cutOff, others, marker, context)),
+    ];
+    return { target: primary.name, evidence, end: endOnce(end) };
+  } catch (error) {
+    await end();
+    throw error;
+  }
+}
+
+/** Each replica's own word: those cut off lack what was written meanwhile, and the others have it. */
+async function markerEvidence(
+  cutOff: readonly DataServer[],
+  others: readonly DataServer[],
+  marker: string,
+  { nowNs, signal }: FaultContext,
+): Promise<readonly Evidence[]> {
+  const has = async (server: DataServer): Promise<boolean | undefined> => {
+    const found = await valueAt(server, marker);
+    return found === undefined ? undefined : found.value !== undefined;
+  };
+  const words = (found: boolean | undefined): string =>
+    found === undefined
+      ? 'does not answer'
+      : `${found ? 'has' : 'lacks'} what was written meanwhile`;
+  const ofCutOff = cutOff.map(async (server): Promise<Evidence> => {
+    const found = await has(server);
+    const fact = `${server.name} ${words(found)}`;
+    const proves = 'replication is held';
+    return { source: server.name, atNs: nowNs(), fact, proves, holds: found === false };
+  });
+  const ofOthers = others.map(async (server): Promise<Evidence> => {
+    const arrived = await untilTrue(
+      async () => (await has(server)) === true,
+      arrivesWithinMs,
+      signal,
+    );
+    const fact = `${server.name} ${arrived ? words(true) : 'did not get what was written meanwhile'}`;
+    const proves = 'this replica still follows';
+    return { source: server.name, atNs: nowNs(), fact, proves, holds: arrived };
+  });
+  return Promise.all([...ofCutOff, ...ofOthers]);
+}

@@ -1,0 +1,91 @@
+/**
+ * The Redis servers close the connections of one worker (CLIENT KILL), as an idle timeout, an output
+ * limit or an operator does: what was on its way is lost or not, and the worker must connect again.
+ */
+import { z } from 'zod';
+import { FaultNotApplied } from '../../../domain/errors.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import type { ServerLink } from '../client/redis-link.ts';
+import type { WorkerProxy } from '../../../proxy/proxy.ts';
+import type { ActiveFault, Fault, FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import { linkTo } from './redis-servers.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+/** Closes one connection by its address; tests break it to see that the evidence notices. */
+type ConnectionKiller = (link: ServerLink, address: string) => Promise<void>;
+
+const byCommand: ConnectionKiller = async (link, address) => {
+  // One that has just closed by itself is no failure: the server is asked what it has left.
+  await link.send('CLIENT', 'KILL', 'ADDR', address);
+};
+
+const toldWithinMs = 2000;
+const goneWithinMs = 2000;
+
+/** @param kill the injector instead of the shipped one */
+export function createKillConnections(kill: ConnectionKiller = byCommand): Fault {
+  return {
+    name: 'kill-connections',
+    title: 'let the Redis servers close the connections of a worker',
+    options: z.strictObject({}),
+    kind: 'instant',
+    silences: false,
+    needsProxies: true,
+    unavailable: ({ protocol }: FaultPlace) =>
+      protocol.family === 'redis' ? undefined : 'only Redis closes connections on request',
+    live: () => [],
+    undo: 'nothing to undo: the worker connects again',
+    begin: (context) => beginKill(context, kill),
+  };
+}
+
+export const killConnections: Fault = createKillConnections();
+
+async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise<ActiveFault> {
+  const { worker, proxies, target, nowNs, signal } = context;
+  // As the servers see them: the near ends of what the worker's proxies have open.
+  const before = proxies.service.map((proxy) => ({ proxy, open: proxy.upstreamAddresses() }));
+  const aimed = before.filter(({ open }) => open.length > 0);
+  if (aimed.length === 0) {
+    throw new FaultNotApplied(`worker ${worker.id} has no connection to the lock service`, {
+      code: 'fault-not-applied',
+      definite: true,
+    });
+  }
+  await context.willDo(`connections of worker ${worker.id} closed`, { type: 'ends-with-run' });
+  const evidence: Evidence[] = [];
+  for (const { proxy, open } of aimed) {
+    const link = linkTo(target, proxy.upstream);
+    try {
+      const listed = await known(link, open);
+      for (const address of open) await kill(link, address);
+      let left = open;
+      const gone = async (): Promise<boolean> =>
+        (left = await known(link, open)).length === 0 && !stillOpen(proxy, open);
+      const holds = await untilTrue(gone, goneWithinMs, signal);
+      evidence.push({
+        source: link.name,
+        atNs: nowNs(),
+        fact: `${listed.length} connections of worker ${worker.id} before, ${left.length} of them after`,
+        proves: 'the server closed them',
+        holds: holds && listed.length > 0,
+      });
+    } finally {
+      link.close();
+    }
+  }
+  // One question and its answer: by then the worker has heard that they are closed.
+  await worker.checkClock(toldWithinMs);
+  return { target: worker.id, evidence, end: () => Promise.resolve([]) };
+}
+
+function stillOpen(proxy: WorkerProxy, addresses: readonly string[]): boolean {
+  return proxy.upstreamAddresses().some((one) => addresses.includes(one));
+}
+
+/** Those of `addresses` that the server lists as its clients. */
+async function known(link: ServerLink, addresses: readonly string[]): Promise<readonly string[]> {
+  const reply = await link.send('CLIENT', 'LIST');
+  const text = reply.outcome === 'ok' && typeof reply.value === 'string' ? reply.value : '';
+  return addresses.filter((address) => text.includes(` addr=${address} `));
+}

@@ -1,0 +1,251 @@
+/**
+ * Loss of the Redis primary that has the lock: it is killed and a replica takes its place. Sentinel
+ * promotes one itself; in a Cluster its replica is told to (CLUSTER FAILOVER TAKEOVER); else one is
+ * promoted by hand, the one that `replica` numbers or the first, and the address moves to it. It proves
+ * a loss only when the promoted server does not have the lock: a replica that happened to have it is no
+ * accident at all.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import { FaultNotApplied } from '../../../domain/errors.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
+import type { SiteServers } from '../../../chaos/drivers/driver.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import {
+  cannotChoose,
+  factsOf,
+  openReplicated,
+  order,
+  refusalAt,
+  replicaOption,
+  withoutReplicas,
+  type DataServer,
+  type Replicated,
+  type ReplicationFacts,
+} from './redis-servers.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+const promotedWithinMs = 20_000;
+const confirmedWithinMs = 200;
+
+/** How a server is ended; tests break it to see that the evidence notices. */
+export type PrimaryEnder = (servers: SiteServers, name: string) => Promise<void>;
+
+/** @param kill the injector instead of the shipped one */
+export function createLosePrimary(
+  kill: PrimaryEnder = (servers, name) => servers.kill(name),
+): Fault {
+  return {
+    name: 'lose-primary',
+    title: 'kill the primary and put a replica in its place',
+    options: z.strictObject(replicaOption),
+    kind: 'instant',
+    silences: false,
+    needsServers: 3,
+    unavailable: (place, options) =>
+      place.kind === 'redis-sentinel' && options['replica'] !== undefined
+        ? 'under Sentinel nobody chooses which replica is promoted'
+        : (withoutReplicas(place) ?? cannotChoose(place, options)),
+    live: () => 'writes of others would be lost, too; crash-primary is for such servers',
+    undo: 'none: the servers end with the run',
+    begin: (context) => beginLoss(context, kill),
+  };
+}
+
+export const losePrimary: Fault = createLosePrimary();
+
+async function beginLoss(context: FaultContext, kill: PrimaryEnder): Promise<ActiveFault> {
+  const nodes = await openReplicated(context);
+  try {
+    const held = await context.observer.state(context.lock);
+    const before = await factsOf(nodes.primary.link);
+    await context.willDo(`${nodes.primary.name} killed`, { type: 'ends-with-run' });
+    const { promoted, refusal, state } = await context.lookAway(() =>
+      loseAndPromote(nodes, context, kill),
+    );
+    const after = await factsOf(promoted.link);
+    return {
+      target: nodes.primary.name,
+      evidence: [
+        grantEvidence(nodes.primary, held, before, context),
+        goneEvidence(nodes.primary, refusal, context),
+        promotionEvidence(promoted, before, after, context),
+        lostEvidence(promoted, state, context),
+        ...(await followEvidence(nodes, promoted, context)),
+      ],
+      end: () => Promise.resolve([]),
+    };
+  } finally {
+    nodes.close();
+  }
+}
+
+interface Promotion {
+  /** What the primary's own address said once it was killed; undefined: it still let us in. */
+  readonly refusal: string | undefined;
+  readonly promoted: DataServer;
+  /** The lock as the promoted server has it, before anybody may take it again. */
+  readonly state: ObservedState | undefined;
+}
+
+async function loseAndPromote(
+  nodes: Replicated,
+  context: FaultContext,
+  kill: PrimaryEnder,
+): Promise<Promotion> {
+  const { servers, primary, replicas } = nodes;
+  const { target, observer, lock, signal } = context;
+  await kill(servers, primary.name);
+  const refusal = await refusalAt(target, primary.endpoint);
+  if (target.kind === 'redis') await promoteByHand(nodes);
+  if (target.kind === 'redis-cluster') {
+    await order(replicas[0], 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+  }
+  let promoted: DataServer | undefined;
+  await untilTrue(
+    async () => (promoted = await findPrimary(replicas)) !== undefined,
+    promotedWithinMs,
+    signal,
+  );
+  if (promoted === undefined) {
+    throw new FaultNotApplied(`no replica was promoted within ${promotedWithinMs} ms`, {
+      code: 'fault-not-applied',
+      definite: true,
+    });
+  }
+  // The observer's connection went down with the primary.
+  let state: ObservedState | undefined;
+  await untilTrue(
+    async () => (state = await observer.state(lock).catch(() => undefined)) !== undefined,
+    promotedWithinMs,
+    signal,
+  );
+  return { refusal, promoted, state };
+}
+
+async function promoteByHand({ servers, primary, replicas, chosen }: Replicated): Promise<void> {
+  const promoted = chosen ?? replicas[0];
+  const { host, port } = promoted.endpoint;
+  await order(promoted, 'REPLICAOF', 'NO', 'ONE');
+  for (const other of replicas) {
+    if (other !== promoted) await order(other, 'REPLICAOF', host, String(port));
+  }
+  await servers.moveAddress(primary.endpoint, promoted.endpoint);
+}
+
+async function findPrimary(replicas: readonly DataServer[]): Promise<DataServer | undefined> {
+  const roles = await Promise.all(replicas.map(async ({ link }) => (await factsOf(link)).role));
+  return replicas[roles.indexOf('master')];
+}
+
+function grantEvidence(
+  { name }: DataServer,
+  held: ObservedState,
+  { offset }: ReplicationFacts,
+  { nowNs }: FaultContext,
+): Evidence {
+  return {
+    source: 'observer',
+    atNs: nowNs(),
+    fact:
+      held.kind === 'held'
+        ? `${name} has the lock of ${held.owner}, after ${offset ?? '?'} bytes of writes`
+        : `${name} has no holder of the lock`,
+    proves: 'the primary had granted the lock',
+    holds: held.kind === 'held',
+  };
+}
+
+function goneEvidence(
+  { name }: DataServer,
+  refusal: string | undefined,
+  { nowNs }: FaultContext,
+): Evidence {
+  return {
+    source: name,
+    atNs: nowNs(),
+    fact: refusal ?? `${name} still lets clients in`,
+    proves: 'the primary is gone',
+    holds: refusal !== undefined,
+  };
+}
+
+function promotionEvidence(
+  { name }: DataServer,
+  before: ReplicationFacts,
+  after: ReplicationFacts,
+  { nowNs }: FaultContext,
+): Evidence {
+  const others = isAnother(before, after);
+  const had = sharedOffset(before, after);
+  const lagged = had !== undefined && before.offset !== undefined && had < before.offset;
+  return {
+    source: name,
+    atNs: nowNs(),
+    fact:
+      `${name} is ${after.role ?? 'unknown'}, run id and replication id ${others ? 'new' : 'as before'}; ` +
+      `it had ${had ?? '?'} of ${before.offset ?? '?'} bytes of writes`,
+    proves: `${name} was promoted without the primary's last writes`,
+    holds: after.role === 'master' && others && lagged,
+  };
+}
+
+function isAnother(before: ReplicationFacts, after: ReplicationFacts): boolean {
+  const { runId, replicationId } = after;
+  return runId !== undefined && runId !== before.runId && replicationId !== before.replicationId;
+}
+
+/** How much of the primary's history the promoted server goes on with; undefined: of none. */
+function sharedOffset(before: ReplicationFacts, after: ReplicationFacts): bigint | undefined {
+  return after.before?.replicationId === before.replicationId ? after.before?.offset : undefined;
+}
+
+/** Of those that were left over: promoted by hand, each is turned to the new primary. */
+async function followEvidence(
+  { replicas }: Replicated,
+  promoted: DataServer,
+  { target, nowNs, signal }: FaultContext,
+): Promise<readonly Evidence[]> {
+  // Sentinel turns them later, one after the other.
+  if (target.kind !== 'redis') return [];
+  const others = replicas.filter((replica) => replica !== promoted);
+  return Promise.all(
+    others.map(async ({ name, link }): Promise<Evidence> => {
+      const follows = async (): Promise<boolean> => {
+        const { role, follows: whom, linkUp } = await factsOf(link);
+        const there = role === 'slave' && linkUp && isDeepStrictEqual(whom, promoted.endpoint);
+        return there && (await confirmedBy(others.length, promoted));
+      };
+      const holds = await untilTrue(follows, promotedWithinMs, signal);
+      const fact = `${name} ${holds ? 'follows' : 'does not follow'} ${promoted.name}`;
+      return { source: name, atNs: nowNs(), fact, proves: 'no other primary is left', holds };
+    }),
+  );
+}
+
+/** A link that is up is not yet one whose confirmations count: something must have been confirmed. */
+async function confirmedBy(count: number, { link }: DataServer): Promise<boolean> {
+  await link.send('PUBLISH', 'fencepost-follow', '');
+  const reply = await link.send('WAIT', String(count), String(confirmedWithinMs));
+  return reply.outcome === 'ok' && Number(reply.value) >= count;
+}
+
+function lostEvidence(
+  { name }: DataServer,
+  state: ObservedState | undefined,
+  { nowNs }: FaultContext,
+): Evidence {
+  const facts = {
+    absent: 'does not have the lock',
+    held: 'has the lock: nothing was lost',
+    none: 'could not be asked for the lock',
+  };
+  return {
+    source: 'observer',
+    atNs: nowNs(),
+    fact: `${name} ${facts[state?.kind ?? 'none']}`,
+    proves: 'the grant was lost with the primary',
+    holds: state?.kind === 'absent',
+  };
+}

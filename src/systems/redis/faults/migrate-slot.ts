@@ -1,0 +1,166 @@
+/**
+ * The slot of the lock migrates to another node of a Redis Cluster: while it is on, what the old owner
+ * does not have any more or yet is asked of the new one (ASK), and at its end the slot is the new
+ * owner's (MOVED). Whoever waits for a grant meanwhile must follow, with the same owner token.
+ */
+import { z } from 'zod';
+import { FaultNotApplied } from '../../../domain/errors.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { items } from '../client/redis-link.ts';
+import {
+  endOnce,
+  type ActiveFault,
+  type Fault,
+  type FaultContext,
+  type FaultPlace,
+} from '../../../chaos/faults/fault.ts';
+import { openReplicated, order, type DataServer } from './redis-servers.ts';
+
+/** How the slot is set; tests break it to see that the evidence notices. */
+export type SlotSetter = (node: DataServer, ...args: readonly string[]) => Promise<void>;
+
+const byCommand: SlotSetter = (node, ...args) => order(node, 'CLUSTER', 'SETSLOT', ...args);
+const keysAtOnce = '100';
+const moveWithinMs = '3000';
+
+/** @param set the injector instead of the shipped one */
+export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
+  return {
+    name: 'migrate-slot',
+    title: "move the lock's slot to another node of a Cluster",
+    options: z.strictObject({}),
+    kind: 'lasting',
+    silences: false,
+    needsServers: 3,
+    unavailable,
+    live: () => 'keys of others would move, too',
+    undo: 'the migration is completed: the slot is the other node’s; by the reaper: the servers end',
+    begin: (context) => beginMigration(context, set),
+  };
+}
+
+export const migrateSlot: Fault = createMigrateSlot();
+
+function unavailable({ kind }: FaultPlace): string | undefined {
+  return kind === 'redis-cluster' ? undefined : 'only a Cluster has slots';
+}
+
+/** The slot, who has it and who shall have it. */
+interface Migration {
+  readonly slot: string;
+  readonly from: DataServer;
+  readonly to: DataServer;
+  readonly ids: ReadonlyMap<DataServer, string>;
+}
+
+async function beginMigration(context: FaultContext, set: SlotSetter): Promise<ActiveFault> {
+  const { lock, nowNs } = context;
+  const nodes = await openReplicated(context);
+  try {
+    const migration = await planMigration(nodes.primary, nodes.primaries, lock);
+    const { slot, from, to, ids } = migration;
+    const asked = await answeredAsk(from);
+    await context.willDo(`slot ${slot} migrates to ${to.name}`, { type: 'ends-with-run' });
+    await set(to, slot, 'IMPORTING', ids.get(from) ?? '');
+    await set(from, slot, 'MIGRATING', ids.get(to) ?? '');
+    const on = await stateEvidence(migration, nowNs);
+    const end = async (): Promise<readonly Evidence[]> => {
+      const sent = (await answeredAsk(from)) - asked;
+      await moveKeys(migration);
+      for (const node of [to, from]) await set(node, slot, 'NODE', ids.get(to) ?? '');
+      const evidence = [redirected(from, sent, nowNs), await ownerEvidence(migration, nowNs)];
+      nodes.close();
+      return evidence;
+    };
+    return { target: from.name, evidence: [on], end: endOnce(end) };
+  } catch (error) {
+    nodes.close();
+    throw error;
+  }
+}
+
+async function planMigration(
+  from: DataServer,
+  primaries: readonly DataServer[],
+  lock: string,
+): Promise<Migration> {
+  const to = primaries.find((one) => one !== from);
+  if (to === undefined) {
+    throw new FaultNotApplied('there is no other primary to take the slot', {
+      code: 'fault-not-applied',
+      definite: true,
+    });
+  }
+  const slot = await from.link.send('CLUSTER', 'KEYSLOT', lock);
+  const ids = await Promise.all(
+    [from, to].map(async (node) => {
+      const id = await node.link.send('CLUSTER', 'MYID');
+      return [node, id.outcome === 'ok' ? String(id.value) : ''] as const;
+    }),
+  );
+  return { slot: slot.outcome === 'ok' ? String(slot.value) : '', from, to, ids: new Map(ids) };
+}
+
+/** How often it has sent a client to the other node for one question. */
+async function answeredAsk({ link }: DataServer): Promise<number> {
+  const reply = await link.send('INFO', 'errorstats');
+  const text = reply.outcome === 'ok' ? String(reply.value) : '';
+  return Number(/errorstat_ASK:count=(\d+)/.exec(text)?.[1] ?? '0');
+}
+
+/** `[slot->-id]` at the old owner and `[slot-<-id]` at the new one, by their own words. */
+async function stateEvidence(
+  { slot, from, to, ids }: Migration,
+  nowNs: () => bigint,
+): Promise<Evidence> {
+  const leaves = (await mapOf(from)).includes(`[${slot}->-${ids.get(to) ?? ''}]`);
+  const arrives = (await mapOf(to)).includes(`[${slot}-<-${ids.get(from) ?? ''}]`);
+  return {
+    source: `${from.name} and ${to.name}`,
+    atNs: nowNs(),
+    fact: `slot ${slot} ${leaves ? 'leaves' : 'stays at'} ${from.name}, ${to.name} ${arrives ? 'takes it' : 'does not take it'}`,
+    proves: 'the slot is on its way',
+    holds: leaves && arrives,
+  };
+}
+
+function redirected({ name }: DataServer, count: number, nowNs: () => bigint): Evidence {
+  return {
+    source: name,
+    atNs: nowNs(),
+    fact: `${count} requests answered with ASK`,
+    proves: 'somebody asked for the lock meanwhile',
+    holds: count > 0,
+  };
+}
+
+async function ownerEvidence(
+  { slot, from, to }: Migration,
+  nowNs: () => bigint,
+): Promise<Evidence> {
+  const left = await from.link.send('CLUSTER', 'COUNTKEYSINSLOT', slot);
+  const moved = left.outcome === 'ok' && left.value === 0n;
+  const settled = !`${await mapOf(from)}${await mapOf(to)}`.includes(`[${slot}-`);
+  return {
+    source: `${from.name} and ${to.name}`,
+    atNs: nowNs(),
+    fact: `${from.name} has ${moved ? 'no key' : 'keys'} of slot ${slot}, which is ${settled ? `${to.name}'s` : 'on its way'}`,
+    proves: 'the migration is over',
+    holds: moved && settled,
+  };
+}
+
+async function mapOf({ link }: DataServer): Promise<string> {
+  const reply = await link.send('CLUSTER', 'NODES');
+  return reply.outcome === 'ok' ? String(reply.value) : '';
+}
+
+async function moveKeys({ slot, from, to }: Migration): Promise<void> {
+  const { host, port } = to.endpoint;
+  for (;;) {
+    const reply = await from.link.send('CLUSTER', 'GETKEYSINSLOT', slot, keysAtOnce);
+    const keys = reply.outcome === 'ok' ? items(reply.value).map(String) : [];
+    if (keys.length === 0) return;
+    await order(from, 'MIGRATE', host, String(port), '', '0', moveWithinMs, 'KEYS', ...keys);
+  }
+}

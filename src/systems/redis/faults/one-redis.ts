@@ -1,0 +1,146 @@
+/** The one Redis server that a fault acts on, and what it has of the lock. */
+import { isDeepStrictEqual } from 'node:util';
+import { FaultNotApplied } from '../../../domain/errors.ts';
+import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
+import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
+import { serverLink, type ServerLink } from '../client/redis-link.ts';
+import type { SiteServers } from '../../../chaos/drivers/driver.ts';
+import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
+import type { FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import { openReplicated } from './redis-servers.ts';
+
+export interface OneRedis {
+  readonly servers: SiteServers;
+  readonly name: string;
+  readonly endpoint: Endpoint;
+  /** The worker's hold as this server has it. */
+  readonly held: { readonly key: string; readonly ttlMs: number };
+  /** A connection of its own; a new one after a restart. @param patienceMs for each answer */
+  connect(patienceMs?: number): ServerLink;
+}
+
+/** Why no fault can act on one Redis server there; undefined: one can. */
+export function withoutOneRedis(
+  { protocol, kind }: FaultPlace,
+  { server }: FaultContext['options'],
+): string | undefined {
+  if (protocol.family !== 'redis') return 'it acts on a Redis server';
+  if ((kind === 'redlock') === (server !== undefined)) return undefined;
+  return kind === 'redlock'
+    ? 'which of the independent servers is meant must be told: `server: 1`'
+    : '`server` numbers the independent servers of a Redlock';
+}
+
+/** As `withoutOneRedis`, for what is done to the data of the one server that decides. */
+export function withoutDecidingRedis({ protocol, kind }: FaultPlace): string | undefined {
+  if (protocol.family !== 'redis') return 'it acts on a Redis server';
+  return kind === 'redlock'
+    ? 'no one server of a Redlock decides; restart-empty lets one of them forget'
+    : undefined;
+}
+
+/** A server that may be acted on, and how it is reached. */
+export type ReachedRedis = Omit<OneRedis, 'held'>;
+
+/**
+ * The server itself; behind Sentinel and in a Cluster the primary that has the lock; of a Redlock the
+ * one that `server` numbers.
+ * @throws {FaultNotApplied} unless it may be acted on
+ */
+export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis> {
+  const { servers, target } = context;
+  const endpoint = await endpointOf(context);
+  if (servers === undefined || endpoint === undefined) {
+    throw notApplied('nothing may be done to the server');
+  }
+  const known = servers.all.find((one) => isDeepStrictEqual(one.endpoint, endpoint));
+  const name = known?.name ?? displayEndpoint(endpoint);
+  const direct = { ...target, path: target.kind === 'redis-sentinel' ? '' : target.path };
+  const clientName = 'fencepost-fault';
+  const connect = (patienceMs = requestTimeoutMs): ServerLink =>
+    serverLink({ target: direct, requestTimeoutMs: patienceMs, clientName }, endpoint);
+  return { servers, name, endpoint, connect };
+}
+
+/** As `reachOneRedis`. @throws {FaultNotApplied} unless the worker's hold is on it, too */
+export async function openOneRedis(context: FaultContext): Promise<OneRedis> {
+  const one = await reachOneRedis(context);
+  const link = one.connect();
+  const held = await holdOn(link, context);
+  link.close();
+  if (held === undefined) {
+    const { id } = context.worker;
+    throw notApplied(`${id} does not hold the lock on ${one.name}: there is nothing to lose`);
+  }
+  return { ...one, held };
+}
+
+async function endpointOf(context: FaultContext): Promise<Endpoint | undefined> {
+  const { target, options } = context;
+  if (target.kind === 'redis') return target.endpoints[0];
+  if (target.kind === 'redlock') return target.endpoints[Number(options['server']) - 1];
+  const nodes = await openReplicated(context);
+  nodes.close();
+  return nodes.primary.endpoint;
+}
+
+/** A string with the owner token, or a hash with it in a field. */
+async function holdOn(
+  link: ServerLink,
+  { lock, owner }: FaultContext,
+): Promise<OneRedis['held'] | undefined> {
+  if (owner === undefined) return undefined;
+  for (const key of [lock, fencedKeys(lock).lock]) {
+    const type = await link.send('TYPE', key);
+    const read: Record<string, readonly [string, ...string[]]> = {
+      string: ['GET', key],
+      hash: ['HGET', key, fencedFields.owner],
+    };
+    const command = type.outcome === 'ok' ? read[String(type.value)] : undefined;
+    if (command === undefined) continue;
+    const found = await link.send(...command);
+    const ttl = await link.send('PTTL', key);
+    if (found.outcome !== 'ok' || found.value !== owner || ttl.outcome !== 'ok') continue;
+    return { key, ttlMs: Number(ttl.value) };
+  }
+  return undefined;
+}
+
+/** Whether the server has a key now; undefined: it does not answer. */
+export async function hasKey(link: ServerLink, key: string): Promise<boolean | undefined> {
+  const reply = await link.send('EXISTS', key);
+  return reply.outcome === 'ok' ? reply.value === 1n : undefined;
+}
+
+function notApplied(message: string): FaultNotApplied {
+  return new FaultNotApplied(message, { code: 'fault-not-applied', definite: true });
+}
+
+/** Fields of INFO, by name; undefined: it does not say. */
+export type Info = (name: string) => string | undefined;
+
+export async function infoOf(link: ServerLink): Promise<Info> {
+  const reply = await link.send('INFO');
+  const text = reply.outcome === 'ok' ? String(reply.value) : '';
+  // Line ends are escaped in it, like all that a server says.
+  return (name) => new RegExp(`${name}:([\\w-]+)`).exec(text)?.[1];
+}
+
+/** Whether a Sentinel watches the server, also when the target names none; true when it does not tell. */
+export async function isWatched(link: ServerLink): Promise<boolean> {
+  const reply = await link.send('CLIENT', 'LIST');
+  return reply.outcome !== 'ok' || String(reply.value).includes(' name=sentinel-');
+}
+
+/** How much memory it may use, and what it does when that is used up. */
+export function memoryLimits(info: Info): readonly [maxmemory: string, policy: string] {
+  return [info('maxmemory') ?? '?', info('maxmemory_policy') ?? '?'];
+}
+
+export async function setMemory(
+  link: ServerLink,
+  maxmemory: string,
+  policy: string,
+): Promise<void> {
+  await link.send('CONFIG', 'SET', 'maxmemory', maxmemory, 'maxmemory-policy', policy);
+}

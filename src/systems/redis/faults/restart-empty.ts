@@ -1,0 +1,114 @@
+/**
+ * A Redis server without persistence is restarted: every lock and every fence counter on it is gone, and
+ * whoever comes next may get the lock, with a fence that begins at 1 again. `down` is how long it is
+ * away: longer than the longest lease, and nothing that it forgot was worth anything.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { z } from 'zod';
+import { parseDuration } from '../../../domain/duration.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { waitShape } from '../../../platform/files/shapes.ts';
+import type { ServerLink } from '../client/redis-link.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import { hasKey, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+/** How it is restarted; tests break it to see that the evidence notices. */
+export type Restarter = (one: OneRedis, downMs: number, signal: AbortSignal) => Promise<void>;
+
+const byKilling: Restarter = async ({ servers, name }, downMs, signal) => {
+  await servers.kill(name);
+  await delay(downMs, undefined, { signal });
+  await servers.start(name, { empty: true });
+};
+
+const answersWithinMs = 10_000;
+
+/** @param restart the injector instead of the shipped one */
+export function createRestartEmpty(restart: Restarter = byKilling): Fault {
+  return {
+    name: 'restart-empty',
+    title: 'kill a server and start it again without its data',
+    options: z.strictObject({
+      server: z.int().min(1).max(99).optional(),
+      down: waitShape
+        .refine((span) => span <= 60_000, 'at most 60s')
+        .transform((span) => `${span}ms`)
+        .optional(),
+    }),
+    kind: 'instant',
+    silences: false,
+    needsServers: 1,
+    unavailable: withoutOneRedis,
+    live: () => 'data of others would be lost, too',
+    undo: 'nothing to undo: it runs again; by the reaper: the server ends',
+    begin: (context) => beginRestart(context, restart),
+  };
+}
+
+export const restartEmpty: Fault = createRestartEmpty();
+
+async function beginRestart(context: FaultContext, restart: Restarter): Promise<ActiveFault> {
+  const { observer, lock, options, nowNs, signal } = context;
+  const one = await openOneRedis(context);
+  const { held, name } = one;
+  const downMs = parseDuration(String(options['down'] ?? '0ms'));
+  const ask = async <T>(question: (link: ServerLink) => Promise<T>): Promise<T> => {
+    const link = one.connect();
+    const answer = await question(link);
+    link.close();
+    return answer;
+  };
+  const runId = (): Promise<string | undefined> =>
+    ask(async (link) => (await infoOf(link))('run_id'));
+  const before = await runId();
+  await context.willDo(`${name} restarted empty`, { type: 'ends-with-run' });
+  return context.lookAway(async () => {
+    const killedNs = nowNs();
+    await restart(one, downMs, signal);
+    const awayMs = Number((nowNs() - killedNs) / 1_000_000n);
+    let after: string | undefined;
+    await untilTrue(async () => (after = await runId()) !== undefined, answersWithinMs, signal);
+    let has: boolean | undefined;
+    const told = async (): Promise<boolean> =>
+      (has = await ask((link) => hasKey(link, held.key))) !== undefined;
+    await untilTrue(told, answersWithinMs, signal);
+    // Its connection went down with the server.
+    const looked = (): Promise<boolean> =>
+      observer.state(lock).then(
+        () => true,
+        () => false,
+      );
+    const sees = await untilTrue(looked, answersWithinMs, signal);
+    const another = before !== undefined && after !== undefined && after !== before;
+    const evidence: readonly Evidence[] = [
+      {
+        source: name,
+        atNs: nowNs(),
+        fact: another ? `run id is new after ${awayMs} ms` : 'run id is as before, or not known',
+        proves: 'it was started anew',
+        holds: another && awayMs >= downMs,
+      },
+      {
+        source: name,
+        atNs: nowNs(),
+        fact: `${shareText(has)} of the lock; its TTL was ${held.ttlMs} ms before`,
+        proves: 'it forgot the lock',
+        holds: has === false && held.ttlMs > 0,
+      },
+      {
+        source: 'observer connection',
+        atNs: nowNs(),
+        fact: sees ? 'the lock can be observed again' : 'the lock cannot be observed',
+        proves: 'the service is back',
+        holds: sees,
+      },
+    ];
+    return { target: name, evidence, end: () => Promise.resolve([]) };
+  });
+}
+
+function shareText(has: boolean | undefined): string {
+  if (has === undefined) return 'it does not say what it has';
+  return has ? 'it has the record' : 'it has nothing';
+}

@@ -1,0 +1,129 @@
+/**
+ * A Redis server is killed and comes back with the data that `keep-data` kept: from a snapshot of then,
+ * or because the tail of its append-only file was never on disk. What was granted since is forgotten,
+ * and the counter of the fences goes back with it: told by the server itself, before and after.
+ */
+import { z } from 'zod';
+import { FaultNotApplied } from '../../../domain/errors.ts';
+import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { fencedKeys } from '../conventions/fenced-layout.ts';
+import type { ServerLink } from '../client/redis-link.ts';
+import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import { cutTail, dataFolder, isKept, putBack } from './kept-data.ts';
+import { hasKey, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
+import { untilTrue } from '../../../chaos/faults/until-true.ts';
+
+/** What is done to the data of the server while it is down; tests break it. @returns bytes lost */
+export type Ager = (data: string, lost: 'snapshot' | 'aof-tail') => number;
+
+const byFiles: Ager = (data, lost) => (lost === 'snapshot' ? putBack(data) : cutTail(data));
+const ways = ['snapshot', 'aof-tail'] as const;
+const answersWithinMs = 10_000;
+
+/** @param age the injector instead of the shipped one */
+export function createRestartOlder(age: Ager = byFiles): Fault {
+  return {
+    name: 'restart-older',
+    title: 'kill a server and start it with the data that keep-data kept',
+    options: z.strictObject({ from: z.enum(ways) }),
+    kind: 'instant',
+    silences: false,
+    needsServers: 1,
+    unavailable: withoutDecidingRedis,
+    live: () => 'writes of others would be lost, too',
+    undo: 'nothing to undo: it runs again; by the reaper: the server ends',
+    begin: (context) => beginRestart(context, age),
+  };
+}
+
+export const restartOlder: Fault = createRestartOlder();
+
+/** What the server says of itself and of the lock. */
+interface Told {
+  readonly runId: string | undefined;
+  readonly has: boolean | undefined;
+  /** The counter of the fences; undefined: there is none. */
+  readonly counter: bigint | undefined;
+}
+
+async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFault> {
+  const { observer, lock, options, signal } = context;
+  const one = await openOneRedis(context);
+  const { name, servers, held } = one;
+  const first = one.connect();
+  const data = await dataFolder(first);
+  const before = await tellsOf(first, held.key, lock);
+  first.close();
+  if (data === undefined || !isKept(data)) {
+    throw new FaultNotApplied(`nothing of ${name} was kept`, {
+      code: 'fault-not-applied',
+      hint: 'write a step `keep-data` before it',
+      definite: true,
+    });
+  }
+  const way = ways.find((known) => known === options['from']) ?? 'snapshot';
+  await context.willDo(`${name} restarted with older data`, { type: 'ends-with-run' });
+  return context.lookAway(async () => {
+    await servers.kill(name);
+    const lostBytes = age(data, way);
+    await servers.start(name, { empty: false });
+    const link = one.connect();
+    let after = await tellsOf(link, held.key, lock);
+    await untilTrue(
+      async () => (after = await tellsOf(link, held.key, lock)).has !== undefined,
+      answersWithinMs,
+      signal,
+    );
+    link.close();
+    // Its connection went down with the server.
+    const looked = (): Promise<boolean> =>
+      observer.state(lock).then(
+        () => true,
+        () => false,
+      );
+    await untilTrue(looked, answersWithinMs, signal);
+    const evidence = agedEvidence(name, { before, after, lostBytes }, held.ttlMs, context);
+    return { target: name, evidence, end: () => Promise.resolve([]) };
+  });
+}
+
+async function tellsOf(link: ServerLink, key: string, lock: string): Promise<Told> {
+  const counter = await link.send('GET', fencedKeys(lock).fence);
+  const value = counter.outcome === 'ok' ? counter.value : undefined;
+  return {
+    runId: (await infoOf(link))('run_id'),
+    has: await hasKey(link, key),
+    counter: typeof value === 'string' ? BigInt(value) : undefined,
+  };
+}
+
+function agedEvidence(
+  name: string,
+  { before, after, lostBytes }: { before: Told; after: Told; lostBytes: number },
+  ttlMs: number,
+  { nowNs }: FaultContext,
+): readonly Evidence[] {
+  const another = after.runId !== undefined && after.runId !== before.runId;
+  const about = { source: name, atNs: nowNs() };
+  const counted: Evidence = {
+    ...about,
+    fact: `fence counter ${before.counter ?? 'none'} before, ${after.counter ?? 'none'} after`,
+    proves: 'the counter went back',
+    holds: before.counter !== undefined && (after.counter ?? 0n) < before.counter,
+  };
+  return [
+    {
+      ...about,
+      fact: `${another ? 'run id is new' : 'run id is as before'}, ${lostBytes} bytes of data lost`,
+      proves: 'it was started anew with older data',
+      holds: another && lostBytes > 0,
+    },
+    {
+      ...about,
+      fact: `the lock is ${after.has === false ? 'gone' : 'there'}; its TTL was ${ttlMs} ms before`,
+      proves: 'it forgot the lock',
+      holds: after.has === false && ttlMs > 0,
+    },
+    ...(before.counter === undefined ? [] : [counted]),
+  ];
+}

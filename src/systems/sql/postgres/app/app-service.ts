@@ -1,0 +1,112 @@
+/** PostgreSQL as a dependency in an application test. */
+import pg from 'pg';
+import {
+  endpointOf,
+  serviceTimeoutMs,
+  startGatedProxy,
+  type Service,
+  type SqlRow,
+} from '../../../../chaos/app/services.ts';
+import { systemCode, TargetError, UsageError } from '../../../../domain/errors.ts';
+import { displayEndpoint } from '../../../../domain/target.ts';
+import { stringToText } from '../../../../domain/text.ts';
+import { PostgresCodec } from '../wire.ts';
+
+const dropSchemas = `DO $$ DECLARE name text; BEGIN
+  FOR name IN SELECT nspname FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)' LOOP
+    EXECUTE format('DROP SCHEMA %I CASCADE', name);
+  END LOOP;
+  CREATE SCHEMA public;
+END $$`;
+
+const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($1::int[]) AS pid';
+
+export async function openPostgresService(url: string): Promise<Service> {
+  const endpoint = endpointOf(new URL(url), 5432);
+  const pool = openPool(url);
+  const use = <T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> =>
+    withClient(pool, work, displayEndpoint(endpoint));
+  const execute = (script: string): Promise<void> =>
+    use(async (client) => {
+      await client.query(script);
+      // A script may leave a transaction open, or change settings as pg_dump does.
+      await client.query('COMMIT; RESET ALL');
+    });
+  await use((client) => client.query('SELECT 1'));
+  return {
+    endpoint,
+    url(proxy) {
+      const address = new URL(url);
+      address.host = displayEndpoint(proxy ?? endpoint);
+      return address.href;
+    },
+    openProxy: (gate) => startGatedProxy(endpoint, undefined, () => new PostgresCodec(), gate),
+    erase: () => execute(dropSchemas),
+    close: () => pool.end(),
+    sql: {
+      execute,
+      query: (text) =>
+        use(async (client) => {
+          await client.query('BEGIN READ ONLY');
+          // The extended protocol accepts one statement, which cannot leave the transaction and write.
+          const statement = { text, queryMode: 'extended' };
+          const { rows, fields } = await client.query<SqlRow>(statement);
+          if (fields.length === 0) throw new Error('the statement is not a query');
+          await client.query('ROLLBACK');
+          return rows;
+        }),
+      async blockers(backendIds) {
+        const { rows } = await use((client) => client.query<SqlRow>(blockersQuery, [backendIds]));
+        return rows.map((row) => Number(row['pid']));
+      },
+    },
+  };
+}
+
+function openPool(url: string): pg.Pool {
+  const address = new URL(url);
+  const sslmode = address.searchParams.get('sslmode') ?? 'disable';
+  if (!['disable', 'allow', 'prefer'].includes(sslmode)) {
+    throw new UsageError(`sslmode=${sslmode} is not supported for a PostgreSQL dependency`, {
+      code: 'unsupported-dependency',
+      hint: 'Use a test database that accepts unencrypted connections, or remove "url" to start one.',
+    });
+  }
+  address.searchParams.set('sslmode', 'disable');
+  const pool = new pg.Pool({
+    connectionString: address.href,
+    max: 1,
+    application_name: 'fencepost test',
+    connectionTimeoutMillis: serviceTimeoutMs,
+    query_timeout: 3 * serviceTimeoutMs,
+    types: { getTypeParser: () => (text: string) => text },
+  });
+  // The pool discards a broken connection, and the query that uses it reports the error.
+  pool.on('connect', (client) => client.on('error', () => undefined));
+  return pool.on('error', () => undefined);
+}
+
+async function withClient<T>(
+  pool: pg.Pool,
+  work: (client: pg.PoolClient) => Promise<T>,
+  server: string,
+): Promise<T> {
+  let client: pg.PoolClient | undefined;
+  try {
+    client = await pool.connect();
+    const result = await work(client);
+    client.release();
+    return result;
+  } catch (cause) {
+    client?.release(true);
+    const reason = stringToText(
+      (cause instanceof Error && cause.message) || systemCode(cause, 'unknown error'),
+    );
+    throw client === undefined
+      ? new TargetError(`cannot connect to PostgreSQL at ${server}: ${reason}`, {
+          code: 'target-unreachable',
+          cause,
+        })
+      : new TargetError(reason, { code: 'sql-failed', cause });
+  }
+}

@@ -1,0 +1,81 @@
+/** One PostgreSQL server: its initialization, settings and readiness check. */
+import { basename, dirname, join } from 'node:path';
+import type { Environment } from '../../../../lab/folders.ts';
+import type { LabPlan, LabSite } from '../../../../lab/plan.ts';
+import { findPostgres, requireProgram } from '../../../../lab/programs.ts';
+import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';
+import { askSocket } from '../../../../lab/wire.ts';
+
+/**
+ * initdb runs in the server's process group, so the lab can be removed at any point of its start.
+ * `exec` keeps the recorded pid.
+ */
+const startScript = `
+[ -f "$PGDATA/PG_VERSION" ] ||
+  "$INITDB" -U postgres --no-sync --locale=C -E UTF8 --wal-segsize=1 $INITDB_AUTH || exit
+exec "$0" "$@"`;
+
+const defaultSettings: Readonly<Record<string, string>> = {
+  fsync: 'off',
+  full_page_writes: 'off',
+  shared_buffers: '32MB',
+  // `lab install` omits LLVM.
+  jit: 'off',
+  // The default creates files in /dev/shm, which would outlive a killed server.
+  dynamic_shared_memory_type: 'mmap',
+};
+
+/** Whether `planPostgres` will put the server's programs in the lab folder. */
+export function mirrorsPostgres(env: Environment): boolean {
+  return process.getuid?.() === 0 && findPostgres(env)?.tree !== undefined;
+}
+
+export async function planPostgres(site: LabSite): Promise<LabPlan> {
+  const found = requireProgram(findPostgres(site.env), 'PostgreSQL', 'postgres');
+  const account = await unprivilegedAccount();
+  const program = account === undefined ? found : shareProgram(found, site.folder);
+  const port = await site.port();
+  const name = 'postgres-1';
+  const home = join(site.folder, name);
+  const dataDir = join(home, 'data');
+  const { password, ...options } = site.spec.options;
+  const settings = Object.entries({
+    ...defaultSettings,
+    ...options,
+    listen_addresses: '127.0.0.1',
+    port: String(port),
+    unix_socket_directories: '',
+    // Appears in the title of every child process; see `processesOf`.
+    cluster_name: basename(site.folder),
+  }).flatMap(([setting, value]) => ['-c', `${setting}=${value}`]);
+  return {
+    target: `postgres://postgres@127.0.0.1:${port}/postgres`,
+    servers: [
+      {
+        name,
+        port,
+        otherPorts: {},
+        dataDir,
+        logFile: join(home, 'log'),
+        file: '/bin/sh',
+        args: ['-c', startScript, program.file, ...settings],
+        env: {
+          ...program.env,
+          TZ: 'UTC',
+          PGDATA: dataDir,
+          INITDB: join(dirname(program.file), 'initdb'),
+          INITDB_AUTH: password === undefined ? '-A trust' : '-A scram-sha-256 --pwfile=password',
+        },
+        files: password === undefined ? {} : { [join(home, 'password')]: password },
+        account,
+        isReady: () => acceptsConnections(port),
+      },
+    ],
+  };
+}
+
+/** A ready server answers a StartupMessage with `R` (authentication), a starting one with `E`. */
+async function acceptsConnections(port: number): Promise<boolean> {
+  const startupMessage = '\0\0\0\x17\0\x03\0\0user\0postgres\0\0';
+  return (await askSocket(port, startupMessage, () => true)).startsWith('R');
+}

@@ -1,0 +1,145 @@
+/** ZooKeeper as the lock service of an application test. */
+import { posix } from 'node:path';
+import {
+  serviceTimeoutMs,
+  startGatedProxy,
+  type LockEntry,
+  type LockService,
+  type LockStore,
+} from '../../../chaos/app/services.ts';
+import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
+import { attach } from '../client/lean-attach.ts';
+import type { LeanConnection, SessionIdentity } from '../client/lean-connection.ts';
+import { isWholeName } from '../../../domain/glob.ts';
+import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { isNoNode } from '../protocols/client.ts';
+import type { LockSession } from '../../../proxy/wire.ts';
+import { sequenceSuffix, ZooKeeperCodec } from '../wire.ts';
+
+const maxChildren = 200;
+const pingEveryMs = 1000;
+
+export async function openZooKeeper(target: Target): Promise<LockService> {
+  const [endpoint] = target.endpoints;
+  const chroot = target.path === '' ? '' : `/${target.path}`;
+  // Reads go to the member that the proxies use, so they see the program's writes.
+  const member: Target = { ...target, endpoints: [endpoint], path: '' };
+  const connection = await connect(member, undefined);
+  // A failed ping closes the connection, and the next read reports that.
+  const pings = setInterval(() => void connection.ping().catch(() => undefined), pingEveryMs);
+  const store = new ZooKeeperLockStore(connection, member, chroot);
+  return {
+    endpoint,
+    url: (proxy) => `zk://${displayEndpoint(proxy ?? endpoint)}${chroot}`,
+    openProxy: (gate) => startGatedProxy(endpoint, undefined, () => new ZooKeeperCodec(), gate),
+    store,
+    erase: () => store.removeChildren('/'),
+    close() {
+      clearInterval(pings);
+      connection.drop('the test ended');
+      return Promise.resolve();
+    },
+  };
+}
+
+function connect(target: Target, session: SessionIdentity | undefined): Promise<LeanConnection> {
+  return attach({
+    target,
+    session,
+    wishMs: 30_000,
+    lastZxid: 0n,
+    requestTimeoutMs: serviceTimeoutMs,
+  });
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (isNoNode(error)) return undefined;
+  throw error;
+}
+
+/** The ID of an entry is `CZXID:PATH`. */
+class ZooKeeperLockStore implements LockStore {
+  readonly #connection: LeanConnection;
+  readonly #member: Target;
+  readonly #chroot: string;
+
+  constructor(connection: LeanConnection, member: Target, chroot: string) {
+    this.#connection = connection;
+    this.#member = member;
+    this.#chroot = chroot;
+  }
+
+  nameOf(record: string): string {
+    const path = record.startsWith(`${this.#chroot}/`) ? record.slice(this.#chroot.length) : record;
+    return stringToText(path.replace(/(?<=.)\/$/, ''));
+  }
+
+  async find(pattern: string): Promise<readonly string[]> {
+    const full = posix.join('/', this.#chroot, pattern);
+    const paths = isWholeName(pattern)
+      ? [full]
+      : await this.#children(full.replace(/[^/]*[*?[\\].*/s, ''));
+    return paths.slice(0, maxChildren).flatMap((path) => [path, `${path}/`]);
+  }
+
+  async read(record: string): Promise<readonly LockEntry[]> {
+    const paths = record.endsWith('/')
+      ? (await this.#children(record))
+          .filter((path) => sequenceSuffix.test(path))
+          .sort((a, b) => Number(a.slice(-10)) - Number(b.slice(-10)))
+      : [record];
+    const entries: LockEntry[] = [];
+    for (const path of paths.slice(0, maxChildren)) {
+      const stat = await this.#connection.exists(path);
+      if (stat === undefined) continue;
+      const entry = { id: `${stat.czxid}:${path}`, waiting: entries.length > 0 };
+      const sessionId = stat.ephemeralOwner;
+      if (sessionId !== 0n) entries.push({ ...entry, expiry: 'server', sessionId });
+      // A node that has had children is a directory, not a lock.
+      else if (stat.cversion === 0) entries.push({ ...entry, expiry: 'never' });
+    }
+    return entries;
+  }
+
+  async end(
+    _record: string,
+    entries: readonly LockEntry[],
+    sessions: readonly LockSession[],
+  ): Promise<void> {
+    for (const { id, password } of sessions) {
+      if (password !== undefined) await this.#closeSession({ id, password });
+    }
+    for (const { id } of entries.filter(({ expiry }) => expiry === 'never')) {
+      const path = id.slice(id.indexOf(':') + 1);
+      const stat = await this.#connection.exists(path);
+      if (stat !== undefined && id === `${stat.czxid}:${path}`) {
+        await this.#connection.remove(path, stat.version).catch(ignoreMissing);
+      }
+    }
+  }
+
+  async removeChildren(parent: string): Promise<void> {
+    for (const path of await this.#children(parent)) {
+      if (path === '/zookeeper') continue;
+      await this.removeChildren(path);
+      await this.#connection.remove(path, -1).catch(ignoreMissing);
+    }
+  }
+
+  async #children(parent: string): Promise<string[]> {
+    const found = await this.#connection.getChildren(posix.resolve(parent)).catch(ignoreMissing);
+    return found?.children.map((name) => posix.join(parent, name)) ?? [];
+  }
+
+  /** The caller verifies the result by reading the record. */
+  async #closeSession(session: SessionIdentity): Promise<void> {
+    try {
+      const connection = await connect(this.#member, session);
+      await connection.closeSession();
+      connection.drop('the session was closed');
+    } catch (error) {
+      if (!isSessionExpired(error) && !isConnectionLost(error)) throw error;
+    }
+  }
+}

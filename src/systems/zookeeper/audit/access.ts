@@ -1,0 +1,71 @@
+/** Checks of who can delete locks or read along, and of what an operator gets to see. */
+import { known } from '../../../domain/known.ts';
+import type { ZooKeeperCheck } from '../../../audit/check.ts';
+import { noLocks, nothingSeen } from '../../../audit/locks.ts';
+import { inForm, judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
+import { settings } from './readings.ts';
+
+export const openParents: ZooKeeperCheck = {
+  id: 'Z09',
+  title: 'who may delete locks',
+  severity: 'high',
+  reads: ['getAcl of at most 100 lock parents'],
+  why: 'contenders are deleted by the right of their parent: everybody who reaches the port has it',
+  fix: 'create lock parents with a digest or SASL ACL for the application, and world:anyone with r at most',
+  judge: ({ server, locks }) => {
+    if (server.parents.kind === 'known' && server.parents.value.length === 0) {
+      return nothingSeen(locks, noLocks);
+    }
+    const open = reading('getAcl', server.parents, (parents) => {
+      const wide = parents.filter(({ anyone }) => /[cdwa]/.test(anyone));
+      const [first] = wide;
+      if (first === undefined) return 'closed';
+      const more = wide.length > 1 ? ` and ${wide.length - 1} more` : '';
+      return `${first.path} (world:anyone ${first.anyone})${more}`;
+    });
+    return judgeBy([open], ([found = '']) => ({
+      ok: found === 'closed',
+      found: found === 'closed' ? 'only named users may change locks' : found,
+      wanted: 'world:anyone with r at most',
+    }));
+  },
+};
+
+export const operatorAccess: ZooKeeperCheck = {
+  id: 'Z11',
+  title: 'what members tell of themselves',
+  severity: 'med',
+  reads: ['monitor of the AdminServer', 'the four-letter word mntr'],
+  why: 'without either nobody sees sessions, clients and watches at night; open to all, they tell everybody',
+  fix: 'AdminServer on an address of the operators (admin.serverAddress), and 4lw.commands.whitelist=srvr,mntr,conf,cons,wchp behind a filter',
+  judge: ({ server }) => {
+    const ways = server.members.map(({ member, tells }) =>
+      reading(`monitor and mntr of ${member}`, known(tells), (open) =>
+        open.length === 0 ? `${member} tells nothing` : open.join(' and '),
+      ),
+    );
+    return judgeEach(
+      ways,
+      (text) => {
+        if (text.endsWith('tells nothing')) return text;
+        return !server.local && text.includes(' and ') ? `${text} answer whoever asks` : undefined;
+      },
+      'one of the two, for operators only',
+    );
+  },
+};
+
+export const securePort: ZooKeeperCheck = {
+  id: 'Z15',
+  title: 'encrypted client port',
+  severity: 'med',
+  reads: ['conf secureClientPort'],
+  why: 'digests and node data cross the network in clear text: who reads along can take or delete locks',
+  fix: 'secureClientPort with a key store, and clients on it; this tool needs the clear port, on loopback at least',
+  judge: ({ server }) =>
+    judgeEach(
+      settings(server, 'secureClientPort').map((one) => inForm(one, /^-?\d+$/)),
+      (port) => (Number(port) > 0 ? undefined : 'no secureClientPort: clear text only'),
+      'a secureClientPort',
+    ),
+};

@@ -1,0 +1,79 @@
+/**
+ * What an audit reads of a ZooKeeper ensemble: the word of every member that the target names, and what
+ * the tree tells of the sampled locks. What was refused or is switched off is unknown.
+ */
+import type { ApplicationRights } from '../../../domain/audit/application-rights.ts';
+import type { Known } from '../../../domain/known.ts';
+import type { Text } from '../../../domain/text.ts';
+
+/** A member's own view, by `host:port`. */
+export interface ZooKeeperMemberFacts {
+  readonly member: string;
+  /** `leader`, `follower`, `observer`, `standalone`, `read-only`. */
+  readonly role: Known<string>;
+  /** Set when the member does not serve, or does not answer. */
+  readonly trouble: string | undefined;
+  /** Numbers of `mntr` by name, without `zk_`: `outstanding_requests`. */
+  readonly monitor: Known<ReadonlyMap<string, number>>;
+  /** Lines of `conf` by name: `tickTime`, `secureClientPort`. */
+  readonly settings: Known<ReadonlyMap<string, Text>>;
+  /** System properties `zookeeper.*`, without that: `forceSync`. Only the AdminServer tells them. */
+  readonly properties: Known<ReadonlyMap<string, Text>>;
+  /** Of the requests that waited when asked: the fewest of two looks half a second apart. */
+  readonly outstanding: Known<number>;
+  /** By which of its two ways the member tells of itself. */
+  readonly tells: readonly ('AdminServer' | 'four-letter words')[];
+}
+
+/** A session that holds or contends for a sampled lock. */
+export interface LockSession {
+  /** `0x…` hex. */
+  readonly id: Text;
+  readonly timeoutMs: number;
+}
+
+/** The node that a lock's contenders lie in: its ACL says who may delete them. */
+export interface LockParent {
+  readonly path: Text;
+  /** What `world:anyone` may do: letters of `cdrwa`. */
+  readonly anyone: string;
+}
+
+/** A node with lock parents below it. */
+export interface LockFolder {
+  readonly path: Text;
+  readonly children: number;
+  /** How many of them were looked at (none where there are few), and how many of those are empty. */
+  readonly sampled: number;
+  readonly empty: number;
+}
+
+/** A queue with waiters; `stranded` are those that watched nothing in both of two looks. */
+export interface LockQueue {
+  readonly lock: Text;
+  readonly stranded: readonly string[];
+}
+
+export interface ZooKeeperFacts {
+  readonly kind: 'zookeeper';
+  /** `host:port` that answered. */
+  readonly server: string;
+  /** ISO time of this machine at which the facts were read. */
+  readonly at: string;
+  /** Whether the target names loopback addresses only: nobody else reaches those. */
+  readonly local: boolean;
+  /** Members that vote, as the configuration lists them; empty for a server that stands alone. */
+  readonly voters: Known<readonly string[]>;
+  readonly members: readonly ZooKeeperMemberFacts[];
+  /** Number of client connections by `ADDRESS at MEMBER`, of the members that told. */
+  readonly connections: Known<ReadonlyMap<string, number>>;
+  readonly sessions: Known<readonly LockSession[]>;
+  readonly queues: Known<readonly LockQueue[]>;
+  readonly parents: Known<readonly LockParent[]>;
+  readonly folders: Known<readonly LockFolder[]>;
+  /** Undefined: no account of an application was named. */
+  readonly application?: Known<ApplicationRights>;
+  /** The account of this audit, and whether it may write. */
+  readonly account: Known<Text>;
+  readonly mayWrite: Known<boolean>;
+}

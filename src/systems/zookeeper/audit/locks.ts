@@ -1,0 +1,129 @@
+/** Checks of the locks in the tree: what frees them, who waits, what is left behind, whose they are. */
+import { valueOf } from '../../../domain/known.ts';
+import type { Threshold } from '../../../domain/audit/profile.ts';
+import type { LockFolder } from './facts.ts';
+import { limit, type ZooKeeperCheck } from '../../../audit/check.ts';
+import { judgeLocks, noLocks, nothingSeen, sampleReads } from '../../../audit/locks.ts';
+import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+
+export const ephemeralLocks: ZooKeeperCheck = {
+  id: 'Z03',
+  title: 'locks that end with their session',
+  severity: 'high',
+  reads: [sampleReads],
+  why: 'a persistent contender stays when its client dies: the lock is never freed',
+  fix: 'create contenders ephemeral (kazoo: leave ephemeral=True); `fencepost release PATH` removes one that is left',
+  judge: ({ locks }) =>
+    judgeLocks(locks, 'every holder ephemeral', ({ state }) =>
+      state === 'no-ttl' ? 'held by a persistent node' : undefined,
+    ),
+};
+
+export const strandedWaiters: ZooKeeperCheck = {
+  id: 'Z07',
+  title: 'waiters that are told',
+  severity: 'high',
+  reads: [
+    'wchp (or watches_by_path of the AdminServer), of at most 20 queues, twice within a second',
+  ],
+  why: 'a waiter without a watch is not told when its turn comes, and those behind it wait for ever',
+  fix: 'restart the client of that session; `fencepost show PATH` names it. Then look for a lost watch in its library',
+  judge: ({ server: { queues }, locks }) => {
+    if (queues.kind === 'known' && queues.value.length === 0) {
+      return nothingSeen(locks, notApplicable('nobody waits'));
+    }
+    const words = reading('wchp', queues, (all) =>
+      all
+        .filter(({ stranded }) => stranded.length > 0)
+        .map(({ lock, stranded }) => `${lock} (${stranded.join(', ')})`)
+        .join('; '),
+    );
+    return judgeBy([words], ([found = '']) => ({
+      ok: found === '',
+      found: found === '' ? 'every waiter watches' : `watching nothing: ${found}`,
+      wanted: 'each waiter watches the one before it',
+    }));
+  },
+};
+
+const maxEmpty: Threshold = {
+  name: 'maxEmpty',
+  unit: 'count',
+  value: 10_000,
+  about: 'empty parents in one folder',
+};
+
+export const emptyParents: ZooKeeperCheck = {
+  id: 'Z08',
+  title: 'empty lock parents',
+  severity: 'low',
+  reads: [sampleReads, 'the number of children of the nodes above them'],
+  why: 'parents of locks that nobody needs any more grow without bound, and make every listing slow',
+  fix: 'let parents be container nodes (Curator does), and remove the empty ones in a quiet hour',
+  thresholds: [maxEmpty],
+  judge: ({ server, locks }, limits) => {
+    const mostEmpty = limit(limits, maxEmpty);
+    if (server.folders.kind !== 'unknown' && server.folders.value.length === 0) {
+      return nothingSeen(locks, noLocks);
+    }
+    const folders = reading('children', server.folders, (all) => all.map(folderWords).join('; '));
+    const worst = Math.max(0, ...(valueOf(server.folders) ?? []).map(emptyOf));
+    return judgeBy([folders], ([found = '']) => ({
+      ok: worst <= mostEmpty,
+      found,
+      wanted: `at most ${mostEmpty} empty`,
+    }));
+  },
+};
+
+/** How many children are empty, by those that were looked at. */
+function emptyOf({ children, sampled, empty }: LockFolder): number {
+  return Math.round((children * empty) / Math.max(1, sampled));
+}
+
+function folderWords(folder: LockFolder): string {
+  const { path, children, sampled, empty } = folder;
+  const part = `, about ${emptyOf(folder)} of them empty (${empty} of ${sampled} looked at)`;
+  return `${path} has ${children} children${sampled === 0 ? '' : part}`;
+}
+
+export const ownerInData: ZooKeeperCheck = {
+  id: 'Z10',
+  title: 'owners that can be found',
+  severity: 'low',
+  reads: [sampleReads],
+  why: 'an empty node names nobody: who holds the lock is known only while the session is connected',
+  fix: 'write host and application into the node (kazoo: identifier=, go-zookeeper: the data of the node)',
+  judge: ({ locks }) =>
+    judgeLocks(locks, 'data in the node of every holder', ({ holders }) =>
+      (valueOf(holders) ?? []).some(({ owner, record }) => owner === record)
+        ? 'an empty node'
+        : undefined,
+    ),
+};
+
+const maxSequence: Threshold = {
+  name: 'maxSequence',
+  unit: 'count',
+  value: 2_000_000_000,
+  about: 'sequence number of a contender',
+};
+
+export const sequenceRoom: ZooKeeperCheck = {
+  id: 'Z14',
+  title: 'sequence numbers',
+  severity: 'med',
+  reads: [sampleReads],
+  why: 'past 2,147,483,647 sequence numbers turn negative, and libraries disagree about who is first',
+  fix: 'use a new parent node for this lock while nobody holds it; as fence use the czxid, never the sequence',
+  thresholds: [maxSequence],
+  judge: ({ locks }, limits) =>
+    judgeLocks(locks, `at most ${limit(limits, maxSequence)}`, ({ holders, notes }) => {
+      if (notes.some(({ code }) => code === 'sequence-wrapped')) return 'it has wrapped';
+      const sequences = (valueOf(holders) ?? []).map(({ record }) =>
+        Number(/\d{10}$/.exec(record ?? '')?.[0] ?? 0),
+      );
+      const most = Math.max(0, ...sequences);
+      return most > limit(limits, maxSequence) ? `sequence ${most}` : undefined;
+    }),
+};

@@ -1,0 +1,133 @@
+/** Checks of the ensemble: its size, its leader, and what it writes to disk. */
+import { valueOf } from '../../../domain/known.ts';
+import type { Threshold } from '../../../domain/audit/profile.ts';
+import { limit, type ZooKeeperCheck } from '../../../audit/check.ts';
+import { judgeBy, judgeEach, judgeTogether, notApplicable, reading } from '../../../audit/readings.ts';
+import { everyVoter, numbers, properties, settings } from './readings.ts';
+
+export const ensembleSize: ZooKeeperCheck = {
+  id: 'Z01',
+  title: 'size of the ensemble',
+  severity: 'high',
+  reads: ['/zookeeper/config (or voting_view of the AdminServer)'],
+  why: 'locks need a majority: fewer than three members survive no loss, and an even number no more than one less',
+  fix: 'three or five voting members, each on a machine of its own (`server.N=` lines in zoo.cfg)',
+  judge: ({ server }) =>
+    judgeBy(
+      [reading('/zookeeper/config', server.voters, (voters) => String(voters.length))],
+      ([voters = '']) => ({
+        ok: Number(voters) >= 3 && Number(voters) % 2 === 1,
+        found: voters === '0' ? 'one server that stands alone' : `${voters} voting members`,
+        wanted: '3 or 5',
+      }),
+    ),
+};
+
+export const everyMemberServes: ZooKeeperCheck = {
+  id: 'Z02',
+  title: 'leader and followers',
+  severity: 'high',
+  reads: ['srvr of every member', 'mntr synced_followers of the leader'],
+  why: 'one member more that goes, and no lock is taken and no session kept: the reserve is used up',
+  fix: 'start what is down, and look in its log for why; `srvr` on each member tells its mode',
+  judge: ({ server }) => {
+    if (valueOf(server.voters)?.length === 0)
+      return notApplicable('one server that stands alone: see Z01');
+    const roles = server.members.map(({ member, role, trouble }) =>
+      trouble === undefined
+        ? reading(`srvr of ${member}`, role, String)
+        : reading(`srvr of ${member}`, { kind: 'known', value: trouble }, String),
+    );
+    const leader = server.members.find(({ role }) => valueOf(role) === 'leader');
+    const synced =
+      leader === undefined
+        ? []
+        : numbers({ ...server, members: [leader] }, 'synced_followers', String);
+    const wantedFollowers = (valueOf(server.voters)?.length ?? 1) - 1;
+    return judgeTogether([...roles, ...synced], everyVoter(server), {
+      fault: (told) => faultOf(told, wantedFollowers),
+      sound: () => `one leader, ${wantedFollowers} followers in step`,
+      wanted: 'one leader, and every follower in step with it',
+    });
+  },
+};
+
+const modes = ['leader', 'follower', 'observer'];
+
+function faultOf(told: readonly string[], wantedFollowers: number): string | undefined {
+  const [words, synced] = [
+    told.filter((one) => !/^\d+$/.test(one)),
+    told.find((one) => /^\d+$/.test(one)),
+  ];
+  const troubles = words.filter((one) => !modes.includes(one));
+  if (troubles.length > 0) return troubles.join('; ');
+  if (words.filter((one) => one === 'leader').length > 1) return 'two members say that they lead';
+  if (synced !== undefined && Number(synced) < wantedFollowers) {
+    return `${synced} of ${wantedFollowers} followers in step with the leader`;
+  }
+  return undefined;
+}
+
+/** On a disk that others keep busy, the log of transactions waits this long on average. */
+const maxSync: Threshold = {
+  name: 'maxSync',
+  unit: 'duration',
+  value: 10,
+  about: 'average wait for the disk, where log and snapshots share one folder',
+};
+
+export const synced: ZooKeeperCheck = {
+  id: 'Z13',
+  title: 'writes that reach the disk',
+  severity: 'high',
+  reads: [
+    'AdminServer system_properties forceSync',
+    'conf dataDir, dataLogDir',
+    'mntr avg_fsynctime',
+  ],
+  why: 'without forceSync a power cut takes grants back that were confirmed; on a busy disk every grant waits',
+  fix: 'leave forceSync out of zoo.cfg (yes is the default), and give dataLogDir a disk of its own',
+  thresholds: [maxSync],
+  judge: ({ server }, limits) => {
+    const forced = properties(server, 'forceSync', 'yes');
+    const wanted = 'forceSync yes, and a quick disk for the log';
+    const lost = judgeEach(
+      forced,
+      (value) => (value === 'no' ? 'forceSync no' : undefined),
+      wanted,
+    );
+    if (lost.state === 'fail') return lost;
+    const disks = server.members.map((one) => diskOf({ ...server, members: [one] }));
+    return judgeEach(
+      [...forced, ...disks],
+      (text) =>
+        /^one folder.* (\d+) ms/.test(text) &&
+        Number(/(\d+) ms/.exec(text)?.[1]) > limit(limits, maxSync)
+          ? text
+          : undefined,
+      wanted,
+    );
+  },
+};
+
+/** Where log and snapshots lie, and what a sync takes there on average. */
+function diskOf(server: Parameters<typeof numbers>[0]) {
+  const [dataDir] = settings(server, 'dataDir');
+  const [logDir] = settings(server, 'dataLogDir');
+  const [sync] = numbers(server, 'avg_fsynctime', (value) => String(Math.round(value)));
+  const command = `conf dataDir, dataLogDir; mntr avg_fsynctime of ${server.members[0]?.member ?? '?'}`;
+  const hole = [dataDir, logDir, sync].flatMap((one) =>
+    one?.answer.kind === 'unknown' ? one.answer : [],
+  )[0];
+  if (hole !== undefined) return { command, answer: hole };
+  const same =
+    dataDir !== undefined &&
+    logDir !== undefined &&
+    valueOf(dataDir.answer) === valueOf(logDir.answer);
+  const took = sync === undefined ? '?' : valueOf(sync.answer);
+  return reading(
+    command,
+    { kind: 'known', value: same },
+    (one) => `${one ? 'one folder' : 'two folders'} for log and snapshots, a sync takes ${took} ms`,
+  );
+}

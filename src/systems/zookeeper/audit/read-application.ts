@@ -1,0 +1,75 @@
+/** What an application's account may do with its locks, by the ACLs of their parents: nothing is run. */
+import type { AclEntry } from '../client/session.ts';
+import {
+  onOwnLocks,
+  type ApplicationRights,
+  type DeniedStep,
+  type LockTrial,
+} from '../../../domain/audit/application-rights.ts';
+import { partial, type Known } from '../../../domain/known.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import { anyone, bitsOf, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
+import type { ParentAcl } from './read-locks.ts';
+
+/** What each step needs of the parent. A session is kept alive without any right. */
+const needs = [
+  { step: 'take', command: 'create in', bit: permissions.create },
+  { step: 'take', command: 'getChildren of', bit: permissions.read },
+  { step: 'release', command: 'delete in', bit: permissions.delete },
+] as const;
+
+/** Schemes that name users. Others name addresses, or what a plug-in makes of them. */
+const ofUsers = ['world', 'digest', 'sasl', 'x509'];
+
+/** Tried on the parents of the sampled locks. */
+export function applicationRights(
+  user: Text,
+  parents: Known<readonly ParentAcl[]>,
+): Known<ApplicationRights> {
+  if (parents.kind === 'unknown') return parents;
+  const trials = parents.value.map((parent) => tryParent(parent, user));
+  const rights = { user, ...onOwnLocks(trials), harm: harmOf(parents.value) };
+  const untold = parents.value.find(({ acl }) => lacking(acl, user).some(({ told }) => !told));
+  if (untold === undefined) return { ...parents, value: rights };
+  return partial(
+    rights,
+    `the ACL of ${untold.path} names clients by their address or another scheme`,
+    `look whether ${user} is among them: \`getAcl ${untold.path}\` in zkCli`,
+  );
+}
+
+/** The needs that no entry of this user meets; one that may name it in another way tells nothing. */
+function lacking(acl: readonly AclEntry[], user: Text) {
+  const own = bitsOf(acl, (id) => isUser(id, user));
+  const perhaps = bitsOf(acl, ({ scheme }) => !ofUsers.includes(scheme));
+  return needs
+    .filter(({ bit }) => (own & bit) === 0)
+    .map((need) => ({ ...need, told: (perhaps & need.bit) === 0 }));
+}
+
+function tryParent({ path, acl }: ParentAcl, user: Text): LockTrial {
+  const own = bitsOf(acl, (id) => isUser(id, user));
+  const why = stringToText(`its ACL gives ${user} ${lettersOf(own) || 'nothing'}`);
+  const denied = lacking(acl, user)
+    .filter(({ told }) => told)
+    .map(({ step, command }): DeniedStep => {
+      return { lock: path, step, command: stringToText(`${command} ${path}`), why };
+    });
+  return { own: (own & (permissions.create | permissions.delete)) !== 0, denied };
+}
+
+/** The user of a digest is told by its name: its password is not known here. */
+function isUser(one: AclEntry['id'], user: Text): boolean {
+  const { scheme, id } = one;
+  if (scheme === 'digest') return stringToText(id.slice(0, id.lastIndexOf(':'))) === user;
+  return isAnyone(one) || (ofUsers.includes(scheme) && stringToText(id) === user);
+}
+
+function harmOf(parents: readonly ParentAcl[]): readonly string[] {
+  const open = parents.find(({ acl }) => (anyone(acl) & permissions.delete) !== 0);
+  if (open === undefined) return [];
+  const { path, acl } = open;
+  return [
+    `everybody who connects may delete locks in ${path} (world:anyone ${lettersOf(anyone(acl))})`,
+  ];
+}

@@ -1,0 +1,180 @@
+/** Reads what an audit judges of a ZooKeeper ensemble: cheap reads of every member named, and no write. */
+import { createHash } from 'node:crypto';
+import { askAdminServer } from '../client/admin-server.ts';
+import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { readConnections } from '../client/members.ts';
+import {
+  readMonitor,
+  readProperties,
+  readSettings,
+  type Asked,
+} from '../client/reports.ts';
+import type { AclEntry, Session } from '../client/session.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import { untilAborted } from '../../../domain/waiting.ts';
+import type { ZooKeeperFacts, ZooKeeperMemberFacts } from './facts.ts';
+import { anyone, bitsOf, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
+import { applicationRights } from './read-application.ts';
+import { readFolders, readParents, sessionsOf, readQueues } from './read-locks.ts';
+import { readMembers, type MemberState } from '../backend/ensemble.ts';
+import { readConfig } from '../backend/fingerprint.ts';
+import type { InspectWorld } from '../backend/inspect.ts';
+import { pause } from '../backend/rate.ts';
+
+/** More requests than this that wait make a second look worth while. */
+const manyOutstanding = 10;
+const secondLookMs = 500;
+
+/** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
+export async function readAuditFacts(
+  world: InspectWorld,
+  locks: readonly LockSnapshot[],
+  signal: AbortSignal,
+  user?: Text,
+): Promise<ZooKeeperFacts> {
+  const { target, session, server, timeoutMs } = world;
+  const at = new Date().toISOString();
+  const states = await readMembers(target, timeoutMs);
+  const members = await Promise.all(
+    states.map((state, index) => readMember({ target, index, timeoutMs }, state, signal)),
+  );
+  const connections = await readConnections(target, timeoutMs);
+  const parents = await untilAborted(readParents(session, locks), signal);
+  const account = shownUser(target) ?? 'no user';
+  return {
+    kind: 'zookeeper',
+    server: server.endpoint,
+    at,
+    local: target.endpoints.every(isLoopback),
+    voters: await readVoters(session, target, states, timeoutMs),
+    members,
+    connections: mapKnown(connections, (all) => {
+      const counts = new Map<string, number>();
+      for (const { address, member } of all.values()) {
+        const from = `${address.replace(/:\d+$/, '')} at ${member}`;
+        counts.set(from, (counts.get(from) ?? 0) + 1);
+      }
+      return counts;
+    }),
+    sessions: sessionsOf(locks, connections),
+    queues: await readQueues(world, locks, connections, signal),
+    parents: mapKnown(parents, (all) =>
+      all.map(({ path, acl }) => ({ path, anyone: lettersOf(anyone(acl)) })),
+    ),
+    folders: await untilAborted(readFolders(session, locks), signal),
+    ...(user === undefined ? {} : { application: applicationRights(user, parents) }),
+    account: known(stringToText(account)),
+    mayWrite: await mayWrite(session, target, valueOf(parents)?.map(({ acl }) => acl) ?? []),
+  };
+}
+
+async function readMember(
+  asked: Asked,
+  { member, role, trouble }: MemberState,
+  signal: AbortSignal,
+): Promise<ZooKeeperMemberFacts> {
+  const { admin, word } = await readMonitor(asked);
+  const monitor = admin.kind === 'unknown' ? word : admin;
+  return {
+    member,
+    role,
+    trouble,
+    monitor:
+      monitor.kind !== 'unknown' || admin.kind !== 'unknown'
+        ? monitor
+        : unknown(`${admin.reason}; ${monitor.reason}`, openEither),
+    settings: await readSettings(asked),
+    properties: await readProperties(asked),
+    outstanding: await outstandingOf(asked, monitor, signal),
+    tells: [
+      ...(admin.kind === 'unknown' ? [] : (['AdminServer'] as const)),
+      ...(word.kind === 'unknown' ? [] : (['four-letter words'] as const)),
+    ],
+  };
+}
+
+const openEither =
+  'open the AdminServer (admin=PORT in the target), or allow the four-letter word mntr';
+
+async function outstandingOf(
+  asked: Asked,
+  monitor: Known<ReadonlyMap<string, number>>,
+  signal: AbortSignal,
+): Promise<Known<number>> {
+  if (monitor.kind === 'unknown') return monitor;
+  const first = monitor.value.get('outstanding_requests');
+  if (first === undefined) return unknown('the member does not tell outstanding_requests');
+  if (first <= manyOutstanding) return known(first);
+  await pause(secondLookMs, signal);
+  const { admin, word } = await readMonitor(asked);
+  const later =
+    valueOf(admin)?.get('outstanding_requests') ?? valueOf(word)?.get('outstanding_requests');
+  return later === undefined
+    ? unknown('the member did not answer a second time')
+    : known(Math.min(first, later));
+}
+
+/** Of the dynamic configuration, which below a chroot only the AdminServer tells. */
+async function readVoters(
+  session: Session,
+  target: Target,
+  states: readonly MemberState[],
+  timeoutMs: number,
+): Promise<Known<readonly string[]>> {
+  if (states.some(({ role }) => valueOf(role) === 'standalone')) return known([]);
+  const config = await readConfig(session, target.path);
+  if (config !== undefined && config.members.length > 0) {
+    return known(config.members.filter((line) => !line.includes(':observer')).map(stringToText));
+  }
+  const view = await askAdminServer(target, 0, 'voting_view', timeoutMs);
+  const current = valueOf(view)?.['current_config'];
+  return typeof current === 'object' && current !== null
+    ? known(Object.keys(current).map((id) => `server.${id}`))
+    : unknown(
+        '/zookeeper/config cannot be read from here',
+        'audit without a chroot in the target, or open the AdminServer',
+      );
+}
+
+/** By the ACLs of the lock parents, or of the root where there are no locks. */
+async function mayWrite(
+  session: Session,
+  target: Target,
+  acls: readonly (readonly AclEntry[])[],
+): Promise<Known<boolean>> {
+  const judged = acls.length > 0 ? acls : [await rootAcl(session)];
+  const own = digestOf(target);
+  const mine = (one: AclEntry['id']): boolean =>
+    isAnyone(one) || (one.scheme === 'digest' && one.id === own);
+  const writes = permissions.create | permissions.delete | permissions.write;
+  if (judged.some((acl) => acl !== undefined && (bitsOf(acl, mine) & writes) !== 0))
+    return known(true);
+  const untold = judged.some(
+    (acl) => acl?.some(({ id }) => id.scheme !== 'world' && id.scheme !== 'digest') ?? true,
+  );
+  return untold
+    ? unknown(
+        'an ACL names clients by their address or another scheme',
+        'look at getAcl of the lock parents',
+      )
+    : known(false);
+}
+
+async function rootAcl(session: Session): Promise<readonly AclEntry[] | undefined> {
+  try {
+    return await session.getAcl('/');
+  } catch (error) {
+    if (isRefused(error) || isNodeError(error, zooKeeperCodes.noNode)) return undefined;
+    throw error;
+  }
+}
+
+/** As ZooKeeper writes a digest into ACLs: `user:base64(sha1(user:password))`. */
+function digestOf({ username, password }: Target): string | undefined {
+  if (username === undefined) return undefined;
+  const secret = `${username}:${password?.reveal() ?? ''}`;
+  return `${username}:${createHash('sha1').update(secret).digest('base64')}`;
+}

@@ -1,0 +1,193 @@
+/** What an audit reads of the tree beside the sampled locks: ACLs, folders, sessions, stranded waiters. */
+import { readWatches } from '../client/members.ts';
+import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import type { AclEntry, NodeStat, Session } from '../client/session.ts';
+import { known, mapKnown, partial, valueOf, type Known } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import { untilAborted } from '../../../domain/waiting.ts';
+import type { LockFolder, LockSession, LockQueue } from './facts.ts';
+import { findLock } from '../backend/find.ts';
+import { readIdentity } from '../backend/identity.ts';
+import { chrootOf, type InspectWorld } from '../backend/inspect.ts';
+import { pause } from '../backend/rate.ts';
+import { childPath, parentOf, rawPath } from '../backend/records.ts';
+import { toSnapshot, type Connections } from '../backend/snapshot.ts';
+import { withWatches } from '../backend/watching.ts';
+
+/** ACLs are alike in most trees: a hundred of them tell enough. */
+const mostParents = 100;
+const mostQueues = 20;
+/** Below this nobody counts empty nodes. */
+const manyChildren = 1000;
+const sampledChildren = 100;
+/** A contender sets its watch a moment after it has come: two looks, so far apart. */
+const secondLookMs = 500;
+
+export interface ParentAcl {
+  readonly path: Text;
+  readonly acl: readonly AclEntry[];
+}
+
+/** The node that the contenders of a lock lie in. */
+function parentPath({ ref, identity }: LockSnapshot): string {
+  const own = rawPath(ref.name);
+  return identity === undefined ? own : (parentOf(readIdentity(identity).path) ?? own);
+}
+
+/** No ACL guards the reading of ACLs before 3.8; later a refused one leaves a hole. */
+export async function readParents(
+  session: Session,
+  locks: readonly LockSnapshot[],
+): Promise<Known<readonly ParentAcl[]>> {
+  const paths = [...new Set(locks.map(parentPath))];
+  const found: ParentAcl[] = [];
+  let refused = 0;
+  for (const path of paths.slice(0, mostParents)) {
+    try {
+      found.push({ path: stringToText(path), acl: await session.getAcl(path) });
+    } catch (error) {
+      if (isRefused(error)) refused += 1;
+      else if (!isNodeError(error, zooKeeperCodes.noNode)) throw error;
+    }
+  }
+  const holes = refused + Math.max(0, paths.length - mostParents);
+  if (holes === 0) return known(found);
+  return partial(
+    found,
+    `the ACLs of ${holes} of ${paths.length} lock parents were not read`,
+    'an account with the permission READ or ADMIN on them is told',
+  );
+}
+
+/** How many children the nodes above the locks have, and how many of a few of them are empty. */
+export async function readFolders(
+  session: Session,
+  locks: readonly LockSnapshot[],
+): Promise<Known<readonly LockFolder[]>> {
+  const above = new Set(locks.flatMap((lock) => parentOf(parentPath(lock)) ?? []));
+  const folders: LockFolder[] = [];
+  for (const path of [...above].slice(0, mostParents)) {
+    const stat = await session.exists(path);
+    if (stat === undefined) continue;
+    const looked = stat.numChildren < manyChildren ? [] : await someChildren(session, path);
+    const empty = looked.filter(
+      (child) => child?.numChildren === 0 && child.ephemeralOwner === 0n,
+    ).length;
+    const sampled = looked.length;
+    folders.push({ path: stringToText(path), children: stat.numChildren, sampled, empty });
+  }
+  return known(folders);
+}
+
+/** Some of them, evenly spread. A folder whose names may not be read is told by its number alone. */
+async function someChildren(
+  session: Session,
+  path: string,
+): Promise<readonly (NodeStat | undefined)[]> {
+  try {
+    const { children } = await session.getChildren(path);
+    const step = Math.max(1, Math.floor(children.length / sampledChildren));
+    const some = children.filter((_, index) => index % step === 0).slice(0, sampledChildren);
+    return await Promise.all(some.map((name) => session.exists(childPath(path, name))));
+  } catch (error) {
+    if (isRefused(error) || isNodeError(error, zooKeeperCodes.noNode)) return [];
+    throw error;
+  }
+}
+
+/** Sessions of the holders, with what the members tell of them. */
+export function sessionsOf(
+  locks: readonly LockSnapshot[],
+  connections: Connections,
+): Known<readonly LockSession[]> {
+  if (connections.kind === 'unknown') return connections;
+  const ids = new Set(
+    locks.flatMap(({ lease }) => (lease.kind === 'session' ? [lease.sessionId] : [])),
+  );
+  const sessions = [...ids].flatMap((id): readonly LockSession[] => {
+    const timeoutMs = connections.value.get(BigInt(id))?.timeoutMs;
+    return timeoutMs === undefined ? [] : [{ id, timeoutMs }];
+  });
+  const untold = ids.size - sessions.length;
+  if (untold === 0) return { ...connections, value: sessions };
+  return partial(
+    sessions,
+    `${untold} of ${ids.size} sessions that hold locks have no connection: they are between two, or running out`,
+    'audit again in a minute',
+  );
+}
+
+/** The first queues with waiters, and who of them watches nothing, twice. */
+export async function readQueues(
+  world: InspectWorld,
+  locks: readonly LockSnapshot[],
+  connections: Connections,
+  signal: AbortSignal,
+): Promise<Known<readonly LockQueue[]>> {
+  const queues = locks.filter(
+    ({ waiters }) =>
+      (waiters.kind === 'count' && waiters.count > 0) ||
+      (waiters.kind === 'exact' && waiters.list.length > 0),
+  );
+  if (queues.length === 0) return known([]);
+  const asked = queues.slice(0, mostQueues);
+  const seen = await lookTwice(world, asked, connections, signal);
+  if (seen.kind !== 'known' || queues.length === asked.length) return seen;
+  const reason = `of ${queues.length} queues ${asked.length} were looked at`;
+  return partial(seen.value, reason, '`fencepost show` looks at one');
+}
+
+async function lookTwice(
+  world: InspectWorld,
+  locks: readonly LockSnapshot[],
+  connections: Connections,
+  signal: AbortSignal,
+): Promise<Known<readonly LockQueue[]>> {
+  const first = await untilAborted(look(world, locks, connections), signal);
+  const suspect = valueOf(first)?.some(({ stranded }) => stranded.length > 0) === true;
+  if (first.kind === 'unknown' || !suspect) return first;
+  await pause(secondLookMs, signal);
+  const again = await untilAborted(look(world, locks, connections), signal);
+  return mapKnown(again, (later) => first.value.map((queue) => inBoth(queue, later)));
+}
+
+function inBoth({ lock, stranded }: LockQueue, later: readonly LockQueue[]): LockQueue {
+  const then = later.find((one) => one.lock === lock)?.stranded ?? [];
+  return { lock, stranded: stranded.filter((one) => then.includes(one)) };
+}
+
+async function look(
+  world: InspectWorld,
+  locks: readonly LockSnapshot[],
+  connections: Connections,
+): Promise<Known<readonly LockQueue[]>> {
+  const watches = await readWatches(world.target, world.timeoutMs);
+  if (watches.kind === 'unknown') return watches;
+  const queues: LockQueue[] = [];
+  for (const { ref } of locks) {
+    const found = await findLock(world, ref);
+    if (found === undefined) continue;
+    const { record } = found.read;
+    const { convention } = found.recognized;
+    const snapshot = toSnapshot({
+      record,
+      recognized: found.recognized,
+      connections,
+      server: world.server,
+      hiddenChildren: found.read.hidden,
+      focus: undefined,
+    });
+    const watched = withWatches(snapshot, {
+      record,
+      convention,
+      watches,
+      chroot: chrootOf(world.target),
+    });
+    const stranded = watched.notes.flatMap(({ code, text }) =>
+      code === 'stranded-waiter' ? [text.split(' ')[0] ?? text] : [],
+    );
+    queues.push({ lock: ref.name, stranded });
+  }
+  return { ...watches, value: queues };
+}

@@ -1,0 +1,198 @@
+/** Checks of sessions, which a ZooKeeper lock lives by: their length, and what ends them too early. */
+import { formatDuration } from '../../../domain/duration.ts';
+import { valueOf } from '../../../domain/known.ts';
+import type { Threshold } from '../../../domain/audit/profile.ts';
+import type { ZooKeeperFacts } from './facts.ts';
+import { leaseSource, limit, type Limits, type ZooKeeperCheck } from '../../../audit/check.ts';
+import { nothingSeen } from '../../../audit/locks.ts';
+import { judgeBy, judgeEach, notApplicable, reading, whole, type Reading } from '../../../audit/readings.ts';
+import { numbers, settings } from './readings.ts';
+
+const longest: Threshold = {
+  name: 'maxTimeout',
+  unit: 'duration',
+  value: 40_000,
+  about: 'longest timeout of a session that holds a lock',
+};
+const fewestTicks: Threshold = {
+  name: 'minTicks',
+  unit: 'count',
+  value: 2,
+  about: 'shortest timeout of a session that holds a lock, in ticks of the server',
+};
+
+export const sessionLength: ZooKeeperCheck = {
+  id: 'Z04',
+  title: 'timeouts of sessions that hold locks',
+  severity: 'med',
+  reads: ['cons (or connections of the AdminServer)', 'conf tickTime'],
+  why: 'a short session is lost at the first delay; after a crash a long one keeps the lock from everybody',
+  fix: 'ask for 10 s to 40 s as session timeout in the client',
+  thresholds: [fewestTicks, longest],
+  judge: ({ server, locks }, limits) => {
+    const [ticksWanted, longestMs] = [limit(limits, fewestTicks), limit(limits, longest)];
+    if (valueOf(server.sessions)?.length === 0 && server.sessions.kind === 'known') {
+      return nothingSeen(locks, notApplicable('no session holds a lock at this moment'));
+    }
+    const told = reading('cons', server.sessions, (sessions) =>
+      [...new Set(sessions.map(({ timeoutMs }) => timeoutMs))].join(', '),
+    );
+    const ticks = settings(server, 'tickTime').slice(0, 1).map(whole);
+    return judgeBy([told, ...ticks], ([timeouts = '', tickMs = '']) => {
+      const shortestMs = ticksWanted * Number(tickMs);
+      const all = timeouts.split(', ').map(Number);
+      const bad = all.filter((ms) => ms < shortestMs || ms > longestMs);
+      return {
+        ok: bad.length === 0,
+        found: `sessions of ${(bad.length > 0 ? bad : all).map(formatDuration).join(', ')}`,
+        wanted: `${ticksWanted} ticks (${formatDuration(shortestMs)}) to ${formatDuration(longestMs)}`,
+      };
+    });
+  },
+};
+
+export const clampedTimeouts: ZooKeeperCheck = {
+  id: 'Z05',
+  title: 'timeouts that the server grants',
+  severity: 'med',
+  reads: ['conf minSessionTimeout, maxSessionTimeout'],
+  why: 'a client that asks for a timeout out of these bounds silently gets another one',
+  fix: 'set minSessionTimeout and maxSessionTimeout around what your clients ask for, and audit with that --lease, or `lease:` in the profile',
+  judge: ({ server }, limits) => {
+    const { leaseMs } = limits;
+    const bounds = [
+      ...settings(server, 'minSessionTimeout').map((one) => bound(one, 'min')),
+      ...settings(server, 'maxSessionTimeout').map((one) => bound(one, 'max')),
+    ];
+    return judgeEach(
+      bounds,
+      (text) => {
+        const ms = Number(/(\d+) ms/.exec(text)?.[1]);
+        return (text.startsWith('min') ? leaseMs < ms : leaseMs > ms)
+          ? `a session of ${formatDuration(leaseMs)} becomes one of ${formatDuration(ms)}`
+          : undefined;
+      },
+      `bounds around ${formatDuration(leaseMs)} (${leaseSource(limits)})`,
+    );
+  },
+};
+
+function bound(one: Reading, word: 'min' | 'max'): Reading {
+  const checked = whole(one);
+  return reading(checked.command, checked.answer, (ms) => `${word} ${ms} ms`);
+}
+
+/** Requests that wait behind others: more than these, twice, and the member falls behind. */
+const maxWaiting: Threshold = {
+  name: 'maxWaiting',
+  unit: 'count',
+  value: 10,
+  about: 'requests that wait behind others',
+};
+const maxShare: Threshold = {
+  name: 'maxLatency',
+  unit: 'share',
+  value: 1 / 3,
+  about: 'share of the shortest session that the longest request may take',
+};
+
+export const latency: ZooKeeperCheck = {
+  id: 'Z06',
+  title: 'latency and waiting requests',
+  severity: 'high',
+  reads: ['mntr max_latency, avg_latency', 'mntr outstanding_requests, twice where many wait'],
+  why: 'a heartbeat that waits for a third of the timeout leaves little: sessions expire whose clients are well',
+  fix: 'look for a slow disk (Z13), garbage collection and swap of that member; `srst` starts the numbers again',
+  thresholds: [maxShare, maxWaiting],
+  judge: ({ server }, limits) => {
+    const mostMs = shortestMs(server, limits) * limit(limits, maxShare);
+    const mostOutstanding = limit(limits, maxWaiting);
+    const waits = numbers(server, 'max_latency', (ms) => `at most ${ms} ms`);
+    const queue = server.members.map(({ member, outstanding }) =>
+      reading(`mntr outstanding_requests of ${member}`, outstanding, (count) => `${count} waiting`),
+    );
+    return judgeEach(
+      [...waits, ...queue],
+      (text) => {
+        const value = Number(/\d+/.exec(text)?.[0]);
+        if (text.endsWith('waiting'))
+          return value > mostOutstanding ? `${value} requests wait` : undefined;
+        return value > mostMs
+          ? `a request took ${formatDuration(value)} since the start of the member, or srst`
+          : undefined;
+      },
+      `at most ${formatDuration(mostMs)}, ${Math.round(limit(limits, maxShare) * 100)} % of the shortest session, and ${mostOutstanding} waiting`,
+    );
+  },
+};
+
+function shortestMs({ sessions }: ZooKeeperFacts, { leaseMs }: Limits): number {
+  const timeouts = (valueOf(sessions) ?? []).map(({ timeoutMs }) => timeoutMs);
+  return Math.min(leaseMs, ...timeouts);
+}
+
+const maxUsed: Threshold = {
+  name: 'maxUsed',
+  unit: 'share',
+  value: 0.8,
+  about: 'share of the connections of an address, and of the open files',
+};
+
+export const connectionRoom: ZooKeeperCheck = {
+  id: 'Z12',
+  title: 'room for connections',
+  severity: 'med',
+  reads: [
+    'cons',
+    'conf maxClientCnxns',
+    'mntr open_file_descriptor_count, max_file_descriptor_count',
+  ],
+  why: 'clients that cannot reconnect lose their sessions, and with them their locks',
+  fix: 'raise maxClientCnxns (it counts by address: think of NAT) and the limit of open files',
+  thresholds: [maxUsed],
+  judge: ({ server }, limits) =>
+    judgeEach(
+      [
+        ...server.members.map((one) => filesOf({ ...server, members: [one] })),
+        connectionsOf(server),
+      ],
+      (text) =>
+        Number(/^(\d+) %/.exec(text)?.[1] ?? 0) > limit(limits, maxUsed) * 100 ? text : undefined,
+      `at most ${Math.round(limit(limits, maxUsed) * 100)} % of each limit`,
+    ),
+};
+
+function filesOf(server: ZooKeeperFacts): Reading {
+  const [open] = numbers(server, 'open_file_descriptor_count', String);
+  const [most] = numbers(server, 'max_file_descriptor_count', String);
+  const command = `mntr open_file_descriptor_count of ${server.members[0]?.member ?? '?'}`;
+  if (open === undefined || most === undefined)
+    return { command, answer: { kind: 'unknown', reason: 'no member' } };
+  if (open.answer.kind === 'unknown') return open;
+  if (most.answer.kind === 'unknown') return most;
+  return reading(
+    command,
+    { kind: 'known', value: [open.answer.value, most.answer.value] as const },
+    ([files, all]) => `${percent(Number(files), Number(all))} % of ${all} open files`,
+  );
+}
+
+function connectionsOf(server: ZooKeeperFacts): Reading {
+  const [limit] = settings(server, 'maxClientCnxns');
+  if (limit === undefined || limit.answer.kind === 'unknown') {
+    return (
+      limit ?? { command: 'conf maxClientCnxns', answer: { kind: 'unknown', reason: 'no member' } }
+    );
+  }
+  const most = Number(limit.answer.value);
+  if (most === 0)
+    return reading('conf maxClientCnxns', limit.answer, () => 'no limit of connections');
+  return reading('cons', server.connections, (counts) => {
+    const [from, count] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? ['nobody', 0];
+    return `${percent(count, most)} % of ${most} connections from ${from}`;
+  });
+}
+
+function percent(part: number, all: number): number {
+  return Math.round((part / Math.max(1, all)) * 100);
+}

@@ -1,0 +1,31 @@
+/** ACLs as ZooKeeper keeps them: which permissions an entry gives, and to whom. */
+import type { AclEntry } from '../client/session.ts';
+
+export const permissions = { read: 1, write: 2, create: 4, delete: 8, admin: 16 } as const;
+
+const letters = [
+  ['c', permissions.create],
+  ['d', permissions.delete],
+  ['r', permissions.read],
+  ['w', permissions.write],
+  ['a', permissions.admin],
+] as const;
+
+/** `cdrwa`, as zkCli writes them. */
+export function lettersOf(bits: number): string {
+  return letters.flatMap(([letter, bit]) => ((bits & bit) === 0 ? [] : letter)).join('');
+}
+
+/** What everybody who connects may do. */
+export function anyone(acl: readonly AclEntry[]): number {
+  return bitsOf(acl, isAnyone);
+}
+
+export function isAnyone({ scheme, id }: AclEntry['id']): boolean {
+  return scheme === 'world' && id === 'anyone';
+}
+
+/** What the entries of these give together. */
+export function bitsOf(acl: readonly AclEntry[], whose: (id: AclEntry['id']) => boolean): number {
+  return acl.reduce((bits, one) => (whose(one.id) ? bits | one.permission : bits), 0);
+}

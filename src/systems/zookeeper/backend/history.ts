@@ -1,0 +1,54 @@
+/** The past of a lock as far as ZooKeeper keeps one: its present contenders, and a count of what came and went. */
+import type { LockHistory } from '../../../locks/backend.ts';
+import type { FenceRecord } from '../../../domain/lock/fence.ts';
+import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import type { LockDetail } from '../../../domain/lock/lock.ts';
+import { stringToText } from '../../../domain/text.ts';
+import type { InspectedLock } from './inspect.ts';
+import { fenceOf } from './snapshot.ts';
+
+/** The holder first, then those that wait; nothing of those that went. */
+export function presentContenders(inspect: () => Promise<InspectedLock | undefined>): LockHistory {
+  let past = '';
+  const records = async function* (): AsyncGenerator<FenceRecord> {
+    const seen = await inspect();
+    if (seen === undefined) return;
+    past = pastWords(seen.lock);
+    yield* contendersOf(seen);
+  };
+  return {
+    records: records(),
+    completeness: (): Known<string> =>
+      unknown(`ZooKeeper keeps no past holders: only present contenders are known${past}`),
+  };
+}
+
+/** Creations and deletions of children are counted together in the parent's cversion. */
+function pastWords({ facts }: LockDetail): string {
+  const changes = facts['parentCversion'];
+  return changes === undefined ? '' : `; changes of its parent's children: ${changes}`;
+}
+
+function* contendersOf({ lock, record }: InspectedLock): Generator<FenceRecord> {
+  for (const holder of valueOf(lock.holders) ?? []) {
+    yield {
+      fence: fenceOf(holder, lock.fence, record),
+      owner: known(holder.owner),
+      ...(holder.record === undefined ? {} : { record: holder.record }),
+      grantedAt: unknown('ZooKeeper does not record when a waiter became the holder'),
+      ended: { how: 'holding' },
+      source: 'present contenders',
+    };
+  }
+  if (lock.waiters.kind !== 'exact') return;
+  for (const waiter of lock.waiters.list) {
+    yield {
+      fence: { kind: 'unknown', reason: 'it has not been granted the lock' },
+      owner: known(waiter.owner ?? waiter.record ?? stringToText('')),
+      ...(waiter.record === undefined ? {} : { record: waiter.record }),
+      grantedAt: unknown('it waits'),
+      ended: { how: 'waiting' },
+      source: 'present contenders',
+    };
+  }
+}

@@ -1,0 +1,144 @@
+/** Reads one lock in full: contenders in order, sessions and their clients, who watches whom. */
+import type { ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import { known, partial, unknown, valueOf } from '../../../domain/known.ts';
+import type {
+  LockDetail,
+  LockRef,
+  LockSnapshot,
+  OwnerEvidence,
+  ServerView,
+} from '../../../domain/lock/lock.ts';
+import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { readConnections, readWatches } from '../client/members.ts';
+import { countMembers } from './ensemble.ts';
+import { withSharedSession } from './ephemerals.ts';
+import { findLock, type FindWorld } from './find.ts';
+import { readIdentity } from './identity.ts';
+import { nodeName } from './records.ts';
+import { nodeOf, toSnapshot, type Connections } from './snapshot.ts';
+import { withWatches } from './watching.ts';
+import { withNamedHolder } from '../../../locks/named-holder.ts';
+
+export interface InspectWorld extends FindWorld {
+  readonly target: Target;
+  readonly server: ServerView;
+  readonly timeoutMs: number;
+}
+
+/** A lock, and the nodes that it was read from. */
+export interface InspectedLock {
+  readonly lock: LockDetail;
+  readonly record: ZooKeeperRecord;
+}
+
+/**
+ * The lock of that name; a contender's full path means that contender, in its parent's lock.
+ * @returns undefined when there is no such node
+ * @throws {UsageError} the name is no path, or the convention is not known
+ */
+export async function inspectLock(
+  world: InspectWorld,
+  ref: LockRef,
+): Promise<InspectedLock | undefined> {
+  const found = await findLock(world, ref);
+  if (found === undefined) return undefined;
+  const { read, recognized, focus } = found;
+  const [connections, watches] = await Promise.all([
+    readConnections(world.target, world.timeoutMs),
+    readWatches(world.target, world.timeoutMs),
+  ]);
+  const { record } = read;
+  const input = {
+    record,
+    recognized,
+    connections,
+    server: world.server,
+    hiddenChildren: read.hidden,
+    focus,
+  };
+  const snapshot = withNamedHolder(toSnapshot(input), ref.holder, (holder) =>
+    focus === undefined || focus === holder.record
+      ? toSnapshot({ ...input, focus: holder.record })
+      : undefined,
+  );
+  const chroot = chrootOf(world.target);
+  const { convention } = recognized;
+  const watched = withWatches(snapshot, { record, convention, watches, chroot });
+  const shared = await withSharedSession(world, watched, chroot);
+  const lock = {
+    ...shared,
+    evidence: evidenceOf(shared, record, await withCoverage(world, connections)),
+    facts: { parentCversion: String(record.cversion) },
+  };
+  return { lock, record };
+}
+
+/** A missing connection is evidence only if the target names every member of the ensemble. */
+async function withCoverage(
+  { session, target, server }: InspectWorld,
+  connections: Connections,
+): Promise<Connections> {
+  if (connections.kind !== 'known' || valueOf(server.role) === 'standalone') return connections;
+  const members = await countMembers(session);
+  const queried = new Set(target.endpoints.map(displayEndpoint)).size;
+  if (members !== undefined && queried >= members) return connections;
+  const why =
+    members === undefined
+      ? '/zookeeper/config cannot be read'
+      : `the target names ${queried} of ${members}`;
+  return partial(
+    connections.value,
+    `the client may be connected to another member: ${why}`,
+    'list every member of the ensemble in the target, without a chroot',
+  );
+}
+
+/** With its slash; empty for none. */
+export function chrootOf({ path }: Target): string {
+  const inner = path.replace(/^\/+|\/+$/g, '');
+  return inner === '' ? '' : `/${inner}`;
+}
+
+/** A session that ended would have taken its ephemeral with it: a live node means a live session. */
+function evidenceOf(
+  snapshot: LockSnapshot,
+  record: ZooKeeperRecord,
+  connections: Connections,
+): readonly OwnerEvidence[] {
+  if (snapshot.identity === undefined) return [];
+  const { path } = readIdentity(snapshot.identity);
+  const node = nodeOf(stringToText(nodeName(path)), record);
+  if (node === undefined) return [];
+  if (node.ephemeralOwner === 0n) {
+    return [
+      {
+        name: 'session',
+        source: 'ephemeralOwner',
+        points: 'none',
+        finding: known('the node is persistent: it outlives its client'),
+      },
+    ];
+  }
+  return [connectionEvidence(node.ephemeralOwner, connections)];
+}
+
+function connectionEvidence(sessionId: bigint, connections: Connections): OwnerEvidence {
+  const base = { name: 'owner-connection', source: 'AdminServer or cons' } as const;
+  const seen = valueOf(connections)?.get(sessionId);
+  if (seen !== undefined) {
+    const last = seen.lastOperation === '' ? '' : `, last operation ${seen.lastOperation ?? '?'}`;
+    return {
+      ...base,
+      points: 'likely-alive',
+      finding: known(`connected from ${seen.address} to ${seen.member}${last}`),
+    };
+  }
+  return connections.kind === 'known'
+    ? {
+        ...base,
+        points: 'likely-dead',
+        finding: known('no member has a connection of this session: it is running out'),
+      }
+    : { ...base, points: 'none', finding: unknown(connections.reason, connections.remedy) };
+}

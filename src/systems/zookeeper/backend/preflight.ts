@@ -1,0 +1,60 @@
+/** Checks during planning that the ACLs allow every request of a release. */
+import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import type { Session } from '../client/session.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { Preflight } from '../../../domain/lock/release.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { anyone, permissions } from './acl.ts';
+import type { FindWorld } from './find.ts';
+import { readIdentity } from './identity.ts';
+import { parentOf } from './records.ts';
+
+/** Versions count up from 0, and -1 matches any. The server checks the ACL before the version. */
+const unmatchedVersion = -2;
+
+export async function preflightRelease(
+  { session, conventions }: FindWorld,
+  { identity }: LockSnapshot,
+): Promise<Preflight> {
+  if (identity === undefined) return { result: 'ok' };
+  const grant = readIdentity(identity);
+  const deletes = conventions.byId(grant.convention).freedBy === undefined;
+  const writes = !deletes || !grant.uniqueName;
+  for (const action of ['write', 'delete'] as const) {
+    if (!(action === 'write' ? writes : deletes) || (await isAllowed(session, action, grant.path)))
+      continue;
+    return {
+      result: 'denied',
+      reason: `this account may not ${action} ${stringToText(grant.path)}`,
+      remedy: `use an account with ${action === 'write' ? 'WRITE on the node' : 'DELETE on its parent'}`,
+    };
+  }
+  return { result: 'ok' };
+}
+
+/** Only the server knows whom a restricted ACL admits, so it gets a request that cannot succeed. */
+async function isAllowed(
+  session: Session,
+  action: 'write' | 'delete',
+  path: string,
+): Promise<boolean> {
+  try {
+    const acl = await session
+      .getAcl(action === 'write' ? path : (parentOf(path) ?? '/'))
+      .catch((error: unknown) => {
+        if (isRefused(error)) return [];
+        throw error;
+      });
+    if ((anyone(acl) & permissions[action]) !== 0) return true;
+    if (action === 'write') await session.setData(path, Buffer.alloc(0), unmatchedVersion);
+    else await session.remove(path, unmatchedVersion);
+  } catch (error) {
+    if (isRefused(error)) return false;
+    if (
+      !isNodeError(error, zooKeeperCodes.badVersion) &&
+      !isNodeError(error, zooKeeperCodes.noNode)
+    )
+      throw error;
+  }
+  return true;
+}

@@ -1,0 +1,139 @@
+/** Watches one grant: does the same node stay, and does its session send packets. */
+import { formatDuration } from '../../../domain/duration.ts';
+import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import type { LeaseObservation, RenewalSample } from '../../../domain/lock/lease.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { autoLimitMs } from '../../../locks/lease-sampler.ts';
+import { readIdentity } from './identity.ts';
+import type { InspectWorld } from './inspect.ts';
+import { look, type Look } from './poll.ts';
+import { readConnections } from '../client/members.ts';
+import { pause } from './rate.ts';
+
+/** Packets received from the owner's session since the window began are its renewals. */
+export async function sampleSession(
+  world: InspectWorld,
+  seen: LockSnapshot,
+  forMs: number | 'auto',
+  signal: AbortSignal,
+  onProgress?: (elapsedMs: number, totalMs: number) => void,
+): Promise<RenewalSample> {
+  if (seen.identity === undefined || seen.lease.kind !== 'session') {
+    return ended('not-applicable', 0, [], 'it hangs on no session: nothing renews it');
+  }
+  const identity = readIdentity(seen.identity);
+  const neededMs = twoThirds(seen.lease.timeoutMs);
+  const totalMs = windowMs(forMs, neededMs);
+  const startedAt = performance.now();
+  const observations: LeaseObservation[] = [];
+  const sessionId = BigInt(seen.lease.sessionId);
+  let first: Heard | undefined;
+  for (;;) {
+    const elapsedMs = performance.now() - startedAt;
+    const now = await look(world, identity, seen);
+    const incarnation = now.kind === 'same' ? now.stat.czxid.toString() : undefined;
+    observations.push({ atMs: elapsedMs, ttlMs: undefined, incarnation, epoch: undefined });
+    const over = endOfGrant(now);
+    if (over !== undefined) return ended(over[0], elapsedMs, observations, over[1]);
+    const heard = await connectionOf(world, sessionId);
+    first ??= heard;
+    const packets = packetsBetween(first, heard);
+    if (heard.kind === 'unknown' || elapsedMs >= totalMs || packets !== 0) {
+      const end = uncounted(first, heard, packets);
+      return end === undefined
+        ? counted(packets, elapsedMs, observations, neededMs)
+        : ended(end[0], elapsedMs, observations, end[1]);
+    }
+    onProgress?.(elapsedMs, totalMs);
+    await pause(Math.min(500, Math.max(20, totalMs - elapsedMs)), signal);
+  }
+}
+
+function windowMs(forMs: number | 'auto', neededMs: Known<number>): number {
+  return forMs === 'auto' ? Math.min(valueOf(neededMs) ?? 3_000, autoLimitMs) : forMs;
+}
+
+function endOfGrant(now: Look): readonly [RenewalSample['outcome'], string] | undefined {
+  switch (now.kind) {
+    case 'same':
+      return undefined;
+    case 'gone':
+      return ['gone', 'its node is gone'];
+    case 'changed':
+      return ['changed-hands', now.now];
+    case 'refused':
+      return ['not-applicable', now.reason];
+  }
+}
+
+type Heard =
+  | { readonly kind: 'connected'; readonly socket: string; readonly packets: number }
+  | { readonly kind: 'disconnected' | 'unknown'; readonly reason: string };
+
+async function connectionOf(world: InspectWorld, sessionId: bigint): Promise<Heard> {
+  const connections = await readConnections(world.target, world.timeoutMs);
+  const found = valueOf(connections)?.get(sessionId);
+  if (found?.packetsReceived !== undefined) {
+    const socket = `${found.address} ${found.member}`;
+    return { kind: 'connected', socket, packets: found.packetsReceived };
+  }
+  return connections.kind === 'known'
+    ? { kind: 'disconnected', reason: 'no queried member has its connection' }
+    : { kind: 'unknown', reason: connections.reason };
+}
+
+/** Counters are per connection. Only a live client opens a new one, for example after an election. */
+function packetsBetween(first: Heard, now: Heard): number {
+  if (now.kind !== 'connected') return 0;
+  return first.kind === 'connected' && first.socket === now.socket
+    ? now.packets - first.packets
+    : Math.max(1, now.packets);
+}
+
+/** Why the packet count is not usable, if it is not. */
+function uncounted(
+  first: Heard,
+  now: Heard,
+  packets: number,
+): readonly [RenewalSample['outcome'], string] | undefined {
+  if (packets < 0) return ['discarded', 'the server’s packet counters were reset'];
+  if (now.kind === 'connected') return undefined;
+  const outcome = first.kind === 'connected' ? 'discarded' : 'not-applicable';
+  return [outcome, `its session cannot be observed: ${now.reason}`];
+}
+
+function counted(
+  packets: number,
+  elapsedMs: number,
+  observations: readonly LeaseObservation[],
+  neededMs: Known<number>,
+): RenewalSample {
+  const outcome = packets > 0 ? 'renewed' : 'not-renewed';
+  const text =
+    packets > 0
+      ? note(packets, elapsedMs)
+      : `no packet of its session in ${formatDuration(elapsedMs)}`;
+  const sample = ended(outcome, elapsedMs, observations, text);
+  return { ...sample, neededMs, renewals: known(packets) };
+}
+
+function note(packets: number, elapsedMs: number): string {
+  return `its session sent ${packets} packet${packets === 1 ? '' : 's'} in ${formatDuration(elapsedMs)}: the client lives, which does not prove that its work does`;
+}
+
+/** Clients ping at a third of the timeout: two thirds of silence is a missed ping. */
+function twoThirds(timeoutMs: Known<number>): Known<number> {
+  return timeoutMs.kind === 'unknown'
+    ? timeoutMs
+    : { ...timeoutMs, value: Math.ceil((timeoutMs.value * 2) / 3) };
+}
+
+function ended(
+  outcome: RenewalSample['outcome'],
+  windowMs: number,
+  observations: readonly LeaseObservation[],
+  text: string,
+): RenewalSample {
+  const neededMs = unknown(text);
+  return { windowMs, neededMs, observations, renewals: unknown(text), outcome, note: text };
+}

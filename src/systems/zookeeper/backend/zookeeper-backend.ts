@@ -1,0 +1,86 @@
+/** The ZooKeeper adapter: one ensemble, through any of its members. Wires the parts of this folder. */
+import { Interrupted } from '../../../domain/errors.ts';
+import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { zookeeperConventions } from '../conventions/built-in.ts';
+import type { LockRef } from '../../../domain/lock/lock.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
+import { untilAborted } from '../../../domain/waiting.ts';
+import { zookeeperColumns } from './columns.ts';
+import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.ts';
+import { readAuditFacts } from '../audit/read-facts.ts';
+import { Connection, memberTimeoutMs } from './connection.ts';
+import { followLocks } from './follow.ts';
+import { presentContenders } from './history.ts';
+import { inspectLock, type InspectedLock, type InspectWorld } from './inspect.ts';
+import { listLocks } from './list.ts';
+import { previewRelease } from './preview.ts';
+import { probeEnsemble } from './probe.ts';
+import { rateLimiter } from './rate.ts';
+import { releaseNode } from './release.ts';
+import { sampleSession } from './sample.ts';
+import { preflightRelease } from './preflight.ts';
+
+const cleaning: Backend['cleaning'] = {
+  can: false,
+  reason:
+    'ZooKeeper keeps no queue beside the nodes of those who contend, and each of them ends with the session of its client; a breadcrumb of Hadoop is a message to the next in line and must stay',
+  remedy: 'a persistent node is a grant of its own: `fencepost show` names its release',
+};
+
+/** Opens the adapter; it connects with the first request. */
+export function openZooKeeperBackend(target: Target, options: BackendOptions): Promise<Backend> {
+  const connection = new Connection(target, options);
+  const conventions = new ConventionSet(
+    options.conventions?.zookeeper ?? [],
+    zookeeperConventions,
+    options.onlyConventions,
+    options.lockPatterns,
+  );
+  const world = async (signal: AbortSignal): Promise<InspectWorld> => {
+    if (signal.aborted) throw new Interrupted({ definite: true });
+    const served = await untilAborted(connection.served(), signal);
+    return { ...served, target, conventions, timeoutMs: memberTimeoutMs };
+  };
+  const inspect = async (ref: LockRef, signal: AbortSignal): Promise<InspectedLock | undefined> =>
+    untilAborted(inspectLock(await world(signal), ref), signal);
+  return Promise.resolve({
+    kind: 'zookeeper',
+    columns: zookeeperColumns,
+    cleaning,
+    display: displayTarget(target),
+    probe: async (signal) =>
+      untilAborted(probeEnsemble(target, await world(signal), memberTimeoutMs), signal),
+    list(query, signal) {
+      const tally: ListTally = { read: 0, others: 0, hidden: 0, holes: [] };
+      const locks = async function* () {
+        const { session, server } = await world(signal);
+        const admit = rateLimiter(query.ratePerSecond, signal);
+        yield* listLocks({ session, server, conventions, admit }, query, tally, signal);
+      };
+      return { locks: locks(), tally };
+    },
+    follow: (query) =>
+      followLocks(
+        {
+          ...{ target, conventions, requestTimeoutMs: options.requestTimeoutMs },
+          world: async (signal) => {
+            const { session, server } = await world(signal);
+            return { session, server, conventions, admit: () => Promise.resolve() };
+          },
+        },
+        query,
+      ),
+    inspect: async (ref, signal) => (await inspect(ref, signal))?.lock,
+    history: (ref, signal) => presentContenders(() => inspect(ref, signal)),
+    sample: async (seen, forMs, signal, onProgress) =>
+      sampleSession(await world(signal), seen, forMs, signal, onProgress),
+    preview: (seen, how) => previewRelease(conventions, seen, how),
+    preflight: async (seen, _how, signal) =>
+      untilAborted(preflightRelease(await world(signal), seen), signal),
+    release: (seen, how, signal) =>
+      releaseNode({ open: () => connection.session(), conventions }, seen, how, signal),
+    auditFacts: async (...[locks, signal, user]) =>
+      readAuditFacts(await world(signal), locks, signal, user),
+    close: () => connection.close(),
+  });
+}

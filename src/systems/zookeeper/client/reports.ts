@@ -1,0 +1,106 @@
+/** What a member reports of itself: its numbers, its settings, its properties. */
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import type { Target } from '../../../domain/target.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import { askAdminServer } from './admin-server.ts';
+import { fourLetterWord } from './four-letter-words.ts';
+
+/** Whom to ask, and for how long. */
+export interface Asked {
+  readonly target: Target;
+  readonly index: number;
+  readonly timeoutMs: number;
+}
+
+type Words = ReadonlyMap<string, Text>;
+
+/** Both ways of asking about one thing: what each answered. */
+export interface BothWays<T> {
+  readonly admin: Known<T>;
+  readonly word: Known<T>;
+}
+
+/** `monitor` of the AdminServer, and `mntr`. Numbers by name, without `zk_`. */
+export async function readMonitor(asked: Asked): Promise<BothWays<ReadonlyMap<string, number>>> {
+  const { target, index, timeoutMs } = asked;
+  const [admin, word] = await Promise.all([
+    askAdminServer(target, index, 'monitor', timeoutMs),
+    fourLetterWord(target, index, 'mntr', timeoutMs),
+  ]);
+  return {
+    admin: change(admin, (body) => numbers(Object.entries(body))),
+    word: change(word, (text) =>
+      numbers(pairs(text, '\t').map(([name, value]) => [name.replace(/^zk_/, ''), value])),
+    ),
+  };
+}
+
+/** `conf`, else `configuration` of the AdminServer, which tells less; by the names of `conf`. */
+export async function readSettings({ target, index, timeoutMs }: Asked): Promise<Known<Words>> {
+  const word = await fourLetterWord(target, index, 'conf', timeoutMs);
+  if (word.kind !== 'unknown') return known(new Map(pairs(word.value, '=').map(toWords)));
+  const admin = await askAdminServer(target, index, 'configuration', timeoutMs);
+  if (admin.kind !== 'unknown') {
+    return known(
+      new Map(
+        Object.entries(admin.value).map(([name, value]) => toWords([camel(name), String(value)])),
+      ),
+    );
+  }
+  return unknown(
+    `${word.reason}; ${admin.reason}`,
+    'allow the four-letter word conf, or open the AdminServer (admin=PORT in the target)',
+  );
+}
+
+/** Only those that begin with `zookeeper.`, and no passwords. */
+export async function readProperties({ target, index, timeoutMs }: Asked): Promise<Known<Words>> {
+  const admin = await askAdminServer(target, index, 'system_properties', timeoutMs);
+  if (admin.kind === 'unknown') {
+    return unknown(
+      admin.reason,
+      'open the AdminServer (admin=PORT in the target), which alone tells it',
+    );
+  }
+  return known(
+    new Map(
+      Object.entries(admin.value)
+        .filter(([name]) => name.startsWith('zookeeper.') && !/pass|secret/i.test(name))
+        .map(([name, value]) => toWords([name.slice('zookeeper.'.length), String(value)])),
+    ),
+  );
+}
+
+function change<T, U>(fact: Known<T>, how: (value: T) => U): Known<U> {
+  return fact.kind === 'unknown' ? fact : known(how(fact.value));
+}
+
+function toWords([name, value]: readonly [string, string]): readonly [string, Text] {
+  return [name, stringToText(value)];
+}
+
+function pairs(text: string, sign: string): (readonly [string, string])[] {
+  return text.split('\n').flatMap((line) => {
+    const at = line.indexOf(sign);
+    return at > 0 ? [[line.slice(0, at), line.slice(at + 1).trim()] as const] : [];
+  });
+}
+
+function numbers(entries: readonly (readonly [string, unknown])[]): ReadonlyMap<string, number> {
+  return new Map(
+    entries.flatMap(([name, value]) => {
+      const number =
+        typeof value === 'number'
+          ? value
+          : typeof value === 'string' && /^-?\d+(?:\.\d+)?$/.test(value)
+            ? Number(value)
+            : undefined;
+      return number === undefined ? [] : [[name, number] as const];
+    }),
+  );
+}
+
+/** `max_client_cnxns` → `maxClientCnxns`. */
+function camel(name: string): string {
+  return name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+}

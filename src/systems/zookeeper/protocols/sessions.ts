@@ -1,0 +1,216 @@
+/**
+ * How sessions ended, as far as the members tell: ZooKeeper itself gives no reason. A session that
+ * was not heard of for its whole timeout ran out; one that was heard of until shortly before was
+ * closed by who has its id and password. Both are told from looks at the members' connections.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { MemberConnection } from '../client/member-connection.ts';
+import { readConnections } from '../client/members.ts';
+import type { Known } from '../../../domain/known.ts';
+import type { Target } from '../../../domain/target.ts';
+
+/** `alive`: it outlived what was looked at. */
+export interface SessionEnd {
+  readonly fate: 'alive' | 'ran-out' | 'closed' | 'unknown';
+  /** What was seen, for a witness. */
+  readonly seen: string;
+}
+
+/** One session as the looks so far show it; ms of this machine's monotonic clock. */
+export interface Track {
+  readonly timeoutMs: number | undefined;
+  /** The member's own account of the last exchange: it grows with each. Undefined: not connected. */
+  readonly sign: string | undefined;
+  /** The last exchange took place after this. */
+  readonly heardAfterMs: number;
+  /** End of the look that first showed the sign. */
+  readonly signSinceMs: number;
+  /** Begin of the last look. */
+  readonly lastLookMs: number;
+  /** The longest that the same sign was seen since the last exchange that was seen. */
+  readonly silentMs: number;
+}
+
+/** When a look was made: what it shows was so at some moment in between. */
+export interface Look {
+  readonly begunMs: number;
+  readonly endedMs: number;
+}
+
+/** A session to follow, and what is known of it before the first look. */
+export interface FollowedSession {
+  readonly session: bigint;
+  /** It was heard of after this moment, if one is known; this machine's monotonic clock. */
+  readonly heardAfterMs: number | undefined;
+  /** Another session, that a member answered after a known moment. */
+  readonly answered: { readonly session: bigint; readonly afterMs: number };
+}
+
+type Connections = ReadonlyMap<bigint, MemberConnection>;
+
+const lookEveryMs = 200;
+/** A member still lists the connection of a session for a moment after the session's end. */
+const afterglowMs = 100;
+
+export class SessionTrack {
+  readonly #target: Target;
+  readonly #timeoutMs: number;
+  readonly #followed = new Map<bigint, Track | FollowedSession>();
+  /** When the node of a session was seen gone: a look after that tells nothing of its end. */
+  readonly #goneMs = new Map<bigint, number>();
+  #timer: NodeJS.Timeout | undefined;
+  #looks: Promise<unknown> = Promise.resolve();
+
+  constructor(target: Target, timeoutMs: number) {
+    this.#target = target;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Looks at once if one of them is new, and then regularly until each is forgotten. */
+  async follow(sessions: readonly FollowedSession[]): Promise<void> {
+    const fresh = sessions.filter(({ session }) => !this.#followed.has(session));
+    if (fresh.length === 0) return;
+    for (const one of fresh) this.#followed.set(one.session, one);
+    this.#timer ??= setInterval(() => void this.connections(), lookEveryMs);
+    await this.connections();
+  }
+
+  forget(session: bigint): void {
+    this.#followed.delete(session);
+    this.#goneMs.delete(session);
+    if (this.#followed.size === 0) this.close();
+  }
+
+  /** What became of a session whose node has just gone; it is forgotten. */
+  async endOf(session: bigint): Promise<SessionEnd> {
+    const goneMs = performance.now();
+    this.#goneMs.set(session, goneMs);
+    if (await this.#isThere(session)) {
+      await sleep(afterglowMs);
+      if (await this.#isThere(session)) {
+        this.#goneMs.delete(session);
+        return { fate: 'alive', seen: 'its session is connected' };
+      }
+    }
+    const connections = await this.connections();
+    const track = this.#followed.get(session);
+    this.forget(session);
+    if (connections.kind !== 'known') {
+      return { fate: 'unknown', seen: `the members do not tell: ${connections.reason}` };
+    }
+    return fateOf(track === undefined || 'session' in track ? undefined : track, goneMs);
+  }
+
+  /** One look; every session followed is brought up to date. Looks are made one after the other. */
+  connections(): Promise<Known<Connections>> {
+    const look = this.#looks.then(async () => {
+      const begunMs = performance.now();
+      const connections = await readConnections(this.#target, this.#timeoutMs);
+      if (connections.kind !== 'unknown') {
+        const complete = connections.kind === 'known';
+        this.#note(connections.value, complete, { begunMs, endedMs: performance.now() });
+      }
+      return connections;
+    });
+    this.#looks = look;
+    return look;
+  }
+
+  close(): void {
+    this.#followed.clear();
+    this.#goneMs.clear();
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  async #isThere(session: bigint): Promise<boolean> {
+    const connections = await this.connections();
+    return connections.kind !== 'unknown' && connections.value.has(session);
+  }
+
+  #note(connections: Connections, complete: boolean, look: Look): void {
+    for (const [session, before] of this.#followed) {
+      const connection = connections.get(session);
+      // It may be connected to a member that did not tell.
+      if (connection === undefined && !complete) continue;
+      if (look.begunMs > (this.#goneMs.get(session) ?? Infinity)) continue;
+      if (!('session' in before)) {
+        this.#followed.set(session, nextTrack(before, connection, look));
+      } else if (connection !== undefined) {
+        this.#followed.set(session, firstTrack(before, connections, connection, look));
+      }
+    }
+  }
+}
+
+type SeenConnection = Pick<
+  MemberConnection,
+  'timeoutMs' | 'packetsReceived' | 'lastResponseMs' | 'member'
+>;
+
+/**
+ * The first look. When a session was last heard of is bounded from below by its being alive, by
+ * what was known before, and by the clock of its member, which the answered session sets against
+ * this machine's.
+ */
+export function firstTrack(
+  followed: FollowedSession,
+  connections: ReadonlyMap<bigint, SeenConnection>,
+  connection: SeenConnection,
+  { begunMs, endedMs }: Look,
+): Track {
+  const { timeoutMs, member, lastResponseMs } = connection;
+  const bounds = [begunMs - (timeoutMs ?? Infinity), followed.heardAfterMs ?? -Infinity];
+  const other = connections.get(followed.answered.session);
+  if (other?.member === member && lastResponseMs !== undefined) {
+    const olderByMs = (other.lastResponseMs ?? Infinity) - lastResponseMs;
+    bounds.push(followed.answered.afterMs - Math.max(0, olderByMs));
+  }
+  return {
+    timeoutMs,
+    sign: signOf(connection),
+    heardAfterMs: Math.max(...bounds),
+    signSinceMs: endedMs,
+    lastLookMs: begunMs,
+    silentMs: 0,
+  };
+}
+
+/** @param connection undefined: no member has one of this session, which is no sign of life */
+export function nextTrack(
+  before: Track,
+  connection: SeenConnection | undefined,
+  { begunMs: lastLookMs, endedMs: signSinceMs }: Look,
+): Track {
+  const sign = connection === undefined ? undefined : signOf(connection);
+  if (sign === before.sign) {
+    const silentMs = Math.max(before.silentMs, lastLookMs - before.signSinceMs);
+    return { ...before, lastLookMs, silentMs };
+  }
+  if (connection === undefined) return { ...before, sign, signSinceMs, lastLookMs };
+  const { timeoutMs } = connection;
+  const heardAfterMs = before.lastLookMs;
+  return { timeoutMs, sign, heardAfterMs, signSinceMs, lastLookMs, silentMs: 0 };
+}
+
+function signOf({ packetsReceived, lastResponseMs }: SeenConnection): string {
+  return `${packetsReceived ?? ''} ${lastResponseMs ?? ''}`;
+}
+
+/**
+ * A session can only run out after a whole timeout of silence; one whose client lives is heard of
+ * at least every half of it. Looks that were too far apart to tell the two leave it unknown.
+ */
+export function fateOf(track: Track | undefined, goneMs: number): SessionEnd {
+  if (track?.timeoutMs === undefined) {
+    return { fate: 'unknown', seen: 'its session was gone before anybody looked' };
+  }
+  const { timeoutMs, heardAfterMs, silentMs, lastLookMs } = track;
+  const unseenMs = goneMs - lastLookMs;
+  const seen =
+    `its session of ${timeoutMs} ms is gone; seen silent for ${Math.round(silentMs)} ms, ` +
+    `and last looked at ${Math.round(unseenMs)} ms before`;
+  if (goneMs - heardAfterMs < timeoutMs) return { fate: 'closed', seen };
+  const fellSilent = silentMs >= timeoutMs / 2 && unseenMs <= timeoutMs / 2;
+  return { fate: fellSilent ? 'ran-out' : 'unknown', seen };
+}

@@ -1,0 +1,186 @@
+/** Checks whose other state no server of these packages has by itself: moved, declared, or made so. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Etcd3 } from 'etcd3';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { findCheck } from '../../../src/audit/registry.ts';
+import { versionNumber, type LockGroup } from '../../../src/domain/audit/profile.ts';
+import { parseTarget, type Endpoint } from '../../../src/domain/target.ts';
+import { stringToText } from '../../../src/domain/text.ts';
+import { soundGroup } from '../../helpers/audit-facts.ts';
+import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
+import { useLab } from '../../helpers/servers.ts';
+import {
+  all,
+  auditOf,
+  judgementsOf,
+  statesOf,
+  testClaims,
+  type AuditLimits,
+} from './stage.ts';
+import { enableUsers, grantLease, openTarget as openEtcd, rawEtcd } from '../systems/etcd/etcd-seeder.ts';
+import { openTarget as openRedis, rawRedis } from '../systems/redis/redis-seeder.ts';
+
+const redis = useLab({ system: 'redis' });
+const three = useLab({ system: 'etcd', members: 3 });
+const other = useLab({ system: 'etcd' });
+const usual: AuditLimits = { leaseMs: 10_000 };
+
+type Moved = Readonly<Record<string, Readonly<Record<string, number>>>>;
+
+/** Limits in which these thresholds of these checks are others. */
+function moved(values: Moved): AuditLimits {
+  const overrides = Object.entries(values).flatMap(([id, own]) =>
+    (findCheck(id).thresholds ?? []).map((one) => [one, own[one.name] ?? one.value] as const),
+  );
+  return { ...usual, overrides: new Map(overrides) };
+}
+
+type States = Readonly<Record<string, string | undefined>>;
+
+async function states(ids: readonly string[], url: string, limits = usual): Promise<States> {
+  const opening = url.startsWith('etcd') ? openEtcd(url) : openRedis(url);
+  return statesOf(judgementsOf(await auditOf(opening, ids.map(findCheck), limits)), ids);
+}
+
+describe('a threshold that was moved', () => {
+  test('decides what version is kept up, how many elections and how slow a disk are too much', async () => {
+    const generous: Moved = {
+      R21: { oldest: versionNumber('5.0') },
+      E03: { maxChangesPerHour: 1000 },
+      E04: { maxFsync: 60_000, maxCommit: 60_000 },
+      E14: { oldest: versionNumber('3.0') },
+    };
+    const strict: Moved = {
+      R21: { oldest: versionNumber('99.0') },
+      E03: { maxChangesPerHour: 0.001 },
+      E04: { maxFsync: 0.001, maxCommit: 0.001 },
+      // The lab is idle: less than nothing is behind.
+      E13: { maxBehind: -1 },
+      E14: { oldest: versionNumber('99.0') },
+    };
+    for (const [state, values] of [
+      ['pass', generous],
+      ['fail', strict],
+    ] as const) {
+      const ids = Object.keys(values).filter((id) => id.startsWith('E'));
+      expect(await states(ids, three.target, moved(values))).toEqual(all(state, ids));
+      expect(await states(['R21'], redis.target, moved(values))).toEqual({ R21: state });
+    }
+  });
+});
+
+describe('what the profile declares', () => {
+  const undeclared: LockGroup = { ...soundGroup, checkedBy: undefined };
+
+  test('of the fence of real locks decides X01 and E16', async () => {
+    const raw = rawRedis(redis.target);
+    await raw.set('a:lock', '8f14e45fceea167a5a36dedd4bea2543', 'PX', 60_000);
+    raw.disconnect();
+    const etcd = rawEtcd(three.target);
+    const lease = await grantLease(etcd, 60);
+    await etcd.kv.put({ key: Buffer.from('/locks/a/1'), value: Buffer.from('host-1'), lease });
+    etcd.close();
+    for (const [id, url] of [
+      ['X01', redis.target],
+      ['E16', three.target],
+    ] as const) {
+      const declared = (group: LockGroup) => states([id], url, { ...usual, groups: [group] });
+      expect(await states([id], url)).toEqual({ [id]: 'unknown' });
+      // The plain Redis lock has no counter, whereas every etcd key has a revision.
+      expect(await declared(soundGroup)).toEqual({ [id]: id === 'X01' ? 'fail' : 'pass' });
+      expect(await declared({ ...soundGroup, fenceSource: 'sql-column' })).toEqual({
+        [id]: 'pass',
+      });
+      expect(await declared(undeclared)).toEqual({ [id]: 'fail' });
+    }
+  });
+});
+
+test('members of two clusters under one name are seen to be apart', async () => {
+  const second = rawEtcd(other.target);
+  await grantLease(second, 60);
+  second.close();
+  const [first = ''] = three.target.split(',');
+  const mixed = `${first},${other.target.replace('etcd://', '')}`;
+  const apart = ['E02', 'E10'];
+  expect(await states(apart, mixed)).toEqual(all('fail', apart));
+});
+
+describe('an account that an application has', () => {
+  const rights = async (user: string) => {
+    const opening = openRedis(redis.target);
+    const found = await auditOf(opening, [findCheck('R23')], usual, stringToText(user));
+    return judgementsOf(found).get('R23');
+  };
+
+  test('must be able to release what it takes, may do no harm, and has no business with others', async () => {
+    const raw = rawRedis(redis.target);
+    await raw.flushall();
+    const user = (name: string, ...rules: readonly string[]) =>
+      raw.call('ACL', 'SETUSER', name, 'on', 'nopass', '&*', ...rules);
+    await user('own', '~own:*', '+@all', '-@dangerous');
+    await user('taker', '~own:*', '+set', '+get');
+    await user('wide', '~*', '+@all');
+    expect(await rights('own')).toMatchObject({
+      state: 'unknown',
+      reason: 'there is no lock to try the rights of own on',
+    });
+    for (const name of ['own:lock', 'other:lock']) {
+      await raw.set(name, '8f14e45fceea167a5a36dedd4bea2543', 'PX', 60_000);
+    }
+    raw.disconnect();
+    const may = 'take: own may; renew: own may; release: own may';
+    expect(await rights('own')).toMatchObject({ state: 'pass', found: may });
+    const partly = /^take: taker may; renew: taker will be refused at PEXPIRE own:lock/;
+    expect(await rights('taker')).toMatchObject({
+      state: 'fail',
+      found: expect.stringMatching(partly) as string,
+    });
+    expect(await rights('wide')).toMatchObject({
+      state: 'fail',
+      found: expect.stringMatching(/; harm: wide may FLUSHALL, KEYS, CONFIG, DEBUG$/) as string,
+    });
+    expect(await rights('nobody')).toMatchObject({
+      state: 'unknown',
+      reason: 'there is no user nobody',
+    });
+  });
+});
+
+describe('TLS and users', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'fencepost-audit-tls-'));
+  const file = (name: string): string => join(folder, name);
+  const ca = makeAuthority('ca');
+  // Before the lab's own hook: its server reads the files when it starts.
+  beforeAll(() => {
+    for (const { name, cert, key } of [ca, makeCertificate('server', ca, 'localhost')]) {
+      writeFileSync(file(`${name}.pem`), cert);
+      writeFileSync(file(`${name}.key`), key);
+    }
+  });
+  const lab = useLab({
+    system: 'etcd',
+    options: { 'cert-file': file('server.pem'), 'key-file': file('server.key') },
+  });
+  afterAll(() => {
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test('together are no open access, and TLS alone is', async () => {
+    const url = `${lab.target}?ca=${file('ca.pem')}`;
+    expect(await states(['E11'], url)).toEqual({ E11: 'fail' });
+    const [{ host, port }] = parseTarget(lab.target).endpoints as [Endpoint];
+    const raw = new Etcd3({
+      hosts: `https://${host}:${port}`,
+      credentials: { rootCertificate: Buffer.from(ca.cert) },
+    });
+    await enableUsers(raw, 'pw');
+    raw.close();
+    const signedIn = url.replace('etcds://', 'etcds://root:pw@');
+    expect(await states(['E11'], signedIn)).toEqual({ E11: 'pass' });
+  });
+});
+
+testClaims('audit-edges');

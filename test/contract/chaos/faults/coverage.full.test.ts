@@ -1,0 +1,50 @@
+/** No fault is without its contract test on a backend that has it: read from the titles of all tests. */
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { whyUnavailable } from '../../../../src/chaos/faults/require-faults.ts';
+import { faultNames, findFault } from '../../../../src/chaos/faults/registry.ts';
+import { backendKinds, type BackendKind } from '../../../../src/domain/target.ts';
+import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
+
+const root = fileURLToPath(new URL('../../../..', import.meta.url));
+const vitest = fileURLToPath(new URL('../../../../node_modules/vitest/vitest.mjs', import.meta.url));
+const titles = z.array(z.object({ name: z.string() }));
+
+/** `FAULT on BACKEND` of every test there is. */
+async function tested(): Promise<ReadonlySet<string>> {
+  const which = ['test/contract/faults/', 'test/soak/fault', 'test/soak/worker-faults'];
+  const args = [vitest, 'list', '--config', 'test/vitest.config.ts', ...which, '--json'];
+  const run = promisify(execFile);
+  const { stdout } = await run(process.execPath, args, { cwd: root, maxBuffer: 2 ** 24 });
+  const found = titles.parse(JSON.parse(stdout.slice(stdout.indexOf('['))));
+  return new Set(found.flatMap(({ name }) => /^[\w-]+ on [\w-]+/.exec(name)?.[0] ?? []));
+}
+
+/** Whether a scenario can have it there, with some options that it takes. */
+async function isHad(name: string, kind: BackendKind): Promise<boolean> {
+  const fault = findFault(name);
+  const protocols = [await openProtocol('fenced', kind), await openProtocol('unfenced', kind)];
+  const options = [{}, { server: 1 }].filter(
+    (one) => fault?.options.partial().safeParse(one).success,
+  );
+  return protocols.some((protocol) =>
+    options.some(
+      (one) =>
+        fault !== undefined &&
+        whyUnavailable(fault, { protocol, kind, live: undefined }, one) === undefined,
+    ),
+  );
+}
+
+test('every fault has its contract tested on every backend that has it', async () => {
+  const had: string[] = [];
+  for (const name of faultNames) {
+    for (const kind of backendKinds) if (await isHad(name, kind)) had.push(`${name} on ${kind}`);
+  }
+  expect(had.length).toBeGreaterThan(100);
+  const found = await tested();
+  expect(had.filter((title) => !found.has(title))).toEqual([]);
+});

@@ -1,0 +1,22 @@
+/** A client of Sentinel that gets no answer asks other servers: the one it left shows no more. */
+import { expect, test } from 'vitest';
+import { cut } from '../../../../src/chaos/faults/cut.ts';
+import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
+import { useLab } from '../../../helpers/servers.ts';
+import { openFaultStage, unproven } from './fault-stage.ts';
+
+const lab = useLab({ system: 'redis-sentinel' });
+
+test.each(['to-server', 'to-worker', 'both'])(
+  'a cut %s is proven while the worker itself sends nothing',
+  async (way) => {
+    const stage = await openFaultStage(redisFenced, lab.target, { way });
+    try {
+      const active = await cut.begin(stage.context);
+      expect(unproven(active.evidence)).toEqual([]);
+      expect(unproven(await active.end())).toEqual([]);
+    } finally {
+      await stage.close();
+    }
+  },
+);

@@ -1,0 +1,40 @@
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { labServers } from '../../../../src/chaos/drivers/lab.ts';
+import { migrateSlot } from '../../../../src/systems/redis/faults/migrate-slot.ts';
+import { redisSetNx } from '../../../../src/systems/redis/protocols/set-nx.ts';
+import { useLab } from '../../../helpers/servers.ts';
+import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
+
+const lab = useLab({ system: 'redis-cluster' });
+
+describe('migrate-slot on redis-cluster', () => {
+  let stage: FaultStage;
+  beforeEach(async () => {
+    stage = await openFaultStage(redisSetNx, lab.target, {}, labServers(lab.lab, []));
+  });
+  afterEach(() => stage.close());
+  const acquire = () =>
+    stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined).result;
+
+  test('is proven from outside, and over once it is undone, also when undone twice', async () => {
+    const active = await migrateSlot.begin(stage.context);
+    expect(unproven(active.evidence)).toEqual([]);
+    expect(await acquire()).toMatchObject({ outcome: 'ok' });
+    const ended = await active.end();
+    expect(unproven(ended)).toEqual([]);
+    expect(await active.end()).toBe(ended);
+    const { observer, lock } = stage.context;
+    expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
+  });
+
+  test('that nobody noticed is no proof', async () => {
+    const active = await migrateSlot.begin(stage.context);
+    expect(unproven(await active.end())).toHaveLength(1);
+  });
+
+  test('does nothing when its undo cannot be written down first', async () => {
+    const willDo = () => Promise.reject(new Error('the disk is full'));
+    await expect(migrateSlot.begin({ ...stage.context, willDo })).rejects.toThrow('disk is full');
+    expect(await acquire()).toMatchObject({ outcome: 'ok' });
+  });
+});

@@ -1,0 +1,114 @@
+import { createCrashPrimary, crashPrimary } from '../../../../src/systems/redis/faults/crash-primary.ts';
+import { createEvict, evict } from '../../../../src/systems/redis/faults/evict.ts';
+import { createFillMemory, fillMemory } from '../../../../src/systems/redis/faults/fill-memory.ts';
+import { createRestartEmpty, restartEmpty } from '../../../../src/systems/redis/faults/restart-empty.ts';
+import { failover } from '../../../../src/systems/redis/faults/failover.ts';
+import { createPauseWrites, pauseWrites } from '../../../../src/systems/redis/faults/pause-writes.ts';
+import { keepDataFault } from '../../../../src/systems/redis/faults/keep-data.ts';
+import { restartOlder, createRestartOlder } from '../../../../src/systems/redis/faults/restart-older.ts';
+import { order } from '../../../../src/systems/redis/faults/redis-servers.ts';
+import { setMemory } from '../../../../src/systems/redis/faults/one-redis.ts';
+import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
+import { askRedis } from '../../../../src/lab/wire.ts';
+import { useLab } from '../../../helpers/servers.ts';
+import { redisPort } from '../../../helpers/redis.ts';
+import { describeLostPrimary } from './replication.ts';
+import { describeServerFault } from './server-faults.ts';
+
+const lab = useLab({ system: 'redis' });
+/** The last mutant of a fault leaves its server full. */
+const filled = useLab({ system: 'redis' });
+const impatientMs = 500;
+const durable = useLab({ system: 'redis', options: { appendonly: 'yes', appendfsync: 'always' } });
+const cluster = useLab({ system: 'redis-cluster' });
+const nothing = (): Promise<void> => Promise.resolve();
+
+describeServerFault(lab, redisFenced, {
+  fault: restartEmpty,
+  mutants: {
+    'does nothing': createRestartEmpty(nothing),
+    'only flushes the data': createRestartEmpty(async () => {
+      await askRedis(redisPort(lab), [['FLUSHALL']]);
+    }),
+  },
+});
+
+describeServerFault(durable, redisFenced, {
+  fault: keepDataFault,
+  leastEvidence: 1,
+  mutants: {},
+});
+
+describeServerFault(durable, redisFenced, {
+  fault: restartOlder,
+  options: { from: 'snapshot' },
+  before: keepDataFault,
+  mutants: { 'starts it again with all its data': createRestartOlder(() => 0) },
+});
+
+describeServerFault(cluster, redisFenced, {
+  fault: failover,
+  mutants: {},
+});
+
+describeServerFault(cluster, redisFenced, {
+  fault: crashPrimary,
+  leastEvidence: 3,
+  mutants: {
+    'does nothing': createCrashPrimary({ kill: nothing }, impatientMs),
+    'lets it hand over instead': createCrashPrimary({
+      kill: ({ replicas }) => order(replicas[0], 'CLUSTER', 'FAILOVER'),
+      bringBack: nothing,
+    }),
+    // The last: it leaves the Cluster without a server.
+    'never brings it back': createCrashPrimary({ bringBack: nothing }, 10_000),
+  },
+});
+
+describeServerFault(lab, redisFenced, {
+  fault: pauseWrites,
+  options: { for: '1500ms' },
+  mutants: {
+    'does nothing': createPauseWrites(nothing),
+    'lets go half-way': createPauseWrites(async (link) => {
+      await link.send('CLIENT', 'PAUSE', '750', 'WRITE');
+    }),
+    'does not let go in time': createPauseWrites(async (link) => {
+      await link.send('CLIENT', 'PAUSE', '30000', 'WRITE');
+    }),
+    'pauses reads, too': createPauseWrites(async (link) => {
+      await link.send('CLIENT', 'PAUSE', '1500', 'ALL');
+    }),
+  },
+});
+
+describeServerFault(filled, redisFenced, {
+  fault: fillMemory,
+  mutants: {
+    'does nothing': createFillMemory({ fill: nothing }, impatientMs),
+    'evicts the lock': createFillMemory({
+      fill: (link) => setMemory(link, '1', 'volatile-ttl'),
+    }),
+    'never gives the memory back': createFillMemory({ giveBack: nothing }, impatientMs),
+  },
+});
+
+describeServerFault(lab, redisFenced, {
+  fault: evict,
+  mutants: {
+    'does nothing': createEvict({ take: nothing }, impatientMs),
+    'deletes the key instead': createEvict({
+      take: async (link, lock) => {
+        await link.send('DEL', lock);
+      },
+    }),
+    'lets it expire instead': createEvict({
+      take: async (link, lock) => {
+        await link.send('PEXPIRE', lock, '1');
+      },
+    }),
+    'never gives the memory back': createEvict({ giveBack: nothing }),
+  },
+});
+
+describeLostPrimary(useLab({ system: 'redis', members: 3 }));

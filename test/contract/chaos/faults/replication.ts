@@ -1,0 +1,46 @@
+/** The contract of losing a Redis primary: a grant that no replica has is gone with it. */
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { labServers } from '../../../../src/chaos/drivers/lab.ts';
+import type { MovedAddress } from '../../../../src/chaos/drivers/moved-address.ts';
+import { holdReplication } from '../../../../src/systems/redis/faults/hold-replication.ts';
+import { losePrimary } from '../../../../src/systems/redis/faults/lose-primary.ts';
+import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
+import type { LabHandle } from '../../../helpers/servers.ts';
+import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
+import { describeServerFault } from './server-faults.ts';
+
+/** @param lab with replicas; it has lost its primary afterwards */
+export function describeLostPrimary(lab: LabHandle): void {
+  describeServerFault(lab, redisFenced, { fault: holdReplication, mutants: {} });
+
+  describe(`lose-primary on ${lab.system}`, () => {
+    const moved: MovedAddress[] = [];
+    let stage: FaultStage;
+    beforeEach(async () => {
+      stage = await openFaultStage(redisFenced, lab.target, {}, labServers(lab.lab, moved));
+    });
+    afterEach(async () => {
+      await stage.close();
+      await Promise.all(moved.splice(0).map((one) => one.close()));
+    });
+    const acquire = () =>
+      stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined).result;
+
+    test('does nothing when its undo cannot be written down first', async () => {
+      expect(await acquire()).toMatchObject({ outcome: 'ok' });
+      const willDo = () => Promise.reject(new Error('the disk is full'));
+      await expect(losePrimary.begin({ ...stage.context, willDo })).rejects.toThrow('disk is full');
+      const { observer, lock } = stage.context;
+      expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
+    });
+
+    test('is proven from outside, and there is nothing to undo', async () => {
+      const held = await holdReplication.begin(stage.context);
+      expect(await acquire()).toMatchObject({ outcome: 'ok' });
+      const lost = await losePrimary.begin(stage.context);
+      expect(unproven(lost.evidence)).toEqual([]);
+      expect([...(await lost.end()), ...(await lost.end())]).toEqual([]);
+      expect(unproven(await held.end())).toEqual([]);
+    });
+  });
+}

@@ -1,0 +1,81 @@
+/** The contract of faults that act on throwaway servers: proven from outside, and all back afterwards. */
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { labServers } from '../../../../src/chaos/drivers/lab.ts';
+import type { Fault, FaultContext } from '../../../../src/chaos/faults/fault.ts';
+import { whyUnavailable } from '../../../../src/chaos/faults/require-faults.ts';
+import { FaultNotApplied } from '../../../../src/domain/errors.ts';
+import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
+import type { LabHandle } from '../../../helpers/servers.ts';
+import { openFaultStage, played, unproven, type FaultStage } from './fault-stage.ts';
+
+export interface ServerFaultFacts {
+  readonly fault: Fault;
+  readonly options?: FaultContext['options'];
+  /** What a scenario must do first, before the lock is taken. */
+  readonly before?: Fault;
+  /** Items of evidence, at least; default 2: the fault and what it did to the lock. */
+  readonly leastEvidence?: number;
+  /** The fault with a broken injector, by what is wrong with it. */
+  readonly mutants: Readonly<Record<string, Fault>>;
+}
+
+export function describeServerFault(
+  lab: LabHandle,
+  protocol: LockProtocol,
+  { fault, options = {}, before, leastEvidence = 2, mutants }: ServerFaultFacts,
+): void {
+  describe(`${fault.name} on ${lab.system}`, () => {
+    let stage: FaultStage;
+    const open = async (): Promise<void> => {
+      stage = await openFaultStage(protocol, lab.target, options, labServers(lab.lab, []));
+      if (before !== undefined) {
+        expect(unproven(await played(before, stage.context, () => Promise.resolve()))).toEqual([]);
+      }
+      const sent = stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined);
+      expect(await sent.result).toMatchObject({ outcome: 'ok' });
+    };
+    beforeEach(open);
+    afterEach(() => stage.close());
+
+    test('is proven from outside, undone as often as asked, and the servers serve again', async () => {
+      const journaled: string[] = [];
+      const willDo = (what: string) => Promise.resolve(void journaled.push(what));
+      const active = await fault.begin({ ...stage.context, willDo });
+      expect(unproven(active.evidence)).toEqual([]);
+      expect(active.evidence.length).toBeGreaterThanOrEqual(leastEvidence);
+      expect(journaled).toHaveLength(1);
+      const ended = await active.end();
+      expect(unproven(ended)).toEqual([]);
+      expect(await active.end()).toEqual(ended);
+      await stage.close();
+      await open();
+    });
+
+    test('does nothing when its undo cannot be written down first', async () => {
+      const willDo = () => Promise.reject(new Error('the disk is full'));
+      await expect(fault.begin({ ...stage.context, willDo })).rejects.toThrow('the disk is full');
+      const { observer, lock } = stage.context;
+      expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
+    });
+
+    test('is not had on servers of others without their leave, and says so before the run', () => {
+      const { kind } = stage.context.target;
+      const live = { allowed: [], context: undefined, servers: [] };
+      const why = whyUnavailable(fault, { protocol, kind, live }, options);
+      expect(why).toMatch(/not ours|others|only --lab/);
+      expect(whyUnavailable(fault, { protocol, kind, live: undefined }, options)).toBeUndefined();
+    });
+
+    for (const [wrong, mutant] of Object.entries(mutants)) {
+      test(`is not proven when its injector ${wrong}`, async () => {
+        const evidence = await played(mutant, stage.context, () => Promise.resolve()).catch(
+          (error: unknown) => {
+            if (error instanceof FaultNotApplied) return undefined;
+            throw error;
+          },
+        );
+        if (evidence !== undefined) expect(unproven(evidence)).not.toEqual([]);
+      });
+    }
+  });
+}

@@ -1,0 +1,91 @@
+/** The faults of a worker, on every backend that has them. */
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { clockJump } from '../../../../src/chaos/faults/clock-jump.ts';
+import { crash } from '../../../../src/chaos/faults/crash.ts';
+import { cut } from '../../../../src/chaos/faults/cut.ts';
+import { delay } from '../../../../src/chaos/faults/delay.ts';
+import { exhaustPool } from '../../../../src/chaos/faults/exhaust-pool.ts';
+import { halfOpen } from '../../../../src/chaos/faults/half-open.ts';
+import { pause } from '../../../../src/chaos/faults/pause.ts';
+import { retryHerd } from '../../../../src/chaos/faults/retry-herd.ts';
+import { starve } from '../../../../src/chaos/faults/starve.ts';
+import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
+import type { LabHandle } from '../../../helpers/servers.ts';
+import { describeFault } from './fault.contract.ts';
+import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
+import {
+  clockMutants,
+  delayMutants,
+  halfOpenMutants,
+  herdMutants,
+  oneWayMutants,
+  poolMutants,
+  starveMutants,
+} from './mutants.ts';
+import { describeSwallows } from './swallows.ts';
+
+/** @param withMutants whether those that are the same on every backend have their mutants tried, too */
+export function describeWorkerFaults(
+  lab: LabHandle,
+  protocol: LockProtocol,
+  withMutants: boolean,
+): void {
+  const of = <T extends object>(mutants: T): T | Record<string, never> =>
+    withMutants ? mutants : {};
+  // Its mutants are in whole runs: test/contract/chaos/injector-mutants.full.test.ts.
+  describeFault(lab, protocol, { fault: pause, mutants: {} });
+  describeCrash(lab, protocol);
+  describeFault(lab, protocol, { fault: starve, mutants: of(starveMutants) });
+  if (lab.system === 'zookeeper') {
+    test('a pool cannot be used up where a session has its own connection', () => {
+      const place = { protocol, kind: 'zookeeper', live: undefined } as const;
+      expect(exhaustPool.unavailable?.(place, {})).toContain('a connection of its own');
+    });
+  } else {
+    describeFault(lab, protocol, { fault: exhaustPool, mutants: of(poolMutants) });
+  }
+  describeFault(lab, protocol, { fault: retryHerd, mutants: of(herdMutants) });
+  const soon = { mutants: of(halfOpenMutants), mutantsLastMs: 150 };
+  describeFault(lab, protocol, { fault: halfOpen, ...soon });
+  for (const way of ['forward', 'back'] as const) {
+    const mutants = way === 'back' ? of(clockMutants) : {};
+    const options = { by: '1m', way };
+    describeFault(lab, protocol, { fault: clockJump, variant: way, options, mutants });
+  }
+  for (const way of ['to-server', 'to-worker', 'both'] as const) {
+    // The injector of one way is that of both. Proxies to etcd speak HTTP/2, all others are alike.
+    const cutting = lab.system === 'etcd' ? oneWayMutants : of(oneWayMutants);
+    const mutants = way === 'both' ? {} : cutting;
+    describeFault(lab, protocol, { fault: cut, variant: way, options: { way }, mutants });
+  }
+  for (const way of ['to-server', 'to-worker'] as const) {
+    const options = { way, by: '150ms' };
+    const mutants = way === 'to-server' ? of(delayMutants) : {};
+    describeFault(lab, protocol, { fault: delay, variant: way, options, mutants });
+  }
+  // An operation on a Redlock is a request to each server: there is no one reply to lose.
+  if (lab.system !== 'redlock') describeSwallows(lab, protocol, withMutants);
+}
+
+/** Over at once, and nothing undoes it: there is no journal to write and no lifetime. */
+function describeCrash(lab: LabHandle, protocol: LockProtocol): void {
+  describe(`crash on ${lab.system}`, () => {
+    let stage: FaultStage;
+    beforeEach(async () => {
+      stage = await openFaultStage(protocol, lab.target, {});
+    });
+    afterEach(() => stage.close());
+
+    test('is proven from outside, once, and leaves the hold to its lease', async () => {
+      const taken = stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined);
+      expect(await taken.result).toMatchObject({ outcome: 'ok' });
+      const { observer, lock } = stage.context;
+      const active = await crash.begin(stage.context);
+      expect(unproven(active.evidence)).toEqual([]);
+      expect(active.evidence).toHaveLength(2);
+      expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
+      expect([...(await active.end()), ...(await active.end())]).toEqual([]);
+      await expect(crash.begin(stage.context)).rejects.toThrow('had ended before');
+    });
+  });
+}

@@ -1,0 +1,129 @@
+/** The mutation part of the protocol contract: every broken variant really is broken. */
+import { expect, test } from 'vitest';
+import { parseTarget } from '../../../../src/domain/target.ts';
+import {
+  mutationRoles,
+  type Grant,
+  type MutationRole,
+  type ObservedState,
+} from '../../../../src/chaos/protocol/protocol.ts';
+import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
+import {
+  longLeaseMs,
+  take,
+  ttlOf,
+  withFittingLease,
+  type Contender,
+  type ProtocolFacts,
+  type Stage,
+} from './protocol-stage.ts';
+
+/** For each role: the broken variant does the damage it is named for. */
+const damages: Readonly<
+  Record<MutationRole, (stage: Stage, facts: ProtocolFacts) => Promise<void>>
+> = {
+  'release-without-owner-check': async (stage, facts) => {
+    const [a, b] = [await stage.contender('release-without-owner-check'), await stage.contender()];
+    const lock = stage.lock();
+    const old = await take(a, lock, stage.owner('a'), facts.leaseMs);
+    await stage.silentUntilGone(a, old.owner);
+    const grant = await take(b, lock, stage.owner('b'));
+    await stage.observer().state(lock);
+    await a.client.release(lock, old);
+    expect(await stage.observer().state(lock)).toEqual({ kind: 'absent' });
+    const end = await stage.observer().end(lock, grant.owner);
+    expect(end).toMatchObject({ cause: 'removed-early' });
+  },
+  'renew-without-owner-check': async (stage, facts) => {
+    const [a, b] = [await stage.contender('renew-without-owner-check'), await stage.contender()];
+    const lock = stage.lock();
+    const old = await take(a, lock, stage.owner('a'), facts.leaseMs);
+    await stage.silentUntilGone(a, old.owner);
+    await take(b, lock, stage.owner('b'));
+    await a.client.renew(lock, old, 10 * longLeaseMs);
+    expect(ttlOf(await stage.observer().state(lock))).toBeGreaterThan(2 * longLeaseMs);
+  },
+  'renew-drops-ttl': async (stage) => {
+    const a = await stage.contender('renew-drops-ttl');
+    const lock = stage.lock();
+    const grant = await take(a, lock, stage.owner('a'));
+    expect(await a.client.renew(lock, grant, longLeaseMs)).toMatchObject({ outcome: 'ok' });
+    expect(await stage.observer().state(lock)).toMatchObject({ kind: 'held', ttlMs: undefined });
+  },
+  'renew-re-creates': async (stage, facts) => {
+    const a = await stage.contender('renew-re-creates');
+    const lock = stage.lock();
+    const old = await take(a, lock, stage.owner('a'), facts.leaseMs);
+    await stage.silentUntilGone(a, old.owner);
+    expect(await a.client.renew(lock, old, longLeaseMs)).toMatchObject({ outcome: 'ok' });
+    expect(await stage.observer().state(lock)).toMatchObject({ kind: 'held', owner: old.owner });
+  },
+  'fence-does-not-grow': async (stage) => {
+    const a = await stage.contender('fence-does-not-grow');
+    const lock = stage.lock();
+    const first = await take(a, lock, stage.owner('a'));
+    await a.client.release(lock, first);
+    const second = await take(a, lock, stage.owner('b'));
+    expect(second.fence).toBe(first.fence);
+  },
+  'fence-outside-the-atomic-step': async (stage) => {
+    const [lock, role] = [stage.lock(), 'fence-outside-the-atomic-step'] as const;
+    const quick = await stage.contender(role);
+    const between: Grant[] = [];
+    const slow = await stage.contender(role, async () => {
+      const grant = await take(quick, lock, stage.owner('quick'));
+      await quick.client.release(lock, grant);
+      between.push(grant);
+    });
+    const late = await take(slow, lock, stage.owner('slow'));
+    expect(between).toHaveLength(1);
+    expect(late.fence ?? 0n).toBeLessThan(between[0]?.fence ?? 0n);
+  },
+  'expiry-in-a-second-request': async (stage) => {
+    const lock = stage.lock();
+    const between: ObservedState[] = [];
+    const a = await stage.contender('expiry-in-a-second-request', async () => {
+      between.push(await stage.observer().state(lock));
+    });
+    await take(a, lock, stage.owner('a'));
+    // For ever, had it crashed there.
+    expect(between).toMatchObject([{ kind: 'held', ttlMs: undefined }]);
+    expect(ttlOf(await stage.observer().state(lock))).toBeLessThanOrEqual(longLeaseMs);
+  },
+  'check-then-delete': async (stage, facts) => {
+    const [lock, token] = [stage.lock(), stage.owner('a')];
+    const b = await stage.contender();
+    const between: Grant[] = [];
+    const a: Contender = await stage.contender('check-then-delete', async () => {
+      await stage.silentUntilGone(a, token);
+      between.push(await take(b, lock, stage.owner('b')));
+      await stage.observer().state(lock);
+    });
+    await withFittingLease(facts, async (leaseMs) => {
+      const old = await take(a, lock, token, leaseMs);
+      const release = await a.client.release(lock, old);
+      const [grant] = between;
+      // The check itself came too late.
+      if (grant === undefined) return false;
+      expect(release).toMatchObject({ outcome: 'ok' });
+      expect(await stage.observer().state(lock)).toEqual({ kind: 'absent' });
+      const end = await stage.observer().end(lock, grant.owner);
+      expect(end).toMatchObject({ cause: 'removed-early' });
+      return true;
+    });
+  },
+};
+
+/** Registers one test a role; call inside the describe of a protocol. */
+export function describeMutations(facts: ProtocolFacts, stage: Stage): void {
+  test.each(mutationRoles)(
+    'variant %s does its damage, or is prevented for a reason',
+    async (role) => {
+      const protocol = await openProtocol(facts.id, parseTarget(facts.lab.target).kind);
+      const declared = protocol.mutations[role];
+      if (declared === 'variant') return damages[role](stage, facts);
+      expect(declared.prevented).toMatch(/\w+ \w+/);
+      return undefined;
+    },
+  );
+}

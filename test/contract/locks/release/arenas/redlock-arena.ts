@@ -1,0 +1,73 @@
+/**
+ * The arena of the release race on Redlock: the plain string on each of several servers that know
+ * nothing of each other. A lock is its owner's who has a majority of them.
+ */
+import type { Redis } from 'ioredis';
+import { parseText } from '../../../../../src/domain/text.ts';
+import { openTarget, rawRedis } from '../../../systems/redis/redis-seeder.ts';
+import { keepTrying, type NaiveRelease, type ReleaseArena } from './arena.ts';
+import { plainLayout } from './redis-arenas.ts';
+
+/** Every server's own answer; they are asked at the same time. */
+type OnEach = <T>(act: (one: Redis) => Promise<T>) => Promise<readonly T[]>;
+
+/** Opens the arena on the servers at `urls`, which are those of the Redlock `target`. */
+export async function openRedlockArena(
+  target: string,
+  urls: readonly string[],
+): Promise<ReleaseArena> {
+  const backend = await openTarget(target);
+  const clients: Redis[] = [];
+  const actor = (): OnEach => {
+    const mine = urls.map(rawRedis);
+    clients.push(...mine);
+    return (act) => Promise.all(mine.map(act));
+  };
+  const [owners, takers, judge, operator] = [actor(), actor(), actor(), actor()];
+  const isMajority = (count: number): boolean => count > urls.length / 2;
+  const tryTake = async (on: OnEach, name: string, owner: string): Promise<boolean> => {
+    const took = await on((one) => plainLayout.tryTake(one, name, owner));
+    if (isMajority(took.filter(Boolean).length)) return true;
+    // As the algorithm says: what a failed attempt has taken goes at once.
+    await on((one) => plainLayout.release(one, name, owner));
+    return false;
+  };
+  return {
+    reusesName: () => true,
+    backend,
+    ref: (round) => ({ name: parseText(`race-lock:redlock:${round}`) }),
+    async take({ name }, owner) {
+      if (!(await tryTake(owners, name, owner))) throw new Error(`${name} is taken`);
+    },
+    async lose({ name }, owner, { ends }) {
+      if (ends === 'release') await owners((one) => plainLayout.release(one, name, owner));
+      else await owners((one) => one.eval(expireOwn, 1, name, owner));
+    },
+    takeNext: ({ name }, owner) => keepTrying(name, () => tryTake(takers, name, owner)),
+    async readRecord({ name }) {
+      const there = await judge((one) => one.get(name));
+      const has = (owner: string | null): boolean =>
+        isMajority(there.filter((one) => one === owner).length);
+      const owner = there.find((one) => one !== null && has(one));
+      return typeof owner === 'string' ? { owner, intact: true } : undefined;
+    },
+    naive: naiveReleases(operator),
+    async close() {
+      await backend.close();
+      for (const one of clients) one.disconnect();
+    },
+  };
+}
+
+const expireOwn = `if ${plainLayout.isOwners} then return redis.call('PEXPIRE', KEYS[1], 1) end return 0`;
+
+function naiveReleases(operator: OnEach): readonly NaiveRelease[] {
+  return [
+    {
+      title: 'DEL by name on every server',
+      async release({ ref }) {
+        await operator((one) => one.del(ref.name));
+      },
+    },
+  ];
+}

@@ -1,0 +1,283 @@
+/**
+ * The guards of a release on real servers: each row makes one fact true and names what the plan says
+ * of it. That each guard refuses by itself, and what only the operator decides, is in guards.test.ts
+ * of test/unit/release.
+ */
+import type { Redis } from 'ioredis';
+import type { Etcd3, Lease } from 'etcd3';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { openBackend } from '../../../../src/locks/registry.ts';
+import { parseTarget } from '../../../../src/domain/target.ts';
+import { parseText } from '../../../../src/domain/text.ts';
+import type { Guard } from '../../../../src/locks/release/guard.ts';
+import { planRelease, type PlanRequest, type ReleasePlan } from '../../../../src/locks/release/plan.ts';
+import { useLab } from '../../../helpers/servers.ts';
+import { forever } from '../backend/subject.ts';
+import { enter, rawEtcd, testOptions } from '../../systems/etcd/etcd-seeder.ts';
+import { rawRedis } from '../../systems/redis/redis-seeder.ts';
+import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
+
+const token = '9f31c0aa55e2417d8b3c7e10d2f4a6b8';
+const guid = '9f31c0aa-55e2-417d-8b3c-7e10d2f4a6b8';
+
+const calm: Omit<PlanRequest, 'ref'> = {
+  execute: true,
+  expect: undefined,
+  interactive: true,
+  context: undefined,
+  production: undefined,
+  confirm: undefined,
+  reason: 'INC-4711',
+  holdMs: undefined,
+  holdOwner: parseText('operator'),
+  endSession: false,
+  fenceFloor: undefined,
+  notify: undefined,
+  observe: 'off',
+  overrides: new Map(),
+  soonMs: 10_000,
+};
+const memory = { problem: undefined, lastReleaseAgoMs: () => undefined, releasesWithin: () => 0 };
+
+async function planOf(
+  target: string,
+  name: string,
+  request: Partial<PlanRequest>,
+): Promise<ReleasePlan> {
+  const backend = await openBackend(parseTarget(target), testOptions);
+  try {
+    const ref = { name: parseText(name) };
+    return await planRelease(backend, { ...calm, ref, ...request }, memory, forever);
+  } finally {
+    await backend.close();
+  }
+}
+
+/** What the plan says of each guard, as `level state`. */
+async function guardsOf(
+  ...asked: Parameters<typeof planOf>
+): Promise<Readonly<Record<string, string>>> {
+  const { guards } = await planOf(...asked);
+  const words = ({ name: guard, level, state }: Guard): readonly [string, string] => [
+    guard,
+    `${level} ${state}`,
+  ];
+  return Object.fromEntries(guards.map(words));
+}
+
+/** The guard that judges the watching is out of the way. */
+const unjudged = {
+  observe: 'auto',
+  overrides: new Map([['no-renewal', 'the pod is gone']]),
+} as const;
+
+/** On every kind of server: what is overridden is not waited for, and the plan says so. */
+function notWatchedInVain(target: () => string, name: string, take: () => Promise<unknown>): void {
+  test('the lease is not watched where no-renewal is overridden', async () => {
+    await take();
+    const { sample, guards, refusedBy } = await planOf(target(), name, unjudged);
+    expect(sample).toBeUndefined();
+    const guard = guards.find((one) => one.name === 'no-renewal');
+    expect(guard).toMatchObject({ state: 'unknown', text: 'the lease was not watched' });
+    expect(refusedBy).not.toContain(guard);
+  });
+}
+
+/** What a lock without any trouble has on every backend. */
+const everywhere = {
+  'right-cluster': 'hard ok', // G1
+  'writable-side': 'hard ok', // G2
+  'cluster-healthy': 'soft ok', // G3
+  'format-recognised': 'hard ok', // G4
+  'same-grant': 'hard ok', // G5
+  'no-renewal': 'soft unknown', // G8: not watched here
+  'stuck-work': 'info ok', // G10: a reason is given
+  'blast-radius': 'soft ok', // G11
+  'single-hold': 'soft ok', // G12
+  'owner-asked': 'info warn', // G15
+  'not-again': 'soft ok', // G16
+  'not-many': 'soft ok', // G16
+  'name-confirmed': 'hard ok', // G18
+  clock: 'info ok', // G19
+  'audit-record': 'hard ok', // G20
+};
+
+type Row = readonly [
+  guard: string,
+  says: string,
+  fact: string,
+  make: () => Promise<unknown>,
+  request?: Partial<PlanRequest>,
+];
+
+function judge(target: () => string, name: string, rows: readonly Row[]): void {
+  for (const [guard, says, fact, make, request = {}] of rows) {
+    test(`${guard} is ${says}: ${fact}`, async () => {
+      await make();
+      expect((await guardsOf(target(), name, request))[guard]).toBe(says);
+    });
+  }
+}
+
+/** Asked of nobody: what holds on every kind of server alike. */
+const production = { production: 'prod', interactive: true } as const;
+const common = (make: () => Promise<unknown>): readonly Row[] => [
+  ['same-grant', 'hard refused', 'no terminal, no --expect', make, { interactive: false }],
+  ['same-grant', 'hard refused', 'production, no --expect', make, production],
+  [
+    'reason-given',
+    'hard refused',
+    'production, no reason',
+    make,
+    { ...production, reason: undefined },
+  ],
+  ['reason-given', 'hard ok', 'production', make, production],
+  ['name-confirmed', 'hard refused', 'no terminal, no --confirm', make, { interactive: false }],
+  ['session-may-hold-newer-grant', 'soft refused', '--end-session', make, { endSession: true }],
+];
+
+describe('on Redis', () => {
+  const lab = useLab({ system: 'redis' });
+  let raw: Redis;
+  beforeAll(() => {
+    raw = rawRedis(lab.target);
+  });
+  beforeEach(() => raw.flushall());
+  afterAll(() => {
+    raw.disconnect();
+  });
+  const name = 'lock:job';
+  const take = (): Promise<unknown> => raw.set(name, token, 'PX', 600_000);
+
+  test('a lock without any trouble', async () => {
+    await take();
+    expect(await guardsOf(lab.target, name, {})).toEqual({
+      ...everywhere,
+      'account-may-release': 'hard ok',
+      'owner-distinct': 'soft ok', // G6
+      'expires-soon': 'soft ok', // G7
+      'owner-connection': 'soft unknown', // G9: a random token names nobody
+      'next-in-line': 'info unknown', // G13: such a record keeps no waiters
+      fence: 'soft warn', // G14: it has none
+    });
+  });
+
+  notWatchedInVain(() => lab.target, name, take);
+
+  judge(() => lab.target, name, [
+    ...common(take),
+    ['format-recognised', 'hard refused', 'a list', () => raw.rpush(name, 'a')],
+    ['owner-distinct', 'soft refused', 'everybody writes the same', () => raw.set(name, 'worker')],
+    ['expires-soon', 'soft refused', '9 s left', () => raw.set(name, token, 'PX', 9_000)],
+    ['no-renewal', 'soft warn', 'no lease', () => raw.set(name, token), { observe: 1_000 }],
+    ['no-renewal', 'soft unknown', 'watched too briefly', take, { observe: 100 }],
+    ['single-hold', 'soft refused', 'taken twice', () => raw.hset(name, `${guid}:31`, 2)],
+  ]);
+});
+
+describe('on etcd', () => {
+  const lab = useLab({ system: 'etcd' });
+  let raw: Etcd3;
+  beforeAll(() => {
+    raw = rawEtcd(lab.target);
+  });
+  const kept: Lease[] = [];
+  beforeEach(() => raw.delete().all());
+  afterAll(async () => {
+    await Promise.all(kept.map((lease) => lease.revoke()));
+    raw.close();
+  });
+  const name = '/locks/job';
+  const take = (seconds = 600) => enter(raw, parseText(name), token, seconds);
+
+  const twice = async (): Promise<void> => {
+    await take();
+    await take();
+  };
+
+  test('a lock without any trouble', async () => {
+    await take();
+    expect(await guardsOf(lab.target, name, {})).toEqual({
+      ...everywhere,
+      'account-may-release': 'hard ok',
+      'owner-distinct': 'soft ok', // G6
+      'expires-soon': 'soft ok', // G7
+      'owner-connection': 'soft unknown', // G9: etcd does not tell whose lease it is
+      'next-in-line': 'info ok', // G13
+      fence: 'soft warn', // G14: the revision grows by itself, and nobody is told
+    });
+  });
+
+  notWatchedInVain(() => lab.target, name, take);
+
+  judge(() => lab.target, name, [
+    ...common(take),
+    ['expires-soon', 'soft refused', '9 s left', () => take(9)],
+    ['no-renewal', 'soft refused', 'its owner lives', () => keptAlive(), { observe: 'auto' }],
+    ['expires-soon', 'soft ok', 'little left, but renewed', () => keptAlive(), unjudged],
+    ['no-renewal', 'soft unknown', 'watched too briefly', take, { observe: 100 }],
+    [
+      'blast-radius',
+      'soft refused',
+      'another key ends with the session',
+      async () => {
+        const { lease } = await take();
+        await raw.kv.put({ key: Buffer.from('/service/a'), value: Buffer.from('x'), lease });
+      },
+      { endSession: true },
+    ],
+    ['next-in-line', 'info warn', 'somebody waits', twice],
+    ['fence', 'hard ok', 'a floor is written', take, { fenceFloor: parseText('/fences/job') }],
+  ]);
+
+  /** The client library renews it at a third of its length. */
+  async function keptAlive(): Promise<void> {
+    const lease = raw.lease(6);
+    const id = BigInt(await lease.grant()).toString(16);
+    await lease.put(`${name}/${id}`).value(token);
+    kept.push(lease);
+  }
+});
+
+describe('on ZooKeeper', () => {
+  const lab = useLab({ system: 'zookeeper' });
+  let raw: RawZooKeeper;
+  beforeAll(async () => {
+    raw = await RawZooKeeper.open(lab.target);
+  });
+  beforeEach(() => raw.removeAll());
+  afterAll(() => raw.close());
+  const name = '/locks/job';
+  const take = async (): Promise<void> => {
+    await raw.makePath(name);
+    await raw.create(`${name}/_c_${guid}-lock-`, token, 'ephemeral-sequential');
+  };
+
+  const twice = async (): Promise<void> => {
+    await take();
+    await take();
+  };
+
+  test('a lock without any trouble', async () => {
+    await take();
+    expect(await guardsOf(lab.target, name, {})).toEqual({
+      ...everywhere,
+      'account-may-release': 'hard ok',
+      'owner-distinct': 'soft ok', // G6
+      'expires-soon': 'soft ok', // G7: a session has no end of its own
+      'owner-connection': 'soft refused', // G9: its session is connected
+      'next-in-line': 'info ok', // G13
+      fence: 'soft warn', // G14: czxid grows by itself, and nobody is told
+    });
+  });
+
+  notWatchedInVain(() => lab.target, name, take);
+
+  judge(() => lab.target, name, [
+    ...common(take),
+    ['no-renewal', 'soft refused', 'its session is heard of', take, { observe: 'auto' }],
+    ['next-in-line', 'info warn', 'somebody waits', twice],
+    ['fence', 'hard refused', 'no floor here', take, { fenceFloor: parseText('/floor') }],
+    ['format-recognised', 'hard refused', 'no hold here', take, { holdMs: 60_000 }],
+  ]);
+});

@@ -1,3 +1,0 @@
-import { describeSqlProtocols } from './sql-protocol.contract.ts';
-
-describeSqlProtocols('the embedded libsql', () => undefined);

@@ -1,0 +1,18 @@
+/** The release race on etcd, in each layout that fencepost can release. */
+import { useLab } from '../../../helpers/servers.ts';
+import { describeReleaseRace } from '../../locks/release/race.contract.ts';
+import { shortRace } from '../../locks/release/race-rounds.ts';
+import { openEtcdArena, queueLayout, singleKeyLayout } from '../../locks/release/arenas/etcd-arenas.ts';
+
+const lab = useLab({ system: 'etcd' });
+
+describeReleaseRace(
+  'an etcd queue of keys',
+  () => openEtcdArena(lab.target, queueLayout),
+  shortRace,
+);
+describeReleaseRace(
+  'a single etcd key',
+  () => openEtcdArena(lab.target, singleKeyLayout),
+  shortRace,
+);

@@ -1,0 +1,19 @@
+/** The release race on Redis, in each layout that fencepost can release. */
+import { useLab } from '../../../helpers/servers.ts';
+import { describeReleaseRace } from '../../locks/release/race.contract.ts';
+import { shortRace } from '../../locks/release/race-rounds.ts';
+import {
+  fencedLayout,
+  openRedisArena,
+  plainLayout,
+  redissonLayout,
+  type RedisLayout,
+} from '../../locks/release/arenas/redis-arenas.ts';
+
+const lab = useLab({ system: 'redis' });
+
+const open = (layout: RedisLayout) => () => openRedisArena(lab.target, layout);
+
+describeReleaseRace('a plain Redis string', open(plainLayout), shortRace);
+describeReleaseRace('a fenced Redis lock', open(fencedLayout), shortRace);
+describeReleaseRace('a Redisson lock', open(redissonLayout), shortRace);

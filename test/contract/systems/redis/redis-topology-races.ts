@@ -1,0 +1,69 @@
+/** The release race on each Redis topology of several servers, and where its actors find them. */
+import { Cluster } from 'ioredis';
+import { describe } from 'vitest';
+import { useLab, usePatientLab } from '../../../helpers/servers.ts';
+import { describeReleaseRace, type RaceLength } from '../../locks/release/race.contract.ts';
+import { rawRedis } from './redis-seeder.ts';
+import type { ReleaseArena } from '../../locks/release/arenas/arena.ts';
+import {
+  fencedLayout,
+  openRedisArena,
+  plainLayout,
+  redissonLayout,
+  type RedisLayout,
+} from '../../locks/release/arenas/redis-arenas.ts';
+import { openRedlockArena } from '../../locks/release/arenas/redlock-arena.ts';
+
+type OpenArena = (layout: RedisLayout) => Promise<ReleaseArena>;
+
+/** Every Redis layout that fencepost can release, by what a race of it is called. */
+export const redisLayouts = [
+  ['a plain Redis string', plainLayout],
+  ['a fenced Redis lock', fencedLayout],
+  ['a Redisson lock', redissonLayout],
+] as const;
+
+const urlOf = ({ port }: { readonly port: number }): string => `redis://127.0.0.1:${port}`;
+
+/** Registers the race of each layout behind Sentinel and on a Cluster, and of Redlock. */
+export function describeRedisTopologyRaces(length: number | RaceLength): void {
+  for (const [where, useArenas] of [
+    ['behind Sentinel', useSentinelArenas],
+    ['on a Cluster', useClusterArenas],
+  ] as const) {
+    describe(where, () => {
+      const open = useArenas();
+      for (const [name, layout] of redisLayouts) {
+        describeReleaseRace(`${name} ${where}`, () => open(layout), length);
+      }
+    });
+  }
+  describe('on Redlock', () => {
+    describeReleaseRace('a Redlock', useRedlockArena(), length);
+  });
+}
+
+/** Registers a lab of Sentinels; the actors work on the primary itself. */
+function useSentinelArenas(): OpenArena {
+  const sentinels = usePatientLab('redis-sentinel');
+  return (layout) => {
+    const primary = sentinels.lab.servers.find(({ name }) => name === 'redis');
+    if (primary === undefined) throw new Error('the lab has no primary');
+    return openRedisArena(sentinels.target, layout, () => rawRedis(urlOf(primary)));
+  };
+}
+
+/** Registers a lab of a Cluster; every actor's client finds the server of each lock itself. */
+function useClusterArenas(): OpenArena {
+  const cluster = usePatientLab('redis-cluster');
+  return (layout) => {
+    const nodes = cluster.lab.servers.map(({ port }) => ({ host: '127.0.0.1', port }));
+    return openRedisArena(cluster.target, layout, () => new Cluster(nodes));
+  };
+}
+
+/** Registers a lab of five servers that know nothing of each other. */
+function useRedlockArena(): () => Promise<ReleaseArena> {
+  const five = useLab({ system: 'redlock' });
+  return () => openRedlockArena(five.target, five.lab.servers.map(urlOf));
+}

@@ -1,0 +1,42 @@
+/** A failover while a connection is open: the old primary goes on taking writes, which are lost. */
+import { expect, test } from 'vitest';
+import { stringToText } from '../../../../../src/domain/text.ts';
+import { useLab } from '../../../../helpers/servers.ts';
+import { until } from '../../../../helpers/until.ts';
+import { forever } from '../../../locks/backend/subject.ts';
+import { openTarget, plainSeeder, rawRedis } from '../redis-seeder.ts';
+
+const lab = useLab({ system: 'redis-sentinel' });
+const urlOf = (name: string): string =>
+  `redis://127.0.0.1:${lab.lab.servers.find((server) => server.name === name)?.port ?? 0}`;
+
+test('nothing is released or cleaned on the old primary once the sentinels name another', async () => {
+  const old = urlOf('redis');
+  const seeder = plainSeeder(old);
+  const backend = await openTarget(lab.target);
+  const grant = await seeder.take(stringToText('moved:lock'), 'owner-1', 600_000);
+  const seen = await backend.inspect(grant.ref, forever);
+  if (seen === undefined || !backend.cleaning.can) throw new Error('the lock was just taken');
+  const sentinel = rawRedis(urlOf('sentinel-1'));
+  await sentinel.call('SENTINEL', 'FAILOVER', 'mymaster');
+  await until('a sentinel names another primary', async () => {
+    const named = await sentinel.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster');
+    return Array.isArray(named) && !old.endsWith(`:${String(named[1])}`);
+  });
+  const refused = {
+    outcome: 'refused',
+    reason: expect.stringMatching(/name \S+ as primary by now|is replacing this primary/) as string,
+    reply: 'nothing was sent',
+  };
+  expect(await backend.release(seen, { timeoutMs: 5_000 }, forever)).toMatchObject(refused);
+  expect(await backend.cleaning.clean(seen, { timeoutMs: 5_000 }, forever)).toMatchObject(refused);
+  const probe = await backend.probe(forever);
+  expect(probe).toMatchObject({
+    server: { endpoint: old.replace('redis://', ''), role: { value: 'primary' } },
+    writable: { can: false, reason: refused.reason },
+  });
+  expect(await seeder.isThere(grant)).toBe(true);
+  sentinel.disconnect();
+  await backend.close();
+  await seeder.close();
+});

@@ -1,0 +1,29 @@
+/**
+ * The release race on every topology, at a length that shows it works there: replicas behind
+ * Sentinel, a Cluster, Redlock, and three members of etcd and of ZooKeeper.
+ */
+import { describe } from 'vitest';
+import { useLab } from '../../../helpers/servers.ts';
+import { openEtcdArena, queueLayout } from '../../locks/release/arenas/etcd-arenas.ts';
+import { openZooKeeperArena, plainEphemeralLayout } from '../../locks/release/arenas/zookeeper-arenas.ts';
+import { describeReleaseRace } from '../../locks/release/race.contract.ts';
+import { shortRace } from '../../locks/release/race-rounds.ts';
+import { describeRedisTopologyRaces } from './redis-topology-races.ts';
+
+describeRedisTopologyRaces(shortRace);
+
+describe('on three members of etcd', () => {
+  const cluster = useLab({ system: 'etcd', members: 3 });
+  const open = () => openEtcdArena(cluster.target, queueLayout);
+  describeReleaseRace('an etcd queue of keys on three members', open, shortRace);
+});
+
+describe('on three members of ZooKeeper', () => {
+  const ensemble = useLab({
+    system: 'zookeeper',
+    members: 3,
+    options: { 'admin.enableServer': 'false', '4lw': 'off' },
+  });
+  const open = () => openZooKeeperArena(ensemble.target, plainEphemeralLayout);
+  describeReleaseRace('one ephemeral ZooKeeper node on three members', open, shortRace);
+});

@@ -1,0 +1,3 @@
+import { describeSqlProtocols } from './protocol.contract.ts';
+
+describeSqlProtocols('the embedded libsql', () => undefined);

@@ -1,0 +1,90 @@
+/** A release does not write the node of a new owner that takes the name at the last moment. */
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { parseText } from '../../../../src/domain/text.ts';
+import { useLab } from '../../../helpers/servers.ts';
+import { forever } from '../../locks/backend/subject.ts';
+import { zooKeeperRelay, type Fate, type ZooKeeperRelay } from './zookeeper-relay.ts';
+import { openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
+
+const lab = useLab({ system: 'zookeeper' });
+const path = '/app/lock';
+let raw: RawZooKeeper;
+let relay: ZooKeeperRelay;
+
+beforeEach(async () => {
+  raw = await RawZooKeeper.open(lab.target);
+  relay = await zooKeeperRelay(lab.target);
+  await raw.removeAll();
+  await take(path, 'w1');
+});
+afterEach(async () => {
+  await relay.close();
+  await raw.close();
+});
+
+async function take(node: string, owner: string): Promise<void> {
+  await raw.makePath(node.slice(0, node.lastIndexOf('/')));
+  await raw.create(node, owner, 'ephemeral');
+}
+
+function beforeWrite(node: string, act: () => Promise<unknown>): void {
+  const hook = (): Promise<Fate> => act().then(() => 'passes');
+  relay.next('multi', node, hook);
+  relay.next('setData', node, hook);
+}
+
+async function release(
+  name: string,
+  url = relay.url(),
+): Promise<{ outcome: string; warnings: string }> {
+  const backend = await openTarget(url);
+  onTestFinished(() => backend.close());
+  const seen = await backend.inspect({ name: parseText(name) }, forever);
+  if (seen === undefined) throw new Error(`${name} does not exist`);
+  const { outcome } = await backend.release(seen, { timeoutMs: 5000 }, forever);
+  return { outcome, warnings: backend.preview(seen, {}).warnings.join('\n') };
+}
+
+test.each([
+  { node: '/root-lock', removed: '/root-lock' },
+  { node: '/a/lock', removed: '/a/lock' },
+  { node: '/a/lock', removed: '/a' },
+  { node: '/queue/lock-0000000000', removed: '/queue' },
+])(
+  '$node is untouched if $removed is re-created just before the write',
+  async ({ node, removed }) => {
+    await take(node, 'w1');
+    beforeWrite(node, () => raw.removeTree(removed).then(() => take(node, 'w2')));
+    expect((await release(node)).outcome).not.toBe('released');
+    expect(await raw.read(node)).toMatchObject({ data: 'w2', version: 0 });
+  },
+);
+
+test('data that the owner writes at the last moment is kept', async () => {
+  beforeWrite(path, () => raw.setData(path, 'newer'));
+  expect((await release(path)).outcome).toBe('changed-hands');
+  expect(await raw.read(path)).toMatchObject({ data: 'newer', version: 1 });
+});
+
+test('a new sibling causes a retry, and no marker remains', async () => {
+  beforeWrite(path, () => raw.create('/app/sibling', ''));
+  expect((await release(path)).outcome).toBe('released');
+  expect(await raw.children('/app')).toEqual(['sibling']);
+  expect(relay.count('setData')).toBe(0);
+});
+
+test('the guard works below a chroot', async () => {
+  expect((await release('/lock', relay.url().replace('?', '/app?'))).outcome).toBe('released');
+  expect(await raw.children('/app')).toEqual([]);
+  expect(relay.count('setData')).toBe(0);
+});
+
+test('a busy parent falls back to unguarded writes, as the plan warns', async () => {
+  for (let at = 0; at < 10; at += 1) {
+    relay.next('multi', '/app', () => raw.create(`/app/n${at}`, '').then(() => 'passes'));
+  }
+  const { outcome, warnings } = await release(path);
+  expect(outcome).toBe('released');
+  expect(relay.count('setData')).toBe(16);
+  expect(warnings).toContain('its data may be overwritten');
+});

@@ -1,0 +1,49 @@
+/** A watch on ZooKeeper hears of a lock before its next look. */
+import { expect, test } from 'vitest';
+import type { LockChange } from '../../../../src/locks/watch/changes.ts';
+import { followDefaults } from '../../../../src/locks/watch/follow.ts';
+import { watchLocks } from '../../../../src/locks/watch/watch-locks.ts';
+import { useLab } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/until.ts';
+import { everyLock } from '../../locks/backend/subject.ts';
+import { openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
+
+const lab = useLab({ system: 'zookeeper' });
+
+test('a lock is told when it is taken, handed over and freed', async () => {
+  const raw = await RawZooKeeper.open(lab.target);
+  await raw.makePath('/locks/deploy');
+  const backend = await openTarget(lab.target);
+  const end = new AbortController();
+  const changes: LockChange[] = [];
+  let looks = 0;
+  const watching = (async () => {
+    // Nothing that is told within the test comes from a look of its own accord.
+    const options = { ...followDefaults, everyMs: 600_000, query: everyLock };
+    for await (const step of watchLocks([backend], () => options, end.signal)) {
+      looks += 1;
+      for (const change of step.changes) if (change.kind !== 'gap') changes.push(change);
+    }
+  })();
+  watching.catch(() => undefined);
+  const told = (kind: LockChange['kind']): Promise<LockChange> =>
+    until(`"${kind}" is told`, () =>
+      changes.find((one) => one.kind === kind && one.lock === '/locks/deploy'),
+    );
+  try {
+    await until('the first look is over', () => looks > 0);
+    const first = await raw.create('/locks/deploy/lock-', 'A', 'ephemeral-sequential');
+    await told('taken');
+    const second = await raw.create('/locks/deploy/lock-', 'B', 'ephemeral-sequential');
+    await told('queue-grew');
+    await raw.remove(first);
+    await told('handed-over');
+    await raw.remove(second);
+    await told('freed');
+  } finally {
+    end.abort('done');
+    await expect(watching).rejects.toMatchObject({ code: 'interrupted' });
+    await backend.close();
+    await raw.close();
+  }
+});

@@ -1,0 +1,86 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { heal, requireCleanJournals } from '../../../../src/chaos/recovery/heal.ts';
+import { markDone, readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'fencepost-journal-'));
+});
+afterEach(() => {
+  rmSync(folder, { recursive: true });
+});
+
+const pendingIn = (file: string): readonly string[] =>
+  readJournal(file)?.pending.map(({ what }) => what) ?? [];
+
+describe('the undo journal', () => {
+  test.each(['', '{"kind":"done","i', '{"kind":"will","id":2,"what":"cut'])(
+    'keeps what is marked as undone after a last line that was cut: %s',
+    async (cut) => {
+      const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
+      const first = journal.will('first', { type: 'ends-with-run' });
+      journal.will('second', { type: 'ends-with-run' });
+      writeFileSync(journal.file, readFileSync(journal.file, 'utf8') + cut);
+      expect(pendingIn(journal.file)).toEqual(['second', 'first']);
+      markDone(journal.file, first);
+      expect(pendingIn(journal.file)).toEqual(['second']);
+      markDone(journal.file, first + 1);
+      expect(pendingIn(journal.file)).toEqual([]);
+    },
+  );
+
+  test('is clean once all is undone that does not end with the run by itself', async () => {
+    const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
+    journal.will('a cut', { type: 'ends-with-run' });
+    const keys = journal.will('a schema', {
+      type: 'drop-schema',
+      url: 'postgres://h/db',
+      run: 'r',
+    });
+    expect(journal.close()).toBe(false);
+    journal.done(keys);
+    expect(journal.close()).toBe(true);
+    expect(readJournal(journal.file)).toBeUndefined();
+  });
+
+  test('that is damaged or of another version is left, and no run starts beside it', async () => {
+    const env = { XDG_STATE_HOME: folder };
+    const secrets = { password: undefined, resourceUrl: undefined };
+    const journals = join(folder, 'fencepost', 'journals');
+    mkdirSync(journals, { recursive: true });
+    writeFileSync(join(journals, 'begun.jsonl'), '{"kind":"ru');
+    await requireCleanJournals(env);
+    expect(await heal(env, secrets)).toEqual([]);
+
+    const head = { kind: 'run', runId: 'new', owner: { pid: 999_999_999, startTime: '1' } };
+    const startedAt = '2026-02-01T00:00:00.000Z';
+    const undo = { type: 'of tomorrow', where: 'here' };
+    const text = [
+      { ...head, schemaVersion: 1, startedAt },
+      { kind: 'will', id: 0, what: 'a thing', undo },
+    ].map((line) => JSON.stringify(line));
+    writeFileSync(join(journals, 'new.jsonl'), text.join('\n'));
+    writeFileSync(join(journals, 'noise.jsonl'), '\u0000\u0001\n\u0002');
+    await expect(requireCleanJournals(env)).rejects.toMatchObject({ code: 'dirty-journal' });
+    const left = [
+      { runId: 'new', left: [expect.stringContaining('a thing: another version')] },
+      { runId: 'noise', left: [expect.stringContaining('it is damaged')] },
+    ];
+    expect(await heal(env, secrets)).toMatchObject(left);
+    expect(await heal(env, secrets)).toMatchObject(left);
+  });
+
+  test('has the commands of the user, and its copy in the folder of the run does not', async () => {
+    const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
+    const command = 'start --password hunter2';
+    const server = { name: 'redis-1', host: 'h', port: 1, folder: '/' };
+    journal.will('redis-1 ended', { type: 'start-server', command, ...server });
+    expect(readJournal(journal.file)?.pending).toMatchObject([{ undo: { command } }]);
+    const copy = readFileSync(join(folder, 'undo.jsonl'), 'utf8');
+    expect(copy).toContain('redis-1');
+    expect(copy).not.toContain('hunter2');
+  });
+});

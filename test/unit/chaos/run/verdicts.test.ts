@@ -1,0 +1,167 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { retryReasons } from '../../../../src/chaos/run/scheduling.ts';
+import {
+  cellOutcome,
+  controlProblems,
+  joinOutcomes,
+  judgeCell,
+  judgeControl,
+  runExitCode,
+} from '../../../../src/chaos/run/verdicts.ts';
+import {
+  reasonCodes,
+  type ArmReport,
+  type ControlReport,
+  type InvariantReport,
+} from '../../../../src/domain/run/run-report.ts';
+import type { Verdict } from '../../../../src/domain/run/verdict.ts';
+
+function invariant(verdict: Verdict, expected: Verdict = 'held'): InvariantReport {
+  return {
+    invariant: 'no-stale-write-accepted',
+    verdict,
+    expected,
+    reportOnly: false,
+    exercised: 1,
+    note: 'as the judge said',
+    witness: [],
+    witnessLines: [],
+  };
+}
+
+function arm(...invariants: readonly InvariantReport[]): ArmReport {
+  return {
+    arm: 'main',
+    folder: '.',
+    tookMs: 1,
+    steps: [],
+    faults: [],
+    invariants,
+    timeline: [],
+    problems: [],
+    schedulerLagMs: 0,
+  };
+}
+
+const red: ControlReport = { mutate: 'resource-accepts-any', result: 'went-red', note: '' };
+
+describe('the outcome of a cell', () => {
+  test('is a pass only when every invariant held and nothing is missing', () => {
+    expect(cellOutcome(arm(invariant('held')), [])).toBe('passed');
+    expect(cellOutcome(arm(invariant('held')), ['the pause is not proven'])).toBe('inconclusive');
+    expect(cellOutcome(arm(invariant('not-exercised')), [])).toBe('inconclusive');
+    expect(cellOutcome(arm(invariant('inconclusive')), [])).toBe('inconclusive');
+  });
+
+  test('is a failure for a violation, also when evidence is missing', () => {
+    expect(cellOutcome(arm(invariant('violated')), ['a fault is not proven'])).toBe('failed');
+  });
+
+  test('proves nothing, not even a violation, when the clock was set by which leases end', () => {
+    const problems = ['the clock of ci-7 was set by 936 ms'];
+    const set = (main: ArmReport): ArmReport => ({ ...main, problems, clockStepMs: 936 });
+    expect(cellOutcome(set(arm(invariant('violated'))), problems)).toBe('inconclusive');
+    const control = {
+      mutate: 'resource-accepts-any',
+      expect: { 'no-stale-write-accepted': 'violated' },
+    } as const;
+    expect(judgeControl(control, set(arm(invariant('violated'))))).toMatchObject({
+      result: 'inconclusive',
+      note: problems[0],
+    });
+  });
+
+  test('turns round for a protocol known to break', () => {
+    expect(cellOutcome(arm(invariant('violated', 'violated')), [])).toBe('passed');
+    expect(cellOutcome(arm(invariant('held', 'violated')), [])).toBe('failed');
+    const unproven = { ...arm(invariant('held', 'violated')), problems: ['a fault is not proven'] };
+    expect(cellOutcome(unproven, unproven.problems)).toBe('inconclusive');
+    expect(cellOutcome(arm(invariant('inconclusive', 'violated')), [])).toBe('inconclusive');
+  });
+
+  test('that was ended early is no pass, and keeps a violation that was proven before', () => {
+    const deadline = { outcome: 'inconclusive', problem: 'the deadline was over' } as const;
+    const cut = { ...arm(), problems: [deadline.problem], cutShort: deadline.problem };
+    expect(judgeCell(cut, [], deadline)).toEqual({
+      outcome: 'inconclusive',
+      problems: [deadline.problem],
+    });
+    expect(judgeCell(undefined, [], deadline).outcome).toBe('inconclusive');
+    expect(judgeCell(arm(invariant('held')), [red], deadline).outcome).toBe('inconclusive');
+    const violated = arm(invariant('violated'));
+    expect(judgeCell(violated, [], deadline).outcome).toBe('failed');
+    const pressed = { outcome: 'interrupted', problem: 'interrupted' } as const;
+    expect(judgeCell(violated, [], pressed).outcome).toBe('interrupted');
+  });
+
+  test('does not count what is for the report only', () => {
+    const told = { ...invariant('violated'), reportOnly: true };
+    expect(cellOutcome(arm(invariant('held'), told), [])).toBe('passed');
+  });
+});
+
+describe('controls', () => {
+  const spec = {
+    mutate: 'resource-accepts-any',
+    expect: { 'no-stale-write-accepted': 'violated' },
+  } as const;
+
+  test('are red by the name they declared, or the judge saw nothing', () => {
+    expect(judgeControl(spec, arm(invariant('violated'))).result).toBe('went-red');
+    expect(judgeControl(spec, arm(invariant('held'))).result).toBe('stayed-green');
+    expect(judgeControl(spec, arm(invariant('inconclusive'))).result).toBe('inconclusive');
+    const other = { ...invariant('violated'), invariant: 'takeover' };
+    expect(judgeControl(spec, arm(other)).result).toBe('inconclusive');
+  });
+
+  test('must show one red in every cell', () => {
+    const prevented: ControlReport = { mutate: 'x', result: 'prevented', note: 'own node' };
+    const main = arm(invariant('held'));
+    expect(controlProblems(main, [red, prevented])).toEqual([]);
+    expect(controlProblems(main, [prevented])).toHaveLength(1);
+    expect(controlProblems(main, [])).toHaveLength(1);
+    expect(controlProblems(main, [red, { ...red, result: 'stayed-green' }])).toHaveLength(1);
+    expect(controlProblems(main, [{ ...red, result: 'not-run' }])).toHaveLength(1);
+  });
+
+  test('are not needed where an expected violation was found', () => {
+    expect(controlProblems(arm(invariant('violated', 'violated')), [])).toEqual([]);
+  });
+});
+
+describe('the exit code', () => {
+  test('follows violated before undo before unreachable before inconclusive', () => {
+    expect(runExitCode('failed', true)).toBe(1);
+    expect(runExitCode('interrupted', true)).toBe(7);
+    expect(runExitCode('unreachable', true)).toBe(7);
+    expect(runExitCode('unreachable', false)).toBe(4);
+    expect(runExitCode('inconclusive', false)).toBe(3);
+    expect(runExitCode('interrupted', false)).toBe(130);
+    expect(runExitCode('passed', false)).toBe(0);
+    expect(runExitCode('passed', true)).toBe(7);
+  });
+
+  test('is never a pass when nothing ran', () => {
+    expect(joinOutcomes([])).toBe('inconclusive');
+    expect(joinOutcomes([{ outcome: 'passed' }, { outcome: 'inconclusive' }])).toBe('inconclusive');
+    expect(joinOutcomes([{ outcome: 'unreachable' }, { outcome: 'failed' }])).toBe('failed');
+  });
+});
+
+describe('reason codes', () => {
+  const retried = (verdict: Verdict): readonly string[] =>
+    reasonCodes.flatMap((code) =>
+      retryReasons({ ...arm(invariant(verdict)), reasons: [code] }, undefined),
+    );
+
+  test('only lag and a clock step cause a retry, and never after a violation', () => {
+    expect(retried('held')).toEqual(['scheduler-lag', 'clock-step']);
+    expect(retried('violated')).toEqual([]);
+  });
+
+  test('are all documented', () => {
+    const page = readFileSync(new URL('../../../../docs/scenarios.md', import.meta.url), 'utf8');
+    expect(reasonCodes.filter((code) => !page.includes(`| \`${code}\``))).toEqual([]);
+  });
+});

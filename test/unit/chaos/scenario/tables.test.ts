@@ -1,0 +1,30 @@
+/** The tables for authors of scenarios have a row for every invariant, control and lock protocol. */
+import { expect, test } from 'vitest';
+import { workerMutations } from '../../../../src/chaos/workers/worker-mutations.ts';
+import { checkers } from '../../../../src/history/invariants/registry.ts';
+import { mutationRoles } from '../../../../src/chaos/protocol/protocol.ts';
+import { protocolIds } from '../../../../src/chaos/protocol/registry.ts';
+import { textOf } from '../../../helpers/documents.ts';
+
+/** First words of the first column of the tables under this heading, in order. */
+function rowsUnder(page: string, heading: string): readonly string[] {
+  const section = textOf(page).split(`# ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
+  const names = [...section.matchAll(/^\| `([\w-]+)/gm)].map(([, name = '']) => name);
+  return [...new Set(names)].sort();
+}
+
+test('every invariant has its row', () => {
+  // What a team declares has a section of its own.
+  const names = checkers.map(({ name }) => name).filter((name) => name !== 'policy');
+  expect(rowsUnder('docs/writing-scenarios.md', 'Invariants')).toEqual(names.sort());
+});
+
+test('every control has its row', () => {
+  const ofResource = ['resource-accepts-any', 'resource-wants-greater'];
+  const roles = [...ofResource, ...workerMutations, ...mutationRoles];
+  expect(rowsUnder('docs/writing-scenarios.md', 'Controls')).toEqual(roles.sort());
+});
+
+test('every lock protocol has its row', () => {
+  expect(rowsUnder('docs/lock-protocols.md', 'Lock protocols')).toEqual([...protocolIds()].sort());
+});

@@ -1,0 +1,49 @@
+/** What is asked of a protocol that lets several in at once, and what cannot be. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { chooseCells } from '../../../../src/chaos/run/cells.ts';
+import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
+import { invariantLevels } from '../../../../src/history/invariants/registry.ts';
+import type { Scenario } from '../../../../src/domain/run/scenario.ts';
+
+function shipped(name: string): Scenario {
+  const file = new URL(`../../../../scenarios/${name}.yaml`, import.meta.url);
+  return parseScenario(readFileSync(file, 'utf8'), `${name}.yaml`, invariantLevels);
+}
+
+const none = { name: 'none', kind: 'sql', protocol: 'none' } as const;
+const chosen = (name: string) =>
+  chooseCells({ scenarios: [shipped(name)], columns: [none], repeat: 1 });
+
+test('a scenario is left out where its own worker has no client', async () => {
+  const columns = (['redis', 'redis-sentinel'] as const).map((kind) => ({
+    ...{ name: kind, kind },
+    protocol: undefined,
+  }));
+  const scenarios = [shipped('redis-py-paused-holder')];
+  const { cells, notApplicable } = await chooseCells({ scenarios, columns, repeat: 1 });
+  expect(cells.map(({ column }) => column.name)).toEqual(['redis']);
+  expect(notApplicable[0]?.reason).toContain('does not speak to redis-sentinel');
+});
+
+describe('a scenario on the column without a lock', () => {
+  test('reports who was alone, and judges the business', async () => {
+    const { cells } = await chosen('paused-holder-resumes');
+    const names = (list: Scenario['invariants'] = []) => list.map(({ name }) => name);
+    expect(names(cells[0]?.scenario.invariants)).not.toContain('mutual-exclusion');
+    expect(names(cells[0]?.scenario.invariants)).toContain('order-closed-once');
+    expect(names(cells[0]?.scenario.reportOnly)).toContain('mutual-exclusion');
+  });
+
+  test.each([
+    ['busy-skipped', 'wants somebody kept out'],
+    ['opposite-order', 'wants somebody kept out'],
+    ['reply-lost', 'wants somebody kept out'],
+    ['too-late-to-begin', 'it is about a long wait'],
+    ['retry-herd', 'whoever asks is let in at once'],
+    ['wait-confirmed-elsewhere', 'no primary with replicas'],
+    ['redis-py-paused-holder', 'does not speak to sql'],
+  ])('cannot be had where it needs one: %s', async (name, why) => {
+    await expect(chosen(name)).rejects.toThrow(why);
+  });
+});

@@ -1,0 +1,43 @@
+import type { Argument, Command, Option } from 'commander';
+import { expect, test } from 'vitest';
+import { completeWords } from '../../../../../src/cli/commands/completion/complete.ts';
+import { processIo } from '../../../../../src/cli/io.ts';
+import { buildProgram } from '../../../../../src/cli/program.ts';
+
+/** What people make up themselves, or only the server knows: no list has it. */
+const open = new Set(
+  `duration n glob url owner token text command key user name username day variable seed
+  [host]:port guard=reason glob=key name=url name=value new-name pattern run trial words`.split(
+    /\s+/,
+  ),
+);
+
+/** Each option with a value and each argument, by the words that stand before it. */
+function takersOf(
+  command: Command,
+  before: readonly string[],
+): readonly (readonly [Option | Argument, readonly string[]])[] {
+  const options = command.options
+    .filter(({ required, optional }) => required || optional)
+    .map((option) => [option, [...before, option.long ?? '', '']] as const);
+  const operands = command.registeredArguments.map((argument, index) => {
+    return [argument, [...before, ...Array.from({ length: index }, () => 'x'), '']] as const;
+  });
+  const subs = command.commands.flatMap((sub) => takersOf(sub, [...before, sub.name()]));
+  return [...options, ...operands, ...subs];
+}
+
+test('a Tab offers the values of every option and argument, unless they are anybody’s', async () => {
+  const program = await buildProgram(
+    processIo([]),
+    () => true,
+    () => undefined,
+  );
+  const silent = takersOf(program, []).flatMap(([taker, words]) => {
+    const offered = completeWords(program, words);
+    if (typeof offered === 'string' || offered.length > 0) return [];
+    const label = 'flags' in taker ? /[<[](.*)[>\]]$/.exec(taker.flags)?.[1] : taker.name();
+    return open.has(label ?? '') ? [] : [words.join(' ')];
+  });
+  expect(silent).toEqual([]);
+});

@@ -1,0 +1,56 @@
+import { describe, expect, test } from 'vitest';
+import { draftChecklist } from '../../../../src/audit/checklist/draft.ts';
+import { allChecks } from '../../../../src/audit/registry.ts';
+import { parseChecklist } from '../../../../src/cli/config/checklist-schema.ts';
+import { pointIds, type Answer, type PointId } from '../../../../src/domain/audit/checklist.ts';
+
+const nowMs = Date.parse('2026-12-10T12:00:00Z');
+const parse = (text: string) => parseChecklist(text, 'c.yaml', allChecks, nowMs);
+const answer: Answer = {
+  who: 'Ana "A" Lima',
+  when: '2026-12-01',
+  expires: '2027-06-01',
+  text: 'two\nlines: # and a comment',
+  link: undefined,
+  satisfied: true,
+};
+
+describe('a draft of a checklist', () => {
+  const draft = {
+    service: 'orders: "west"',
+    kind: 'etcd' as const,
+    checks: allChecks.map(({ id }) => id),
+    answers: new Map<PointId, Answer>([
+      ['writers', answer],
+      ['alternatives', answer],
+    ]),
+    seen: ['redis://h:1: 2 locks'],
+  };
+
+  test('is a valid checklist with all points, and keeps answers as they were given', () => {
+    const { service, points } = parse(draftChecklist(draft));
+    expect(service).toBe(draft.service);
+    expect([...points.keys()]).toEqual(pointIds);
+    expect(points.get('writers')?.answer).toEqual(answer);
+    expect(points.get('isolation')?.checks).toContain('R04');
+    expect(points.get('fault-tests')?.scenarios).toContain('leader-changed');
+  });
+
+  test('without answers is valid too', () => {
+    expect(parse(draftChecklist({ ...draft, answers: new Map() })).points.size).toBe(12);
+  });
+});
+
+const signed = 'who: Ana, when: "2026-12-01", expires: "2027-06-01", text: all of them';
+describe('a checklist', () => {
+  test.each([
+    ['scpoe: {}', /c\.yaml:4:3: there is no point "scpoe"/],
+    ['isolation: { checks: [R04, R404] }', /c\.yaml:4:30: there is no check "R404"/],
+    ['isolation: { maxAge: 7 }', /c\.yaml:4:24: duration "7" has no unit/],
+    [`writers: { answer: { ${signed.replace('2026-12-01', '2026-12-24')} } }`, /has not come yet/],
+    [`writers: { answer: { ${signed.replace('2027-06-01', '2026-11-01')} } }`, /is not after/],
+    ['writers: { answer: { who: Ana } }', /"expires" is missing/],
+  ])('names line and value of %j', (text, message) => {
+    expect(() => parse(`version: 1\nservice: s\npoints:\n  ${text}\n`)).toThrow(message);
+  });
+});

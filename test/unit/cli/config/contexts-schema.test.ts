@@ -1,0 +1,45 @@
+/** `config.yaml`: what it means, and how precisely it is refused. */
+import { expect, test } from 'vitest';
+import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
+import { InputFileError } from '../../../../src/domain/errors.ts';
+
+function refusal(body: string): string {
+  try {
+    parseContexts(`version: 1\ncontexts:\n${body}`, 'c.yaml');
+  } catch (error) {
+    if (!(error instanceof InputFileError)) throw error;
+    return `${error.message} (${error.hint ?? ''})`;
+  }
+  throw new Error('the file was accepted');
+}
+
+test.each([
+  [
+    '  a: { target: "redis://h", convention: [x] }',
+    /^c.yaml:3:\d+: unknown key "convention".*conventions/,
+  ],
+  [
+    '  a: { target: "redis://u:secret@h" }',
+    /^c.yaml:3:\d+: the URL has a password in it \(.*password: \{ env/,
+  ],
+  ['  a: { target: "http://h" }', /^c.yaml:3:\d+: /],
+  ['  a: {}', /^c.yaml:3:\d+: "target" is missing/],
+  ['  a/b: { target: "redis://h" }', /^c.yaml:3:3: "a\/b" is no name for a context/],
+  ['  a: { target: "redis://h", password: secret }', /^c.yaml:3:\d+: only where the password is/],
+  ['  a: { target: "http://u:secret@h" }', /^c.yaml:3:\d+: /],
+  ['  a: { target: "redis://h", conventions: [] }', /^c.yaml:3:\d+: /],
+  [
+    '  a: { target: "redis://h", password: { command: secret, env: X } }',
+    /only where the password/,
+  ],
+  ['  a: { target: "redis://h", release: { password: { env: X } } }', /"username" is missing/],
+  ['  a: { target: "redis://h", chaos: yes-please }', /"yes-please" is not possible here.*allowed/],
+  ['  a: { target: "redis://h", ownerLinks: { l: "https://{host}/" } }', /^c.yaml:3:\d+: .*server/],
+  [
+    '  a: { target: "redis://h" }\ncurrent: b',
+    /^c.yaml:4:\d+: the current context "b" is not among/,
+  ],
+])('%s is refused with its place, and no password is shown', (body, told) => {
+  expect(refusal(body)).toMatch(told);
+  expect(refusal(body)).not.toContain('secret');
+});

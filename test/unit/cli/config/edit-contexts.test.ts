@@ -1,0 +1,136 @@
+/** What `context` commands write: one entry changes, all else stays, and the file is never half there. */
+import { chmod, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { loadContexts } from '../../../../src/cli/config/contexts-file.ts';
+import { addContext, removeContext, useContext } from '../../../../src/cli/config/edit-contexts.ts';
+import { FencepostError } from '../../../../src/domain/errors.ts';
+
+let folder = '';
+let file = '';
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'fencepost-config-'));
+  file = join(folder, 'deep', 'config.yaml');
+});
+afterEach(() => rm(folder, { recursive: true, force: true }));
+
+const plainly = { replace: false, use: false };
+const teamFile = `# whose file this is
+version: 1
+
+contexts:
+  # the shop
+  shop: { target: "redis://shop" } # ask Ann
+  jobs:
+    target: etcd://a,b # two of three
+    password: { env: JOBS } # not here
+`;
+
+async function written(text: string): Promise<void> {
+  file = join(folder, 'config.yaml');
+  await writeFile(file, text);
+}
+
+async function refusal(work: Promise<unknown>): Promise<string> {
+  const error = await work.then(
+    () => undefined,
+    (reason: unknown) => reason,
+  );
+  if (error instanceof FencepostError) return `${error.message} (${error.hint ?? ''})`;
+  throw new Error('it was not refused', { cause: error });
+}
+
+test('a first context makes a file for its owner alone, and nothing else is left beside it', async () => {
+  await addContext(
+    file,
+    'prod',
+    { target: 'redis://h', username: 'me', password: { env: 'P' }, production: true },
+    { replace: false, use: true },
+  );
+  expect(await readFile(file, 'utf8')).toBe(
+    'version: 1\ncurrent: prod\ncontexts:\n  prod:\n    target: redis://h\n    username: me\n' +
+      '    password: { env: P }\n    production: true\n',
+  );
+  expect((await stat(file)).mode & 0o777).toBe(0o600);
+  expect(await readdir(join(folder, 'deep'))).toEqual(['config.yaml']);
+  expect((await loadContexts(file, {})).exposure).toBe('private');
+});
+
+test('comments and other contexts stay as they were written', async () => {
+  await written(teamFile);
+  await addContext(file, 'zoo', { target: 'zk://z' }, plainly);
+  await useContext(file, 'jobs');
+  expect(await readFile(file, 'utf8')).toBe(
+    `${teamFile.replace('version: 1\n', 'version: 1\ncurrent: jobs\n')}  zoo:\n    target: zk://z\n`,
+  );
+  expect(await removeContext(file, 'zoo')).toBe(false);
+  expect(await removeContext(file, 'jobs')).toBe(true);
+  const text = await readFile(file, 'utf8');
+  for (const kept of ['# whose file this is', '# the shop', '# ask Ann']) {
+    expect(text).toContain(kept);
+  }
+  expect(text).not.toContain('current');
+  expect([...(await loadContexts(file, {})).byName.keys()]).toEqual(['shop']);
+});
+
+test('the last context can go, and another can come after it', async () => {
+  await written('version: 1\ncontexts: { only: { target: "zk://h" } }\n');
+  await removeContext(file, 'only');
+  expect((await loadContexts(file, {})).byName.size).toBe(0);
+  await addContext(file, 'next', { target: 'zk://h' }, plainly);
+  expect(await readFile(file, 'utf8')).toBe('version: 1\ncontexts:\n  next:\n    target: zk://h\n');
+});
+
+test('a file that others could read is for its owner alone afterwards, behind its link too', async () => {
+  await written(teamFile);
+  await chmod(file, 0o644);
+  expect((await loadContexts(file, {})).exposure).toBe('readable');
+  const link = join(folder, 'link.yaml');
+  await symlink(file, link);
+  await useContext(link, 'shop');
+  expect((await stat(file)).mode & 0o777).toBe(0o600);
+  expect(await readFile(file, 'utf8')).toContain('current: shop');
+  expect(await readFile(link, 'utf8')).toContain('current: shop');
+});
+
+test('a file that a group may write is told apart', async () => {
+  await written(teamFile);
+  await chmod(file, 0o660);
+  expect((await loadContexts(file, {})).exposure).toBe('writable');
+});
+
+test('twenty changes at once all come in', async () => {
+  const names = Array.from({ length: 20 }, (_, at) => `c${at}`);
+  await Promise.all(names.map((name) => addContext(file, name, { target: 'zk://h' }, plainly)));
+  const { byName } = await loadContexts(file, {});
+  expect([...byName.keys()].sort()).toEqual([...names].sort());
+});
+
+test.each([
+  ['shop', { target: 'redis://h' }, /there is a context "shop" already.*--force/],
+  ['a/b', { target: 'redis://h' }, /"a\/b" is no name for a context/],
+  ['new', { target: 'redis://u:secret@h' }, /the URL has a password in it/],
+  ['new', { target: 'http://h' }, /is not a target URL/],
+  ['new', { target: 'redis://h', ownerLinks: { l: 'https://{host}/' } }, /name of its server/],
+])('%s %j is refused, and the file stays byte for byte', async (name, entry, told) => {
+  await written(teamFile);
+  const sentence = await refusal(addContext(file, name, entry, plainly));
+  expect(sentence).toMatch(told);
+  expect(sentence).not.toContain('secret');
+  expect(await readFile(file, 'utf8')).toBe(teamFile);
+});
+
+test('--force replaces one, and only that', async () => {
+  await written(teamFile);
+  await addContext(file, 'shop', { target: 'zk://new' }, { replace: true, use: false });
+  const { byName } = await loadContexts(file, {});
+  expect(byName.get('shop')?.target.kind).toBe('zookeeper');
+  expect(byName.get('jobs')?.password).toEqual({ env: 'JOBS' });
+});
+
+test('a file with errors is not touched', async () => {
+  await written('version: 1\ncontexts:\n  a: { target: "redis://h", typo: 1 }\n');
+  expect(await refusal(useContext(file, 'a'))).toMatch(/config.yaml:3:\d+: unknown key "typo"/);
+});

@@ -1,0 +1,47 @@
+import { describe, expect, test } from 'vitest';
+import { allChecks } from '../../../../src/audit/registry.ts';
+import { parseWaivers } from '../../../../src/cli/config/waivers-schema.ts';
+
+const nowMs = Date.parse('2026-12-01T12:00:00Z');
+const entry = (change: Readonly<Record<string, string>> = {}): string => {
+  const fields = {
+    id: 'R12',
+    scope: 'redis://10.0.0.*',
+    reason: 'NTP change OPS-88',
+    owner: 'storage',
+    expires: '2027-01-31',
+    ...change,
+  };
+  return `version: 1\nwaivers:\n  - ${Object.entries(fields)
+    .map(([key, value]) => `${key}: ${JSON.stringify(value)}`)
+    .join('\n    ')}\n`;
+};
+const parse = (text: string) => parseWaivers(text, 'w.yaml', allChecks, nowMs);
+
+describe('a waiver file', () => {
+  test('tells who answers for what, where, and until when', () => {
+    expect(parse(entry({ id: 'R04' }))).toEqual([
+      {
+        id: 'R04',
+        scope: 'redis://10.0.0.*',
+        reason: 'NTP change OPS-88',
+        owner: 'storage',
+        expires: '2027-01-31',
+        place: 'w.yaml:3',
+      },
+    ]);
+  });
+
+  test.each([
+    [{ id: 'R04', expires: '2027-06-01' }, /w\.yaml:7:14: "2027-06-01" is 182 days from now/],
+    [{ id: 'R04', expires: '2027-02-30' }, /"2027-02-30" is no day/],
+    [{ id: 'R404' }, /w\.yaml:3:9: there is no check "R404"/],
+    [{ id: 'R04', reason: '' }, /w\.yaml:5:13: "" does not fit/],
+  ])('names line and value of %j', (change, message) => {
+    expect(() => parse(entry(change))).toThrow(message);
+  });
+
+  test('that has an ended waiver is no error: what it waived fails again', () => {
+    expect(parse(entry({ id: 'R04', expires: '2026-11-30' }))).toHaveLength(1);
+  });
+});

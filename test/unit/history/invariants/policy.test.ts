@@ -1,0 +1,215 @@
+/** What a team declares about its use of a lock, held against what its workers did. */
+import { describe, expect, test } from 'vitest';
+import { judge } from '../../../../src/history/invariants/judge.ts';
+import { parseInvariant } from '../../../../src/history/invariants/registry.ts';
+import type { InvariantSpec } from '../../../../src/domain/run/scenario.ts';
+import type { CheckResult } from '../../../../src/domain/run/verdict.ts';
+import { HistoryBuilder } from '../../../helpers/history-builder.ts';
+import { resultOf } from './verdicts.ts';
+
+const busy = { complete: { code: 'busy' } } as const;
+
+function judged(
+  history: HistoryBuilder,
+  word: string,
+  declared: string | number,
+  options: InvariantSpec['options'] = {},
+): CheckResult {
+  const asSpan = typeof declared === 'number' && !word.startsWith('max');
+  const value = asSpan
+    ? { within: { leaseFactor: 0, addMs: declared }, options }
+    : { options: { value: declared } };
+  return resultOf(history, `policy:${word}`, value);
+}
+
+describe('policy onServiceDown', () => {
+  /** A's lease of 1000 ms ends while it is cut off. */
+  const cutOff = () => new HistoryBuilder().granted('A', [0, 10], 1n).fault('cut', 'A', 500, 3000);
+
+  test.each([
+    ['counts', 'accepted', 'violated'],
+    ['is refused', 'refused', 'held'],
+    ['is in doubt', 'unknown', 'inconclusive'],
+  ] as const)('refuse: a step without a grant in force that %s is %s: %s', (_, fate, verdict) => {
+    const history = cutOff().write('A', [2000, 2010], 1n, fate);
+    expect(judged(history, 'onServiceDown', 'refuse').verdict).toBe(verdict);
+  });
+
+  test('refuse: work under a lease that still runs is no breach, and no test either', () => {
+    const history = cutOff().write('A', [600, 610], 1n, 'accepted');
+    expect(judged(history, 'onServiceDown', 'refuse').verdict).toBe('not-exercised');
+  });
+
+  test('refuse: what another worker does has nothing to do with it', () => {
+    const history = cutOff()
+      .granted('B', [1500, 1510], 2n)
+      .release('B', [1600, 1610])
+      .write('B', [2000, 2010], 2n, 'accepted');
+    expect(judged(history, 'onServiceDown', 'refuse').verdict).toBe('not-exercised');
+  });
+
+  test('degrade: work goes on, and the time is told', () => {
+    const history = cutOff().write('A', [2000, 2010], 1n, 'accepted');
+    const result = judged(history, 'onServiceDown', 'degrade');
+    expect(result).toMatchObject({ verdict: 'held', exercised: 1 });
+    expect(result.note).toContain('degraded for 1000 ms');
+    expect(judged(cutOff(), 'onServiceDown', 'degrade').verdict).toBe('not-exercised');
+  });
+});
+
+describe('policy onBusy', () => {
+  const held = () => new HistoryBuilder().granted('A', [0, 10], 1n);
+  const refusedOnce = () => held().op('acquire', 'B', [100, 110], 'fail', busy);
+  const refusedTwice = () => refusedOnce().op('acquire', 'B', [200, 210], 'fail', busy);
+  const waited = () => held().release('A', [600, 610]).granted('B', [100, 620], 2n);
+  const waitedLong = () =>
+    new HistoryBuilder()
+      .granted('A', [0, 10], 1n, 9000)
+      .release('A', [3000, 3010])
+      .granted('B', [100, 3020], 2n);
+  const slowlyRefused = () => held().op('acquire', 'B', [100, 600], 'fail', busy);
+  const slowlyGranted = () => held().release('A', [50, 60]).granted('B', [100, 900], 2n);
+  const thenUnknown = () => refusedOnce().op('acquire', 'B', [200, 210], 'unknown');
+
+  test.each([
+    ['skip', 'who is refused and leaves it', refusedOnce, 'held'],
+    ['skip', 'who asks again for the same hold', refusedTwice, 'violated'],
+    ['skip', 'who asks again and gets no answer', thenUnknown, 'violated'],
+    ['skip', 'who waits', waitedLong, 'violated'],
+    ['skip', 'who got it late, by a wait or a slow request', waited, 'inconclusive'],
+    ['skip', 'who is refused by a slow answer', slowlyRefused, 'held'],
+    ['skip', 'a slow answer about a lock that is free', slowlyGranted, 'not-exercised'],
+    ['queue', 'who waits', waited, 'held'],
+    ['queue', 'who is refused at once', refusedOnce, 'violated'],
+    ['retry', 'who asks once', refusedOnce, 'violated'],
+    ['retry', 'who asks again and gets no answer', thenUnknown, 'held'],
+    ['retry', 'who waits', waited, 'held'],
+    ['skip', 'a lock that nobody else wants', held, 'not-exercised'],
+  ] as const)('%s: %s', (declared, _, history, verdict) => {
+    expect(judged(history(), 'onBusy', declared).verdict).toBe(verdict);
+  });
+
+  test('tells how many attempts a grant took', () => {
+    const history = refusedTwice().release('A', [300, 310]).granted('B', [400, 410], 2n);
+    expect(judged(history, 'onBusy', 'retry').note).toContain('at most 3 attempts for a grant');
+  });
+});
+
+describe('policy wait, maxWaiters and workP99', () => {
+  const queue = () =>
+    new HistoryBuilder()
+      .granted('A', [0, 10], 1n, 9000)
+      .release('A', [3000, 3010])
+      .granted('B', [100, 3020], 2n, 9000)
+      .release('B', [3100, 3110])
+      .granted('C', [200, 3120], 3n, 9000);
+
+  test('a wait past what is declared is violated', () => {
+    expect(judged(queue(), 'wait', 3000).verdict).toBe('held');
+    const result = judged(queue(), 'wait', 900);
+    expect(result.verdict).toBe('violated');
+    expect(result.note).toContain('B waited 2920 ms; declared are 900 ms');
+  });
+
+  test('a wait that one slow request explains is in doubt, and so is one whose end nobody saw', () => {
+    expect(judged(queue(), 'wait', 2000).verdict).toBe('inconclusive');
+    const open = queue().op('acquire', 'D', [200, 0], undefined).lost('C', 9000);
+    expect(judged(open, 'wait', 3000).verdict).toBe('inconclusive');
+  });
+
+  test('a wait that ended without an answer is a wait', () => {
+    const history = queue().op('acquire', 'D', [200, 6000], 'unknown');
+    expect(judged(history, 'wait', 3000).verdict).toBe('violated');
+  });
+
+  test('slow answers about a free lock are no waits', () => {
+    const slow = () =>
+      new HistoryBuilder()
+        .granted('A', [0, 900], 1n)
+        .release('A', [910, 920])
+        .granted('B', [930, 1900], 2n);
+    expect(judged(slow(), 'wait', 100).verdict).toBe('not-exercised');
+    expect(judged(slow(), 'maxWaiters', 0).verdict).toBe('not-exercised');
+  });
+
+  test('a release without an answer is none that a herd could follow', () => {
+    const history = new HistoryBuilder()
+      .granted('A', [0, 10], 1n)
+      .release('A', [600, 2600], 'unknown')
+      .granted('B', [100, 700], 2n);
+    expect(judged(history, 'maxWaiters', 1).verdict).toBe('held');
+  });
+
+  test('a lock that nobody was granted hides no breach on another one', () => {
+    const other = { invoke: { lock: 'lock:other' }, ...busy };
+    const history = queue().op('acquire', 'D', [0, 10], 'fail', other).build();
+    const wait = { ...parseInvariant('policy:wait'), within: { leaseFactor: 0.01, addMs: 0 } };
+    expect(judge(history, [wait]).slice(1)).toMatchObject([
+      { lock: 'lock:o', verdict: 'violated' },
+      { lock: 'lock:other', verdict: 'not-exercised' },
+    ]);
+  });
+
+  test('one waiter more than declared is violated, and the herd after a release is told', () => {
+    expect(judged(queue(), 'maxWaiters', 2).verdict).toBe('held');
+    expect(judged(queue(), 'maxWaiters', 1).verdict).toBe('violated');
+    const herd = queue().op('acquire', 'D', [3050, 3060], 'fail', busy);
+    expect(judged(herd, 'maxWaiters', 2).note).toContain('1 acquire within 100 ms');
+  });
+
+  test('more acquires right after a release than declared are violated', () => {
+    const herd = ['D', 'E', 'F'].reduce(
+      (history, worker) => history.op('acquire', worker, [3050, 3060], 'fail', busy),
+      queue(),
+    );
+    expect(judged(herd, 'maxHerd', 3).verdict).toBe('held');
+    const result = judged(herd, 'maxHerd', 2);
+    expect(result.verdict).toBe('violated');
+    expect(result.note).toContain('3 acquires within 100 ms after a release; declared are 2');
+    const alone = new HistoryBuilder().granted('A', [0, 10], 1n).release('A', [20, 30]);
+    expect(judged(alone, 'maxHerd', 2).verdict).toBe('not-exercised');
+  });
+
+  test('who tried once and was answered slowly did not wait', () => {
+    const tried = (waitMs: number) =>
+      queue().op('acquire', 'D', [200, 900], 'fail', { invoke: { waitMs }, ...busy });
+    expect(judged(tried(0), 'maxWaiters', 2).verdict).toBe('held');
+    expect(judged(tried(500), 'maxWaiters', 2).verdict).toBe('inconclusive');
+  });
+
+  test('the longest hold of few counts as the 99th of 100', () => {
+    expect(judged(queue(), 'workP99', 3000).verdict).toBe('held');
+    expect(judged(queue(), 'workP99', 1000).verdict).toBe('violated');
+  });
+});
+
+describe('policy callerDeadline', () => {
+  /** B asks at 100 and has the lock at 2500. */
+  const late = () =>
+    new HistoryBuilder().granted('A', [0, 10], 1n, 2400).granted('B', [100, 2500], 2n);
+
+  test('who gets the lock with too little time left for the work does not begin it', () => {
+    expect(judged(late(), 'callerDeadline', 2500, { workMs: 500 }).verdict).toBe('held');
+    const begun = late().write('B', [2510, 2520], 2n, 'accepted');
+    const result = judged(begun, 'callerDeadline', 2500, { workMs: 500 });
+    expect(result.verdict).toBe('violated');
+    expect(result.note).toContain('with 100 ms left for the work');
+    expect(judged(begun, 'callerDeadline', 5000, { workMs: 500 }).verdict).toBe('held');
+  });
+
+  test('the time runs from the first try', () => {
+    const history = new HistoryBuilder()
+      .op('acquire', 'B', [0, 10], 'fail', busy)
+      .granted('B', [2000, 2010], 1n)
+      .write('B', [2020, 2030], 1n, 'accepted');
+    expect(judged(history, 'callerDeadline', 1000).verdict).toBe('violated');
+    // What is skipped is not tried again: the next acquire is for other work.
+    const skipped = judged(history, 'callerDeadline', 1000, { onBusy: 'skip' });
+    expect(skipped.verdict).toBe('held');
+  });
+});
+
+test('a policy without its value is not judged', () => {
+  const result = resultOf(new HistoryBuilder().granted('A', [0, 10], 1n), 'policy:wait');
+  expect(result.verdict).toBe('inconclusive');
+});

@@ -1,0 +1,102 @@
+import { describe, expect, test } from 'vitest';
+import { ColumnLayout, renderTable, type Column } from '../../../../src/platform/terminal/table.ts';
+import { displayWidth, fitCells, fitMiddle, hang, hangFields } from '../../../../src/platform/terminal/width.ts';
+
+interface Row {
+  readonly name: string;
+  readonly note: string;
+}
+
+const columns: readonly Column<Row>[] = [
+  { title: 'NAME', cell: (row) => row.name, shrinkTo: 6 },
+  { title: 'NOTE', cell: (row) => row.note },
+];
+
+describe('widths', () => {
+  test('wide characters take two cells, combining marks none', () => {
+    expect(displayWidth('锁:42')).toBe(5);
+    expect(displayWidth('e\u0301')).toBe(1);
+    expect(displayWidth('9f31c0… – ×2 ≥')).toBe(14);
+    expect(displayWidth('שָׁלוֹם')).toBe(4);
+    expect(displayWidth('नमस्ते')).toBe(4);
+    expect(displayWidth('ﾊﾛ㈱한👩‍👩‍👧🇩🇪')).toBe(10);
+  });
+
+  test('a long line is broken at spaces and hangs below its text; colours take no cell', () => {
+    const line = '  note       \u001b[33mits owner 锁锁锁锁 has not been told\u001b[39m';
+    const rows = hang(line, 13, 40);
+    expect(rows).toEqual([
+      '  note       \u001b[33mits owner 锁锁锁锁 has not',
+      '             been told\u001b[39m',
+    ]);
+    expect(hang(line, 13, undefined)).toEqual([line]);
+    expect(hang('/a/name/without/any/space', 2, 10)).toEqual(['/a/name/without/any/space']);
+  });
+
+  test('facts side by side stay whole', () => {
+    const fields = ['released', 'lock:nightly', 'was 9f31c0aa55e2417d', 'log 2026-12-17#2'];
+    expect(hangFields(fields, 11, 60)).toEqual([
+      'released   lock:nightly   was 9f31c0aa55e2417d',
+      '           log 2026-12-17#2',
+    ]);
+    expect(hangFields(fields, 11, undefined)).toEqual([fields.join('   ')]);
+  });
+
+  test('what is cut ends with an ellipsis and fits', () => {
+    expect(fitCells('orders:42', 6)).toBe('order…');
+    expect(displayWidth(fitCells('锁锁锁锁', 5))).toBeLessThanOrEqual(5);
+    expect(fitCells('short', 6)).toBe('short');
+  });
+
+  test('what is cut in the middle keeps both ends and fits', () => {
+    expect(fitMiddle('orders:42', 6)).toBe('ord…42');
+    expect(fitMiddle('锁锁锁锁', 5)).toBe('锁…锁');
+    expect(fitMiddle('short', 6)).toBe('short');
+    expect(fitMiddle('aשָׁלוֹםb', 4)).toBe('aשָׁ…b');
+  });
+});
+
+describe('endless tables', () => {
+  test('columns keep the widths of the first page, and a longer cell pushes only its own line', () => {
+    const layout = new ColumnLayout(columns, [{ name: 'orders:42', note: 'x' }]);
+    expect(layout.heading()).toBe('NAME       NOTE');
+    expect(layout.line({ name: 'a', note: 'b' })).toBe('a          b');
+    expect(layout.line({ name: 'a-much-longer-name', note: 'b' })).toBe('a-much-longer-name  b');
+  });
+
+  test('on a terminal the cells that may be cut are cut until the line fits', () => {
+    const row = { name: 'a-much-longer-name', note: 'renewed' };
+    const layout = new ColumnLayout(columns, [row], 20);
+    expect(layout.line(row)).toBe('a-much-lon…  renewed');
+  });
+
+  test('a later page makes its columns wider, never narrower', () => {
+    const layout = new ColumnLayout(columns, [{ name: 'orders:42', note: 'x' }]);
+    layout.widenFor([{ name: 'a-much-longer-name', note: 'x' }]);
+    expect(layout.line({ name: 'a', note: 'b' })).toBe('a                   b');
+    layout.widenFor([{ name: 'a', note: 'x' }]);
+    expect(layout.line({ name: 'a', note: 'b' })).toBe('a                   b');
+  });
+
+  test('a title is never cut: the columns behind it stay in their places', () => {
+    const titled: Column<Row> = { title: 'LONG NAME', cell: ({ name }) => name, shrinkTo: 6 };
+    const row = { name: 'a-much-longer-name', note: 'renewed' };
+    const layout = new ColumnLayout([titled, ...columns.slice(1)], [row], 5);
+    expect([layout.heading(), layout.line(row)]).toEqual(['LONG NAME  NOTE', 'a-much-l…  renewed']);
+  });
+
+  test('no cell is cut below its least width, even when the line does not fit', () => {
+    const row = { name: 'a-much-longer-name', note: 'renewed' };
+    expect(new ColumnLayout(columns, [row], 5).line(row)).toBe('a-muc…  renewed');
+  });
+});
+
+test('a whole table has no borders and no trailing spaces', async () => {
+  expect(
+    await renderTable([
+      ['#', 'NODE'],
+      ['1', 'a'],
+      ['10', 'longer'],
+    ]),
+  ).toEqual(['#   NODE', '1   a', '10  longer']);
+});

@@ -1,0 +1,88 @@
+import { describe, expect, test } from 'vitest';
+import type { ChecklistReport } from '../../../../src/domain/audit/checklist.ts';
+import {
+  checklistHtml,
+  checklistJson,
+  checklistJunit,
+  checklistMarkdown,
+  renderChecklist,
+} from '../../../../src/reports/audit/checklist.ts';
+import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
+
+const report: ChecklistReport = {
+  service: '<orders>',
+  file: 'c.yaml',
+  at: '2026-12-10T12:00:00.000Z',
+  verdict: 'failed',
+  points: [
+    {
+      number: 1,
+      id: 'scope',
+      question: 'Which one?',
+      state: 'answered',
+      sources: [{ source: 'Ana', state: 'ok', text: 'this | that\u001b[2J' }],
+    },
+    {
+      number: 11,
+      id: 'alternatives',
+      question: 'What else?',
+      state: 'failed',
+      sources: [{ source: 'Bo', state: 'contradicted', text: 'an index would do' }],
+    },
+    {
+      number: 12,
+      id: 'fault-tests',
+      question: 'Tested?',
+      state: 'unanswered',
+      sources: [{ source: 'scenario x', state: 'missing', text: 'no run', next: 'run it' }],
+    },
+  ],
+  decisions: [{ problem: 'p', cost: 'c', mechanism: 'unique index', lock: 'none' }],
+};
+
+describe('a checklist', () => {
+  test('as text tells each point, its sources, what comes next, and the decisions under 11', () => {
+    expect(renderChecklist(report, plainPaint)).toEqual([
+      'Checklist of <orders> at 2026-12-10T12:00:00.000Z',
+      'yes   1  Which one?',
+      String.raw`          ok: Ana: this | that\x1b[2J`,
+      'NO   11  What else?',
+      '          says no: Bo: an index would do',
+      '          · p (twice: c)',
+      '            unique index; lock: none',
+      'OPEN 12  Tested?',
+      '          missing: scenario x: no run; next: run it',
+      '1 answered · 1 failed · 1 unanswered',
+    ]);
+  });
+
+  test('fits a terminal, and loses no word', () => {
+    const question =
+      'Which business resource does the lock protect, and is the key exactly its scope?';
+    const points = report.points.map((point) => ({ ...point, question }));
+    const lines = renderChecklist({ ...report, points }, plainPaint, 60);
+    expect(lines.filter((line) => line.length > 60)).toEqual([]);
+    expect(lines.join(' ').replace(/\s+/g, ' ')).toContain(question);
+  });
+
+  test('as JUnit has an error where nothing was answered', () => {
+    const xml = checklistJunit(report);
+    expect(xml).toContain('tests="3" failures="1" errors="1"');
+    expect(xml).toContain('<error message="unanswered">missing: scenario x');
+  });
+
+  test('as Markdown and HTML holds no markup of others', () => {
+    const text = checklistMarkdown(report);
+    expect(text).toContain(String.raw`# Checklist of \<orders\>: failed`);
+    expect(text).toContain(String.raw`- ok: Ana: this \| that`);
+    expect(text).toContain('| p | c | unique index | none |');
+    const page = checklistHtml(report);
+    expect(page).toContain('<h1>Checklist of &lt;orders&gt;: failed</h1>');
+    expect(page).toContain('<td>unique index</td>');
+    expect(page).not.toContain('\u001b');
+  });
+
+  test('as JSON has its schema version', () => {
+    expect(JSON.parse(checklistJson(report))).toMatchObject({ schemaVersion: 1, ...report });
+  });
+});

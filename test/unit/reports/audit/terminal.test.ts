@@ -1,0 +1,107 @@
+import { describe, expect, test } from 'vitest';
+import { auditJson, auditJunit, auditMarkdown } from '../../../../src/reports/audit/terminal.ts';
+import { renderAudit } from '../../../../src/reports/audit/table.ts';
+import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
+import { evidence, report } from './audit-report.ts';
+
+describe('an audit as a table', () => {
+  const lines = renderAudit(report, { paint: plainPaint });
+
+  test('tells failures first, each with its fix and what was seen, and counts last', () => {
+    expect(lines).toEqual([
+      'Audit of redis://h:1 at 2026-12-01T10:00:00.000Z',
+      'FAIL  med   A3  title of A3  <|y, want z',
+      '                fix: mend A3',
+      '                seen: CONFIG GET x: <|y',
+      'FAIL  low   A4  title of A4  n, want m',
+      '                fix: mend A4',
+      '                waiver: the waiver of x ended',
+      '                seen: CONFIG GET x: <|y',
+      'UNKN  med   A2  title of A2  refused; needs +x',
+      'UNKN  med   A6  title of A6  no; ask (allowed)',
+      'WAIV  high  A7  title of A7  waived until 2027-01-31 by storage: "OPS-88"; lru, want noeviction',
+      'pass  high  A1  title of A1  good',
+      'n/a   high  A5  title of A5  none there',
+      '1 passed · 2 failed · 2 unknown · 1 waived · 1 not applicable',
+    ]);
+  });
+
+  test('on a terminal breaks no word, keeps every one, and fits', () => {
+    const long = 'a server does not tell whether its distribution patches it, or who would';
+    const [first, ...more] = report.results;
+    if (first === undefined) throw new Error('no result');
+    const judgement = { state: 'fail', found: long, wanted: 'less', evidence } as const;
+    const results = [{ ...first, judgement, fix: long }, ...more];
+    for (const columns of [60, 80, 120]) {
+      const fitted = renderAudit({ ...report, results }, { paint: plainPaint, columns });
+      expect(fitted.slice(1, -1).filter((line) => line.length > columns)).toEqual([]);
+      const words = fitted.join(' ').replace(/\s+/g, ' ');
+      expect(words).toContain(`${long}, want less`);
+      expect(words).toContain(`fix: ${long}`);
+    }
+  });
+
+  test('says once what several unknowns need alike', () => {
+    const remedy = 'declare what they are for in a --profile: { version: 1, locks: [] }';
+    const unknowns = report.results.slice(0, 2).map((result) => ({
+      ...result,
+      judgement: { state: 'unknown', reason: 'who knows', remedy, evidence: [] } as const,
+    }));
+    const told = renderAudit({ ...report, results: unknowns }, { paint: plainPaint });
+    expect(told.slice(1, 3)).toEqual([
+      `UNKN  high  A1  title of A1  who knows; ${remedy}`,
+      'UNKN  med   A2  title of A2  who knows; see A1',
+    ]);
+  });
+
+  test('in full says of what passes too why it matters and what was seen', () => {
+    const full = renderAudit(report, { paint: plainPaint, verbose: true });
+    const passed = full.indexOf('pass  high  A1  title of A1  good');
+    expect(full.slice(passed + 1, passed + 3).map((line) => line.trim())).toEqual([
+      'why: because',
+      'seen: CONFIG GET x: <|y',
+    ]);
+  });
+});
+
+test('as JUnit only what decides the exit code is a failure or an error', () => {
+  const xml = auditJunit([report]);
+  expect(xml).toContain('tests="7" failures="1" errors="1" skipped="4"');
+  expect(xml).toContain('<failure message="FAIL: &lt;|y, want z">');
+  expect(xml).toContain('name="A2 title of A2"><error ');
+});
+
+test('as Markdown nothing that a server said is markup', () => {
+  const text = auditMarkdown(report);
+  expect(text).toContain('# Audit of redis://h:1: failed');
+  expect(text).toContain('| FAIL | med | A3 | title of A3 | \\<\\|y, want z |');
+  expect(text).toContain('- A3: fix: mend A3 · seen: CONFIG GET x: \\<\\|y');
+});
+
+test('as JSON and JUnit several targets are told apart', () => {
+  const other = { ...report, target: 'etcd://h:2' };
+  const targets = [{ target: 'redis://h:1' }, { target: 'etcd://h:2' }];
+  expect(JSON.parse(auditJson([report, other], true))).toMatchObject({ audits: targets });
+  const xml = auditJunit([report, other]);
+  expect(xml).toContain('<testsuites name="fencepost audit" tests="14" failures="2" errors="2">');
+  expect(xml.match(/<testsuite name="[^"]*"/g)).toEqual([
+    '<testsuite name="redis://h:1"',
+    '<testsuite name="etcd://h:2"',
+  ]);
+});
+
+test('as JSON each check has its state, evidence and fix', () => {
+  expect(JSON.parse(auditJson([report]))).toMatchObject({
+    schemaVersion: 1,
+    verdict: 'failed',
+    checks: [
+      { id: 'A1', state: 'pass' },
+      { id: 'A2', state: 'unknown', remedy: 'needs +x' },
+      { id: 'A3', state: 'fail', fix: 'mend A3', evidence },
+      {},
+      {},
+      { unknownAllowed: true },
+      { state: 'waived', was: 'fail', waiver: { owner: 'storage' } },
+    ],
+  });
+});

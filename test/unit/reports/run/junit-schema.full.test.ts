@@ -1,0 +1,57 @@
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import { auditJunit } from '../../../../src/reports/audit/terminal.ts';
+import { checkJunit } from '../../../../src/reports/check-results.ts';
+import { renderJunit } from '../../../../src/reports/run/junit.ts';
+import { hostileReport, hostileText } from '../../../helpers/hostile-report.ts';
+import { report as audit } from '../audit/audit-report.ts';
+
+const schema = fileURLToPath(new URL('../../../fixtures/junit.xsd', import.meta.url));
+
+/** What xmllint has against the document; empty when it is valid. */
+function faultsOf(xml: string): string {
+  const run = spawnSync('xmllint', ['--noout', '--schema', schema, '-'], {
+    input: xml,
+    encoding: 'utf8',
+  });
+  if (run.error !== undefined) {
+    throw new Error('xmllint is needed for this test: apt-get install libxml2-utils', {
+      cause: run.error,
+    });
+  }
+  return run.status === 0 ? '' : run.stderr;
+}
+
+const result = { witness: [3], exercised: 1, note: hostileText, witnessLines: [hostileText] };
+const judged = checkJunit([
+  {
+    file: hostileText,
+    events: 9,
+    locks: 1,
+    notes: [],
+    verdict: 'violated',
+    results: (['held', 'violated', 'inconclusive', 'not-exercised'] as const).flatMap((verdict) =>
+      [true, false].map((named) => ({ ...result, invariant: 'i', lock: 'l', verdict, named })),
+    ),
+  },
+]);
+
+describe('JUnit files follow the schema that CI systems check them by', () => {
+  test.each([
+    ['run', renderJunit(hostileReport)],
+    ['audit', auditJunit([audit])],
+    ['check', judged],
+    ['check of nothing', checkJunit([])],
+  ])('that of %s', (_, xml) => {
+    expect(faultsOf(xml)).toBe('');
+  });
+
+  test('and the schema refuses what is wrong', () => {
+    expect(faultsOf(judged.replace('<testcase ', '<testcase verdict="held" '))).toContain(
+      'verdict',
+    );
+    expect(faultsOf(judged.replaceAll('failure', 'violation'))).toContain('violation');
+    expect(faultsOf(judged.replace(/ errors="\d+"/g, ''))).toContain('errors');
+  });
+});

@@ -1,0 +1,100 @@
+import { describe, expect, test } from 'vitest';
+import type { ArmReport, CellReport, RunReport } from '../../../../src/domain/run/run-report.ts';
+import {
+  notApplicableLines,
+  shortfallText,
+  survivalTable,
+  summaryText,
+} from '../../../../src/reports/run/words.ts';
+
+const arm = (shortfalls: number | undefined): ArmReport => ({
+  arm: 'main',
+  folder: '.',
+  tookMs: 0,
+  steps: [],
+  faults: [],
+  invariants: [],
+  timeline: [],
+  problems: [],
+  schedulerLagMs: 0,
+  shortfalls,
+});
+
+const cell = (main: ArmReport, control: ArmReport): CellReport => ({
+  scenario: 's',
+  title: 't',
+  column: 'redis-wait',
+  protocol: 'redis-wait',
+  target: 'redis://h:1',
+  round: 1,
+  outcome: 'passed',
+  problems: [],
+  main,
+  controls: [{ mutate: 'm', result: 'went-red', note: '', arm: control }],
+});
+
+test('operations that too few replicas confirmed are added up over a scenario and its controls', () => {
+  expect(shortfallText(cell(arm(2), arm(3)))).toBe('5 operations');
+  expect(shortfallText(cell(arm(0), arm(0)))).toBe('none');
+});
+
+test('a protocol that needs no replica counts none, which is not zero', () => {
+  expect(shortfallText(cell(arm(undefined), arm(undefined)))).toBeUndefined();
+});
+
+describe('which column survives which scenario', () => {
+  const ran = (more: Partial<CellReport>): CellReport => ({
+    ...cell(arm(undefined), arm(undefined)),
+    ...more,
+  });
+  const broken: ArmReport = {
+    ...arm(undefined),
+    invariants: [
+      {
+        invariant: 'mutual-exclusion:service',
+        verdict: 'violated',
+        expected: 'violated',
+        reportOnly: false,
+        exercised: 1,
+        note: '',
+        witness: [],
+        witnessLines: [],
+      },
+    ],
+  };
+  const report: RunReport = {
+    schemaVersion: 1,
+    runId: 'r',
+    tool: '0',
+    startedAt: '',
+    tookMs: 1000,
+    seed: '1',
+    planHash: '',
+    outcome: 'passed',
+    exitCode: 0,
+    undoFailed: false,
+    cells: [
+      ran({ scenario: 'a', column: 'redis' }),
+      ran({ scenario: 'a', column: 'etcd' }),
+      ran({ scenario: 'a', column: 'etcd', round: 2, outcome: 'inconclusive' }),
+      ran({ scenario: 'b', column: 'redis', main: broken }),
+    ],
+    notApplicable: [{ scenario: 'b', title: 't', column: 'etcd', reason: 'no replicas' }],
+  };
+
+  test('what is not applicable is no pass, and the worst round counts', () => {
+    const rows = survivalTable(report)?.rows.map(({ cells }) => cells.map(({ text }) => text));
+    expect(rows).toEqual([
+      ['survives', 'inconclusive'],
+      ['breaks, as expected', 'n/a'],
+    ]);
+    expect(survivalTable(report)?.rows[1]?.cells[1]?.tone).toBe('warn');
+    expect(notApplicableLines(report)).toEqual(['b on etcd: no replicas']);
+    expect(summaryText(report)).toContain('4 runs · 1 not applicable');
+  });
+
+  test('one scenario alone has its own table', () => {
+    const cells = report.cells.filter(({ scenario }) => scenario === 'a');
+    expect(survivalTable({ ...report, cells, notApplicable: [] })).toBeUndefined();
+  });
+});

@@ -1,0 +1,19 @@
+/** Every layout of every registry has a fixture that names it, and no fixture names another. */
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { etcdConventions } from '../../../src/systems/etcd/conventions/built-in.ts';
+import { redisConventions } from '../../../src/systems/redis/conventions/built-in.ts';
+import { zookeeperConventions } from '../../../src/systems/zookeeper/conventions/built-in.ts';
+import { readFixtures } from '../../contract/locks/conventions/fixture.ts';
+
+test.each([
+  ['redis', redisConventions],
+  ['etcd', etcdConventions],
+  ['zookeeper', zookeeperConventions],
+] as const)('each layout of %s is in a fixture, as the layout or as a candidate', (system, all) => {
+  const named = readFixtures(system, z.unknown()).flatMap(([, { recognised }]) => [
+    recognised.convention,
+    ...recognised.candidates,
+  ]);
+  expect([...new Set(named)].sort()).toEqual([...new Set(all.map(({ id }) => id))].sort());
+});

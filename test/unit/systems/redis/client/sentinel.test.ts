@@ -1,0 +1,61 @@
+/** What is made of the words of several sentinels, which hear of a failover one after the other. */
+import { describe, expect, test } from 'vitest';
+import {
+  health,
+  stillPrimary,
+  type SentinelView,
+  type Testimony,
+} from '../../../../../src/systems/redis/client/sentinel.ts';
+
+const old = { host: '10.0.0.1', port: 6379 };
+const next = { host: '10.0.0.2', port: 6379 };
+
+const names = (primary: typeof old, more: Partial<Testimony> = {}): Testimony => ({
+  sentinel: '10.0.0.9:26379',
+  primary,
+  reached: `${primary.host}:${primary.port}`,
+  flags: ['master'],
+  replicas: 2,
+  configEpoch: 4,
+  primaryForMs: 600_000,
+  ...more,
+});
+
+function view(...[first, ...rest]: [Testimony, ...Testimony[]]): SentinelView {
+  return { name: 'mymaster', primary: first.primary, testimonies: [first, ...rest], silent: [] };
+}
+
+describe('whether a server is the primary still', () => {
+  const replacing = { flags: ['master', 'failover_in_progress'], configEpoch: 5 };
+  test.each<[string, SentinelView, boolean]>([
+    ['all name it', view(names(old), names(old), names(old)), true],
+    [
+      'one was cut off, and names the one before',
+      view(names(old), names(old), names(next, { configEpoch: 3 })),
+      true,
+    ],
+    ['all name another', view(names(next), names(next), names(next)), false],
+    [
+      'only one has heard of the failover',
+      view(names(old), names(old), names(next, { configEpoch: 5 })),
+      false,
+    ],
+    ['one is replacing it', view(names(old), names(old), names(old, replacing)), false],
+  ])('%s', (_what, seen, can) => {
+    expect(stillPrimary(seen, '10.0.0.1:6379').can).toBe(can);
+  });
+
+  test('the new one is, while replicas are still told of it', () => {
+    const seen = view(names(next, { configEpoch: 5 }), names(old, replacing));
+    expect(stillPrimary(seen, '10.0.0.2:6379')).toEqual({ can: true });
+  });
+});
+
+test('a sentinel that was started again is no failover', () => {
+  const young = names(old, { primaryForMs: 2_000 });
+  expect(health(view(young, names(old), names(old)))).toEqual({ can: true });
+  expect(health(view(young, young, names(old)))).toMatchObject({
+    can: false,
+    reason: expect.stringContaining('changed the primary 2s ago') as string,
+  });
+});
