@@ -3,7 +3,7 @@ import tseslint from 'typescript-eslint';
 
 export default tseslint.config(
   // AssemblyScript has types of its own; its compiler checks them.
-  { ignores: ['dist', 'build', 'coverage', 'fencepost-runs', 'src/judging/wasm'] },
+  { ignores: ['dist', 'build', 'coverage', 'fencepost-runs', 'src/history/threads/wasm'] },
   js.configs.recommended,
   {
     files: ['**/*.ts'],

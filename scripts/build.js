@@ -39,7 +39,7 @@ function node(...args) {
 
 function compileWebAssembly() {
   const compiler = fileURLToPath(import.meta.resolve('assemblyscript/bin/asc.js'));
-  node(compiler, '--config', 'src/judging/wasm/asconfig.json');
+  node(compiler, '--config', 'src/history/threads/wasm/asconfig.json');
 }
 
 function writeHelpFiles() {

@@ -4,7 +4,7 @@ import type { Check } from './check.ts';
 import { partOnly, rangeNote, sampleReads } from './locks.ts';
 import { judgeBy, reading } from './readings.ts';
 
-const asked = {
+const requested = {
   redis: { account: 'ACL WHOAMI', rights: 'ACL DRYRUN user SET fencepost:audit' },
   etcd: { account: 'the target', rights: 'get without a user, user get, role get' },
   zookeeper: { account: 'the target', rights: 'getAcl of the lock parents, or of /' },
@@ -42,14 +42,14 @@ export const readOnlyAccount: Check = {
   id: 'X03',
   title: 'rights of this account',
   severity: 'med',
-  reads: Object.values(asked).flatMap(({ account, rights }) => [account, rights]),
+  reads: Object.values(requested).flatMap(({ account, rights }) => [account, rights]),
   why: 'an inspection needs no writes, and a slip with this account can take or break a lock',
   fix: 'inspect with an account that may only read: ACL SETUSER with +@read on Redis (docs/targets-and-accounts.md has the line), a role with `read` on etcd, r in the ACLs of ZooKeeper',
   judge: ({ server }) =>
     judgeBy(
       [
-        reading(asked[server.kind].account, server.account, String),
-        reading(asked[server.kind].rights, server.mayWrite, (may) =>
+        reading(requested[server.kind].account, server.account, String),
+        reading(requested[server.kind].rights, server.mayWrite, (may) =>
           may ? 'may write' : 'may not write',
         ),
       ],

@@ -41,12 +41,12 @@ export const zooKeeperApplication: ZooKeeperCheck = {
   judge: (facts) => judgeRights(facts, 'getAcl'),
 };
 
-interface Asked {
+interface Requested {
   readonly server: { readonly application?: Known<ApplicationRights> };
   readonly locks: Known<LockSample>;
 }
 
-function judgeRights({ server: { application }, locks }: Asked, command: string): Judgement {
+function judgeRights({ server: { application }, locks }: Requested, command: string): Judgement {
   if (application === undefined) return notApplicable('no account was named: --as USER');
   const { user, locks: tried = 0, denied = [], harm = [] } = valueOf(application) ?? {};
   if (user !== undefined && tried === 0 && harm.length === 0) {

@@ -46,9 +46,9 @@ export const boundedNames: Check = {
   fix: 'name locks by ids of your own; hash what comes from outside, and bound its length',
   thresholds: [maxLength],
   judge: ({ locks }, limits) => {
-    const most = limit(limits, maxLength);
-    return judgeLocks(locks, `ids of at most ${most} characters`, ({ ref: { name } }) => {
-      if (name.length > most) return `${name.length} characters`;
+    const max = limit(limits, maxLength);
+    return judgeLocks(locks, `ids of at most ${max} characters`, ({ ref: { name } }) => {
+      if (name.length > max) return `${name.length} characters`;
       return typed.test(name) ? 'looks like user input' : undefined;
     });
   },
@@ -112,10 +112,10 @@ export const fineLocks: Check = {
   fix: 'take the id into the name; or, where all must pass one gate, a queue with workers',
   thresholds: [maxWaiters],
   judge: ({ locks }, limits) => {
-    const most = limit(limits, maxWaiters);
-    return judgeLocks(locks, `at most ${most} waiters at a lock without an id`, (lock) => {
+    const max = limit(limits, maxWaiters);
+    return judgeLocks(locks, `at most ${max} waiters at a lock without an id`, (lock) => {
       const waiting = waitersOf(lock);
-      return waiting > most && !/\d/.test(lock.ref.name)
+      return waiting > max && !/\d/.test(lock.ref.name)
         ? `${waiting} wait, and it has no id`
         : undefined;
     });
@@ -143,7 +143,7 @@ export const holdsInLease: Check = {
   fix: 'a lease as long as most holds take; for long tasks checkpoints, and a fence that the resource checks',
   thresholds: [maxLeases],
   judge: ({ locks }, limits) => {
-    const most = limit(limits, maxLeases);
+    const max = limit(limits, maxLeases);
     const all = valueOf(locks)?.locks ?? [];
     if (all.length > 0 && all.every(({ heldForMs }) => heldForMs.kind === 'unknown')) {
       return {
@@ -154,12 +154,12 @@ export const holdsInLease: Check = {
         evidence: [],
       };
     }
-    return judgeLocks(locks, `at most ${most} leases`, ({ heldForMs, lease }) => {
+    return judgeLocks(locks, `at most ${max} leases`, ({ heldForMs, lease }) => {
       const [held, granted] = [
         valueOf(heldForMs),
         lease.kind === 'ttl' ? valueOf(lease.grantedMs) : undefined,
       ];
-      return held !== undefined && granted !== undefined && held > most * granted
+      return held !== undefined && granted !== undefined && held > max * granted
         ? `held for ${formatDuration(held)} on a lease of ${formatDuration(granted)}`
         : undefined;
     });

@@ -53,8 +53,8 @@ export function judgeBy(
   if (unread.length > 0) return undecided(unread, evidence);
   const decision = decide(valuesOf(readings));
   const judged = 'state' in decision ? decision : decided(decision, evidence);
-  const holes = readings.flatMap(({ answer }) => (answer.kind === 'partial' ? [answer] : []));
-  return judged.state === 'pass' && holes.length > 0 ? undecided(holes, evidence) : judged;
+  const gaps = readings.flatMap(({ answer }) => (answer.kind === 'partial' ? [answer] : []));
+  return judged.state === 'pass' && gaps.length > 0 ? undecided(gaps, evidence) : judged;
 }
 
 /** The answers that are there. */
@@ -67,14 +67,14 @@ function decided({ ok, found, wanted }: Decision, evidence: readonly AuditEviden
 }
 
 function undecided(
-  holes: readonly { readonly reason: string; readonly remedy?: string }[],
+  gaps: readonly { readonly reason: string; readonly remedy?: string }[],
   evidence: readonly AuditEvidence[],
 ): Judgement {
   const distinct = (words: readonly string[]): string => [...new Set(words)].join('; ');
   return {
     state: 'unknown',
-    reason: distinct(holes.map(({ reason }) => reason)),
-    remedy: distinct(holes.map(({ remedy }) => remedy ?? 'ask whoever runs this server')),
+    reason: distinct(gaps.map(({ reason }) => reason)),
+    remedy: distinct(gaps.map(({ remedy }) => remedy ?? 'ask whoever runs this server')),
     evidence,
   };
 }

@@ -70,7 +70,7 @@ import { clampedTimeouts, connectionRoom, latency, sessionLength } from '../syst
 /** A check with the kinds of service that it is about. */
 export interface RegisteredCheck extends CheckDescription {
   /** Set of those that only `--keys` or `--as` asks for. */
-  readonly asked?: 'keys' | 'as';
+  readonly requested?: 'keys' | 'as';
   readonly kinds: readonly ServerKind[];
   /** Undefined: is not about this kind of service. */
   judge(facts: AuditFacts, limits: Limits): Judgement | undefined;
@@ -173,27 +173,27 @@ const anyChecks: readonly Check[] = [checkedFences, knownLayouts, readOnlyAccoun
 /** In the order of the output. */
 export const allChecks: readonly RegisteredCheck[] = [
   ...redisChecks.map(ofRedis),
-  askedAs(ofRedis(redisApplication)),
+  requestedAs(ofRedis(redisApplication)),
   ...about('redis-sentinel', sentinelChecks),
   ...about('redis-cluster', clusterChecks),
   ...about('redlock', redlockChecks),
   ...about('etcd', etcdChecks),
-  ...about('etcd', [etcdApplication]).map(askedAs),
+  ...about('etcd', [etcdApplication]).map(requestedAs),
   ...about('zookeeper', zookeeperChecks),
-  ...about('zookeeper', [zooKeeperApplication]).map(askedAs),
+  ...about('zookeeper', [zooKeeperApplication]).map(requestedAs),
   ...anyChecks.map(ofEveryKind),
-  ...[scoped, boundedNames].map((check) => ({ ...ofEveryKind(check), asked: 'keys' as const })),
-  ...[spreadTags, tagsTogether].map((check) => ({ ...ofRedis(check), asked: 'keys' as const })),
-  ...[fineLocks, holdsInLease].map((check) => ({ ...ofEveryKind(check), asked: 'keys' as const })),
+  ...[scoped, boundedNames].map((check) => ({ ...ofEveryKind(check), requested: 'keys' as const })),
+  ...[spreadTags, tagsTogether].map((check) => ({ ...ofRedis(check), requested: 'keys' as const })),
+  ...[fineLocks, holdsInLease].map((check) => ({ ...ofEveryKind(check), requested: 'keys' as const })),
 ];
 
 /** Those that an audit of this kind of service runs by itself. */
 export function checksOf(kind: ServerKind): readonly RegisteredCheck[] {
-  return allChecks.filter((check) => check.kinds.includes(kind) && check.asked === undefined);
+  return allChecks.filter((check) => check.kinds.includes(kind) && check.requested === undefined);
 }
 
-function askedAs(check: RegisteredCheck): RegisteredCheck {
-  return { ...check, asked: 'as' };
+function requestedAs(check: RegisteredCheck): RegisteredCheck {
+  return { ...check, requested: 'as' };
 }
 
 /** One server, or each of several. */
@@ -269,11 +269,11 @@ export function selectChecks(
   application = false,
 ): readonly RegisteredCheck[] {
   const [only, without] = [wanted?.map(findCheck), skipped.map(findCheck)];
-  const usual = ({ asked }: RegisteredCheck): boolean => {
+  const usual = ({ requested }: RegisteredCheck): boolean => {
     if (unnamed === 'all') return true;
-    return asked === (unnamed === 'keys' ? 'keys' : undefined);
+    return requested === (unnamed === 'keys' ? 'keys' : undefined);
   };
-  const isWanted = ({ asked }: RegisteredCheck): boolean => application && asked === 'as';
+  const isWanted = ({ requested }: RegisteredCheck): boolean => application && requested === 'as';
   const chosen = allChecks.filter(
     (check) =>
       (isWanted(check) || (only?.includes(check) ?? usual(check))) && !without.includes(check),

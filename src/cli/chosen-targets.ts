@@ -20,7 +20,7 @@ export interface ChoiceOptions extends PasswordOptions, ConfigOption {
   /** Whose account is used, where a context has two. Default: the one that looks. */
   readonly account?: 'release';
   /** Only the one that looks has the password given: the context names another one for releases. */
-  readonly passwordOnlyLooks?: true;
+  readonly passwordIsReadOnly?: true;
   /** The environment has a password: a word alone before the `@` of a URL is a user name. */
   readonly passwordInEnvironment?: true;
 }
@@ -135,10 +135,10 @@ export async function rulingContext(
 ): Promise<Context | undefined> {
   if (context !== undefined) return context;
   const { byName } = await contextsOf(options, io);
-  const asked = endpoints.map(displayEndpoint);
+  const requested = endpoints.map(displayEndpoint);
   return [...byName.values()].find(
     ({ production, target }) =>
-      production && target.endpoints.some((one) => asked.includes(displayEndpoint(one))),
+      production && target.endpoints.some((one) => requested.includes(displayEndpoint(one))),
   );
 }
 

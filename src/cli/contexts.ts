@@ -61,7 +61,7 @@ export async function contextPassword(
 }
 
 /** @throws {UsageError} `exposed-config` rather than run what others may have written */
-export function requireOwnCommands(context: Context, { exposure, file }: ContextsFile): void {
+export function requireCustomCommands(context: Context, { exposure, file }: ContextsFile): void {
   if (context.servers.length === 0 || exposure !== 'writable') return;
   throw exposed(`the commands for the servers of "${context.name}" are`, file);
 }

@@ -52,7 +52,7 @@ export function reportMissing(error: unknown, io: Io): ExitCode {
  */
 export function afterOutput(code: ExitCode, io: Io): ExitCode {
   const { lost } = io;
-  if (lost === undefined || lost.toldElsewhere) return code;
+  if (lost === undefined || lost.reportedElsewhere) return code;
   io.err(`${lossSentence(lost)}\n`);
   const byTheLoss = code === exitCodes.interrupted && io.signal.reason === lost.error;
   return code === exitCodes.ok || byTheLoss ? exitCodes.inconclusive : code;

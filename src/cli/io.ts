@@ -44,7 +44,7 @@ export interface Lost {
   readonly stream: 'standard output' | 'standard error';
   readonly error: Error;
   /** What it would have said was told elsewhere. */
-  readonly toldElsewhere: boolean;
+  readonly reportedElsewhere: boolean;
 }
 
 /**
@@ -59,23 +59,23 @@ export function processIo(argv: readonly string[]): Io {
   const redact = outputRedactor(argv, process.env);
   const stdout = outputStream(process.stdout, redact, (error) => {
     const closed = nobodyThere(error);
-    if (closed === undefined) lost = { stream: 'standard output', error, toldElsewhere: false };
+    if (closed === undefined) lost = { stream: 'standard output', error, reportedElsewhere: false };
     abort.abort(closed ?? error);
   });
   const stderr = outputStream(process.stderr, redact, (error) => {
-    if (error.code !== 'EPIPE') lost ??= { stream: 'standard error', error, toldElsewhere: false };
+    if (error.code !== 'EPIPE') lost ??= { stream: 'standard error', error, reportedElsewhere: false };
   });
-  let asked = false;
+  let requested = false;
   let undoing = 0;
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(name, () => {
-      if (!asked) abort.abort(name);
+      if (!requested) abort.abort(name);
       // A terminal that closes sends it twice: by the kernel, and by the shell.
       else if (name === 'SIGHUP') return;
       // The second one means it, unless something would be left broken.
       else if (undoing === 0) process.exit(130);
       else void stderr.write('fencepost: still undoing what was done; it ends by itself\n');
-      asked = true;
+      requested = true;
     });
   }
   leaveClosedTerminal();
@@ -88,7 +88,7 @@ export function processIo(argv: readonly string[]): Io {
       await nextTurn();
       if (lost === undefined) return;
       if (lost.stream === 'standard output') void stderr.write(`${lossSentence(lost)}\n${text}`);
-      lost = { ...lost, toldElsewhere: true };
+      lost = { ...lost, reportedElsewhere: true };
     },
     err: (text) => void stderr.write(text),
     get lost() {

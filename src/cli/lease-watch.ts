@@ -2,7 +2,7 @@
 import { formatDuration } from '../domain/duration.ts';
 
 /** Who waits longer than this is told so beforehand, on a terminal or not. */
-const patienceMs = 5_000;
+const timeoutMs = 5_000;
 
 /**
  * Takes the progress of the watching, and shows it by `say`. Before a long watch that nobody asked
@@ -13,14 +13,14 @@ export function leaseWatch(
   say: (text: string) => void,
   tell: (line: string) => void,
 ): (elapsedMs: number, totalMs: number) => void {
-  let told = observe !== 'auto';
+  let reported = observe !== 'auto';
   return (elapsedMs, totalMs) => {
-    if (!told && totalMs > patienceMs) {
+    if (!reported && totalMs > timeoutMs) {
       tell(
         `fencepost: watching the lease for a renewal, up to ${formatDuration(totalMs)}; --observe off skips it`,
       );
     }
-    told = true;
+    reported = true;
     say(`watching the lease: ${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}…`);
   };
 }

@@ -5,7 +5,7 @@ import type { Text } from '../domain/text.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 
 /** An answer to a slip of the hand is not worth more of a server's time. */
-const mostNames = 5000;
+const maxNames = 5000;
 const forMs = 1000;
 
 /** As a sentence. Undefined: nothing is near, or not enough could be listed to say so. */
@@ -30,7 +30,7 @@ export async function perhapsMeant(
         return `there are locks below it: fencepost ls ${shellQuote(`${typed}*`)}`;
       }
       seen += 1;
-      if (seen >= mostNames) return undefined;
+      if (seen >= maxNames) return undefined;
     }
   } catch (error) {
     if (signal.aborted) throw error;

@@ -94,7 +94,7 @@ export function readWords(count: number, what = 'records'): string {
 }
 
 /** What lasts longer than this shows that it goes on, and how far it is. */
-const patienceMs = 500;
+const timeoutMs = 500;
 
 /**
  * Shows what `words` says, from half a second on and twice a second, until `work` has ended. What has
@@ -108,7 +108,7 @@ export async function ticking<T>(
   const startedMs = performance.now();
   const ticker = setInterval(() => {
     progress.show(words(performance.now() - startedMs));
-  }, patienceMs);
+  }, timeoutMs);
   try {
     return await work();
   } finally {

@@ -6,8 +6,8 @@ import { Secret } from '../domain/target.ts';
 import type { Io } from './io.ts';
 
 /** Somebody may have to type a passphrase meanwhile. */
-const patienceMs = 60_000;
-const mostChars = 65_536;
+const timeoutMs = 60_000;
+const maxChars = 65_536;
 
 /**
  * Runs the command by `sh -c`; the first line of its stdout is the password. Its stderr is that of
@@ -17,7 +17,7 @@ const mostChars = 65_536;
  * @throws {Interrupted} on Ctrl-C
  */
 export async function passwordOf(command: string, whose: string, io: Io): Promise<Secret> {
-  const deadline = AbortSignal.timeout(patienceMs);
+  const deadline = AbortSignal.timeout(timeoutMs);
   const child = spawn('sh', ['-c', command], {
     stdio: [io.inIsTerminal ? 'inherit' : 'ignore', 'pipe', 'inherit'],
     signal: AbortSignal.any([io.signal, deadline]),
@@ -25,7 +25,7 @@ export async function passwordOf(command: string, whose: string, io: Io): Promis
   });
   let printed = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    if (printed.length < mostChars) printed += text;
+    if (printed.length < maxChars) printed += text;
   });
   const failure = await new Promise<string | undefined>((resolve) => {
     child.once('error', (error) => {
@@ -39,7 +39,7 @@ export async function passwordOf(command: string, whose: string, io: Io): Promis
   if (io.signal.aborted) {
     throw new Interrupted({ definite: true });
   }
-  if (deadline.aborted) throw failed(whose, `no answer within ${formatDuration(patienceMs)}`);
+  if (deadline.aborted) throw failed(whose, `no answer within ${formatDuration(timeoutMs)}`);
   if (failure !== undefined) throw failed(whose, failure);
   const password = printed.split(/\r?\n/, 1)[0] ?? '';
   if (password === '') throw failed(whose, 'its first line is empty');

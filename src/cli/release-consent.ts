@@ -29,7 +29,7 @@ export interface ActOptions extends TargetOptions, LockRefOptions {
 }
 
 /** What the command line alone asks for. @throws {UsageError} a bad override */
-export function askedAct(
+export function requestedAction(
   name: string,
   options: ActOptions,
   io: Io,

@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import type { Backend } from '../locks/backend.ts';
 import { checkPatterns } from './config/contexts-file.ts';
 import { loadConventions } from './config/conventions-file.ts';
-import type { OwnConventions } from '../locks/conventions/convention-set.ts';
+import type { CustomConventions } from '../locks/conventions/convention-set.ts';
 import { exactDuration } from '../domain/duration.ts';
 import { UsageError } from '../domain/errors.ts';
 import { redactSecrets } from '../domain/redact.ts';
@@ -114,13 +114,13 @@ export async function openEach(
   io: Io,
 ): Promise<readonly (OpenedTarget | FailedTarget)[]> {
   const all = await eachChosen(options, io);
-  const own = await loadConventions(options.conventions, io.env);
+  const custom = await loadConventions(options.conventions, io.env);
   const opened: (OpenedTarget | FailedTarget)[] = [];
   for (const one of all) {
     if ('failure' in one) {
       if (all.length === 1) throw one.failure;
       opened.push(one);
-    } else opened.push({ backend: await open(one, options, own), context: one.context });
+    } else opened.push({ backend: await open(one, options, custom), context: one.context });
   }
   return opened;
 }
@@ -140,8 +140,8 @@ export async function withTarget<T>(
   use: (backend: Backend, chosen: ChosenTarget) => Promise<T>,
 ): Promise<T> {
   const chosen = await oneTarget(options, io);
-  const own = await loadConventions(options.conventions, io.env);
-  const backend = await open(chosen, options, own);
+  const custom = await loadConventions(options.conventions, io.env);
+  const backend = await open(chosen, options, custom);
   try {
     return await use(backend, chosen);
   } finally {
@@ -155,7 +155,7 @@ export async function withTarget<T>(
  */
 export function targetFlag(options: TargetOptions): readonly string[] {
   const { target = [], context = [], config, conventions } = options;
-  const { passwordFile, askPassword }: PasswordOptions = options.passwordOnlyLooks ? {} : options;
+  const { passwordFile, askPassword }: PasswordOptions = options.passwordIsReadOnly ? {} : options;
   const hidden = passwordFile === undefined && target.some((url) => withoutPassword(url) !== url);
   return [
     ...target.flatMap((url) => ['--target', shellQuote(typedUrl(url, options))]),
@@ -198,7 +198,7 @@ async function oneTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> 
 async function open(
   { target, context }: ChosenTarget,
   options: TargetOptions,
-  conventions: OwnConventions,
+  conventions: CustomConventions,
 ): Promise<Backend> {
   const only = context?.conventions;
   if (only !== undefined) await checkPatterns(only, conventions);

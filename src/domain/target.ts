@@ -123,7 +123,7 @@ export const tlsParams = {
  */
 export function parseTarget(url: string): Target {
   const own = /^sql\+run:\/\/([\w.-]+):(\d+)$/.exec(url);
-  if (own !== null) return ownDatabaseAt({ host: own[1] ?? '', port: Number(own[2]) });
+  if (own !== null) return runDatabaseAt({ host: own[1] ?? '', port: Number(own[2]) });
   const { scheme, credentials, hosts, path, query } = splitUrl(url);
   const [username, password] = splitCredentials(credentials, url);
   const endpoints = parseEndpoints(hosts, scheme, url);
@@ -144,7 +144,7 @@ export function parseTarget(url: string): Target {
 }
 
 /** The database of a run's own business resource, which serves there. */
-export function ownDatabaseAt(endpoint: Endpoint): Target {
+export function runDatabaseAt(endpoint: Endpoint): Target {
   return {
     kind: 'sql',
     endpoints: [endpoint],

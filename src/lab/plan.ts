@@ -40,7 +40,7 @@ export interface LabPlan {
 }
 
 /** What a plan is made from. */
-export interface LabSite {
+export interface LabDeployment {
   readonly id: string;
   readonly folder: string;
   readonly spec: LabSpec;

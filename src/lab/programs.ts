@@ -220,9 +220,9 @@ function childrenOf(folder: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder).sort() : [];
 }
 
-function firstChild<T>(folder: string, look: (path: string) => T | undefined): T | undefined {
+function firstChild<T>(folder: string, poll: (path: string) => T | undefined): T | undefined {
   for (const name of childrenOf(folder)) {
-    const found = look(join(folder, name));
+    const found = poll(join(folder, name));
     if (found !== undefined) return found;
   }
   return undefined;

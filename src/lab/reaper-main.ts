@@ -10,18 +10,18 @@ import { isRunning } from './kill.ts';
 import { readRecord, removeLab } from './records.ts';
 
 /** The pipe tells of the owner's end; this is for a pipe that something else keeps open. */
-const lookEveryMs = 2000;
+const pollIntervalMs = 2000;
 /** Once the pipe is closed the owner is about to be gone: its files close before it ends. */
-const lookSoonMs = 50;
+const pollSoonMs = 50;
 
 async function main(file: string): Promise<void> {
   process.title = 'fencepost-reaper';
   // Ctrl-C and a closing terminal are for the owner, which stops the lab itself.
   for (const name of ['SIGINT', 'SIGHUP'] as const) process.on(name, () => undefined);
   let wake = (): void => undefined;
-  let pauseMs = lookEveryMs;
+  let pauseMs = pollIntervalMs;
   process.stdin.resume().once('close', () => {
-    pauseMs = lookSoonMs;
+    pauseMs = pollSoonMs;
     wake();
   });
   let record = readRecord(file);

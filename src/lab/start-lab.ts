@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { builtModule } from '../platform/built-module.ts';
 import { InternalError, UsageError } from '../domain/errors.ts';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import type { LabCertificates } from './certificates.ts';
@@ -14,7 +15,7 @@ import { makeLabFolder, recordsFolder, type Environment } from './folders.ts';
 import { identify, killGroup, killLabProcesses } from './kill.ts';
 import { noteStarter } from './leftovers.ts';
 import type { Lab, LabServer, LabSpec } from './lab.ts';
-import type { LabPlan, LabSite, ServerPlan } from './plan.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from './plan.ts';
 import { reservePorts } from './ports.ts';
 import { mirrorsPostgres, planPostgres } from '../systems/sql/postgres/lab/plan.ts';
 import {
@@ -49,7 +50,7 @@ export interface StartOptions {
   readonly signal?: AbortSignal;
 }
 
-const planners: Readonly<Record<LabSpec['system'], (site: LabSite) => Promise<LabPlan>>> = {
+const planners: Readonly<Record<LabSpec['system'], (deployment: LabDeployment) => Promise<LabPlan>>> = {
   redis: planRedis,
   'redis-sentinel': planRedisSentinel,
   'redis-cluster': planRedisCluster,
@@ -269,11 +270,7 @@ function unknownServer(name: string, plan: LabPlan): UsageError {
  * from here, which the system closes at our end, whatever ends us.
  */
 function startReaper(file: string): ChildProcess {
-  const here = fileURLToPath(import.meta.url);
-  // Tests import the sources; the reaper is a program of its own and always the built one.
-  const script = here.endsWith('.ts')
-    ? fileURLToPath(new URL('../../dist/lab/reaper-main.js', import.meta.url))
-    : fileURLToPath(new URL('reaper.js', import.meta.url));
+  const script = fileURLToPath(builtModule('lab/reaper-main.js'));
   if (!existsSync(script)) {
     throw new InternalError(`"${script}" is missing`, {
       code: 'not-built',

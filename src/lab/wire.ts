@@ -6,13 +6,13 @@ import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 
 /** One question, one deadline: a server that is starting may accept and never answer. */
-const askTimeoutMs = 2000;
+const requestTimeoutMs = 2000;
 
 /**
  * Sends text and returns what came back, until the server closes or `enough` says so.
  * Rejects when the connection fails or the deadline passes.
  */
-export function askSocket(
+export function querySocket(
   port: number,
   question: string,
   enough: (answer: string) => boolean,
@@ -23,8 +23,8 @@ export function askSocket(
     const where = { port, host: '127.0.0.1' };
     // Unverified: it is our own child, and nothing secret but its own password is said.
     const socket = tls ? connectTls({ ...where, rejectUnauthorized: false }) : connect(where);
-    socket.setTimeout(askTimeoutMs, () => {
-      socket.destroy(new Error(`no answer on port ${port} within ${askTimeoutMs} ms`));
+    socket.setTimeout(requestTimeoutMs, () => {
+      socket.destroy(new Error(`no answer on port ${port} within ${requestTimeoutMs} ms`));
     });
     // A character a byte: Redis counts bytes.
     socket.setEncoding('latin1').on('data', (part: string) => {
@@ -39,7 +39,7 @@ export function askSocket(
 }
 
 /** Redis commands in one pipeline; returns the raw replies, one after the other. */
-export function askRedis(
+export function queryRedis(
   port: number,
   commands: readonly (readonly string[])[],
   tls = false,
@@ -49,7 +49,7 @@ export function askRedis(
       `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`,
   );
   // Not ended by QUIT: a sentinel does not know it.
-  return askSocket(port, encoded.join(''), (answer) => holdsReplies(answer, commands.length), tls);
+  return querySocket(port, encoded.join(''), (answer) => holdsReplies(answer, commands.length), tls);
 }
 
 /** Whether the text (a character a byte) holds so many complete replies. */
@@ -69,8 +69,8 @@ function holdsReplies(text: string, wanted: number): boolean {
 }
 
 /** A ZooKeeper four-letter word. */
-export function askZooKeeper(port: number, word: string): Promise<string> {
-  return askSocket(port, word, () => false);
+export function queryZooKeeper(port: number, word: string): Promise<string> {
+  return querySocket(port, word, () => false);
 }
 
 export interface ClientCertificate {
@@ -97,7 +97,7 @@ export function postJson(
     port,
     path,
     method: 'POST',
-    timeout: askTimeoutMs,
+    timeout: requestTimeoutMs,
   };
   const request =
     tls === undefined
@@ -110,7 +110,7 @@ export function postJson(
         });
   return new Promise((resolve, reject) => {
     request.once('timeout', () => {
-      request.destroy(new Error(`no answer on port ${port} within ${askTimeoutMs} ms`));
+      request.destroy(new Error(`no answer on port ${port} within ${requestTimeoutMs} ms`));
     });
     request.once('error', reject);
     request.once('response', (response) => {

@@ -2,7 +2,7 @@
  * The inspection adapter: reads any library's locks on one target, and deletes exactly one grant.
  * One contract suite (test/contract/locks/backend/backend.contract.ts) runs against every implementation.
  */
-import type { OwnConventions } from './conventions/convention-set.ts';
+import type { CustomConventions } from './conventions/convention-set.ts';
 import type { ColumnMeanings } from '../domain/lock/column-meanings.ts';
 import type { BackendKind } from '../domain/target.ts';
 import type { FenceRecord } from '../domain/lock/fence.ts';
@@ -16,7 +16,7 @@ import type {
   LockSnapshot,
   ServerView,
 } from '../domain/lock/lock.ts';
-import type { Probe } from '../domain/lock/server-info.ts';
+import type { ServerInfo } from '../domain/lock/server-info.ts';
 import type {
   PreviewOptions,
   ReleaseOptions,
@@ -76,8 +76,8 @@ export interface Perhaps {
 }
 
 /** Names that are kept of those that only look like locks, or are only held like one. */
-const mostAlike = 20;
-const mostPerhaps = 3;
+const maxAlike = 20;
+const maxPerhaps = 3;
 
 /** What speaks for a record that is not listed. */
 export interface OtherSigns {
@@ -91,11 +91,11 @@ export function countOther(tally: ListTally, name: Text, signs: OtherSigns, keys
   tally.others += keys;
   if (signs.isLockName) {
     tally.alike ??= [];
-    if (tally.alike.length < mostAlike) tally.alike.push(name);
+    if (tally.alike.length < maxAlike) tally.alike.push(name);
   } else if (signs.isClaimed) {
     tally.perhaps ??= { count: 0, names: [] };
     tally.perhaps.count += 1;
-    if (tally.perhaps.names.length < mostPerhaps) tally.perhaps.names.push(name);
+    if (tally.perhaps.names.length < maxPerhaps) tally.perhaps.names.push(name);
   }
 }
 
@@ -117,12 +117,12 @@ export interface LockHistory {
  * How much of what happens to the locks of a query the server tells by itself: all of it; what is
  * written, but not the renewals of leases; or nothing.
  */
-export type ToldByServer = 'everything' | 'writes' | 'nothing';
+export type ReportedByServer = 'everything' | 'writes' | 'nothing';
 
 /** Keeps up with the locks of one query: cheaper than listing them again and again. */
 export interface LockFollower {
   /** Locks read again in a second: what is kind to the server, and to this machine. */
-  readonly mostPerSecond: number;
+  readonly maxPerSecond: number;
   /**
    * Lets the server tell of locks, where it does so already; nothing is switched on for it. After
    * the promise has resolved, no lock of the query that is written goes untold until `onLost`.
@@ -135,7 +135,7 @@ export interface LockFollower {
       readonly lost: () => void;
     },
     signal: AbortSignal,
-  ): Promise<ToldByServer>;
+  ): Promise<ReportedByServer>;
   /**
    * These locks as they are, in few requests and without evidence. One that is not there, or is no
    * lock of the query, is not in the answer.
@@ -152,7 +152,7 @@ export interface Backend {
   /** What the columns of a listing are read from here. */
   readonly columns: ColumnMeanings;
   /** @throws {TargetError} unreachable (within two seconds) @throws {PermissionError} refused */
-  probe(signal: AbortSignal): Promise<Probe>;
+  probe(signal: AbortSignal): Promise<ServerInfo>;
   /** Streams with flat memory, pages on the server, never blocks it. One bad record stops nothing. */
   list(query: LockQuery, signal: AbortSignal): Listing;
   /** Absent where locks can only be listed. */
@@ -208,7 +208,7 @@ export interface BackendOptions {
   /** Identifies us to the server (CLIENT SETNAME). */
   readonly clientName: string;
   /** Conventions of the team, asked before the built-in ones. */
-  readonly conventions?: OwnConventions;
+  readonly conventions?: CustomConventions;
   /** Globs over ids: records are read in these conventions only. Undefined: in all. */
   readonly onlyConventions?: readonly string[];
   /** Names that make a plain record a lock. Default: the words lock, mutex, lease and leader. */

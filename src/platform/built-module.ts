@@ -1,9 +1,7 @@
-/** Programs and threads of our own run as they were built, also when a test runs us from the source. */
-
 /**
- * Where the built module `name` is, which stands beside its caller.
- * @param callerUrl `import.meta.url` of the caller
+ * The location of a built program, such as `cli/entry/worker-main.js`. Child processes and threads
+ * always run from dist/, also when a test imports their parent from src/.
  */
-export function builtModule(name: string, callerUrl: string): URL {
-  return new URL(name, callerUrl.replace(/\/src\/([^/]+)\/[^/]*$/, '/dist/$1/'));
+export function builtModule(pathInDist: string): URL {
+  return new URL(`../../dist/${pathInDist}`, import.meta.url);
 }

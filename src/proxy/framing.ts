@@ -15,7 +15,7 @@ export interface Framing {
    * Key by which a reply finds its request; equal keys pair in order. Undefined: a frame that
    * answers nothing (push message, watch event).
    */
-  pairKey(frame: Buffer, way: 'to-server' | 'to-worker'): string | undefined;
+  pairKey(frame: Buffer, direction: 'to-server' | 'to-worker'): string | undefined;
   /** Whether this reply only names another server: what was asked was not done. */
   sendsElsewhere?(reply: Buffer): boolean;
   /**

@@ -1,7 +1,7 @@
 /**
  * A worker's proxy for gRPC (etcd). Splicing TCP would break HPACK and flow control, so it speaks
  * HTTP/2 on both sides and passes messages on one by one: a message is a frame to be counted,
- * delayed, or swallowed, and the connection lives on when one is. Headers and trailers travel with
+ * delayed, or dropped, and the connection lives on when one is. Headers and trailers travel with
  * the messages they belong to. Meant for the small messages of lock traffic: it does not push back.
  */
 import {
@@ -57,11 +57,11 @@ export async function startHttp2Relay(
     endpoint: listener.endpoint,
     upstream: options.upstream,
     arm: (rule) => faults.arm(rule),
-    cut(way) {
-      faults.cut(way);
+    cut(direction) {
+      faults.cut(direction);
     },
-    delay(way, delayMs) {
-      faults.delay(way, delayMs);
+    delay(direction, delayMs) {
+      faults.delay(direction, delayMs);
     },
     halve: () => halves.make(),
     halves: () => halves.count(),
@@ -72,7 +72,7 @@ export async function startHttp2Relay(
       faults.heal();
       for (const session of sessions) if (session.outOfStep) session.destroy();
     },
-    counters: (way) => faults.counters(way),
+    counters: (direction) => faults.counters(direction),
     upstreamAddresses: () => [...sessions].flatMap((session) => session.upstreamAddress ?? []),
     evidence: () => faults.evidence(),
     async close() {
@@ -301,7 +301,7 @@ class RelayCall {
     );
   }
 
-  /** Passes something on, unless a cut or a swallow forbids it. */
+  /** Passes something on, unless a cut or a drop forbids it. */
   #toWorker(bytes: number, send: () => unknown): void {
     const cut = this.#faults.isCut('to-worker');
     if (cut || this.#session.halved) this.#mute = true;
@@ -319,16 +319,16 @@ class RelayCall {
     });
   }
 
-  /** A swallowed message ends one call; a cut concerns the whole connection. */
-  #drop(way: Direction, bytes: number, cut: boolean): void {
-    this.#faults.dropped(way, bytes);
+  /** A dropped message ends one call; a cut concerns the whole connection. */
+  #drop(direction: Direction, bytes: number, cut: boolean): void {
+    this.#faults.dropped(direction, bytes);
     if (cut) this.#session.outOfStep = true;
   }
 
   /** Each after its own delay, in the order in which they came. */
-  #inOrder(way: Direction, act: () => unknown): void {
-    const due = performance.now() + this.#faults.delayMs(way);
-    this.#order[way] = this.#order[way].then(async () => {
+  #inOrder(direction: Direction, act: () => unknown): void {
+    const due = performance.now() + this.#faults.delayMs(direction);
+    this.#order[direction] = this.#order[direction].then(async () => {
       const leftMs = due - performance.now();
       if (leftMs > 0) await sleep(leftMs);
       await act();

@@ -91,17 +91,17 @@ export class ProxyConnection {
     this.#server.destroy();
   }
 
-  #pump(source: Socket, way: Direction, take: (frame: Buffer) => void): void {
+  #pump(source: Socket, direction: Direction, take: (frame: Buffer) => void): void {
     const splitter = this.#options.framing.splitter();
     source.on('data', (chunk: Buffer) => {
       const frames = splitter.push(chunk);
-      this.#faults.received(way, chunk.length, frames.length);
+      this.#faults.received(direction, chunk.length, frames.length);
       frames.forEach(take);
     });
     // The close that follows is what counts; a worker that was killed resets its connections.
     source.on('error', () => undefined);
     source.on('close', () => {
-      void this.#passOnClose(way);
+      void this.#passOnClose(direction);
     });
   }
 
@@ -109,17 +109,17 @@ export class ProxyConnection {
    * A cut hides the end of a connection, too: the other side learns of it when the cut heals. Under a
    * delay it closes slowly.
    */
-  async #passOnClose(way: Direction): Promise<void> {
-    const due = performance.now() + this.#faults.delayMs(way);
-    await this.#order[way];
-    if (way === 'to-worker') await this.#tap?.serverClosed();
+  async #passOnClose(direction: Direction): Promise<void> {
+    const due = performance.now() + this.#faults.delayMs(direction);
+    await this.#order[direction];
+    if (direction === 'to-worker') await this.#tap?.serverClosed();
     await waitUntil(due);
-    if (this.#halved && way === 'to-worker') return;
-    if (this.#faults.isCut(way)) {
+    if (this.#halved && direction === 'to-worker') return;
+    if (this.#faults.isCut(direction)) {
       this.#outOfStep = true;
       return;
     }
-    const target = way === 'to-server' ? this.#server : this.#worker;
+    const target = direction === 'to-server' ? this.#server : this.#worker;
     target.end();
     // Paused, it would never see the other side's end.
     target.resume();
@@ -155,32 +155,32 @@ export class ProxyConnection {
     else this.#drop('to-worker', frame);
   }
 
-  #drop(way: Direction, frame: Buffer): void {
+  #drop(direction: Direction, frame: Buffer): void {
     this.#outOfStep = true;
-    this.#faults.dropped(way, frame.length);
+    this.#faults.dropped(direction, frame.length);
   }
 
   /** Frames of one way leave in the order they came, each after its own delay. */
-  #forward(way: Direction, frame: Buffer, sent?: () => void): void {
-    const delayMs = this.#faults.delayMs(way);
+  #forward(direction: Direction, frame: Buffer, sent?: () => void): void {
+    const delayMs = this.#faults.delayMs(direction);
     const due = performance.now() + delayMs;
-    this.#order[way] = this.#order[way].then(async () => {
+    this.#order[direction] = this.#order[direction].then(async () => {
       await waitUntil(due);
       if (this.#tap !== undefined) {
-        await (way === 'to-server' ? this.#tap.fromClient(frame) : this.#tap.fromServer(frame));
-      } else if (this.#write(way, frame)) sent?.();
+        await (direction === 'to-server' ? this.#tap.fromClient(frame) : this.#tap.fromServer(frame));
+      } else if (this.#write(direction, frame)) sent?.();
     });
   }
 
   /** @returns whether that side of the connection was still open */
-  #write(way: Direction, bytes: Buffer): boolean {
-    const target = way === 'to-server' ? this.#server : this.#worker;
+  #write(direction: Direction, bytes: Buffer): boolean {
+    const target = direction === 'to-server' ? this.#server : this.#worker;
     if (!target.writable) {
-      this.#faults.dropped(way, bytes.length);
+      this.#faults.dropped(direction, bytes.length);
       return false;
     }
     target.write(bytes);
-    this.#faults.forwarded(way, bytes.length);
+    this.#faults.forwarded(direction, bytes.length);
     return true;
   }
 }

@@ -1,15 +1,15 @@
 /**
- * What a proxy does to frames, and the count of it: armed swallows, cuts, delays. Transport apart,
+ * What a proxy does to frames, and the count of it: armed drops, cuts, delays. Transport apart,
  * so that every kind of proxy judges and proves in the same way.
  */
 import type { Evidence } from '../domain/lock/evidence.ts';
 import type {
-  ArmedSwallow,
+  ArmedDrop,
   Direction,
   DirectionCounters,
   RequestAction,
-  Swallowed,
-  SwallowRule,
+  Dropped,
+  DropRule,
 } from './proxy.ts';
 
 /** One request and what became of its reply. */
@@ -17,15 +17,15 @@ export interface Exchange {
   /** Set once the request was really written to the server. */
   requestBytesForwarded: number;
   /** Set when the reply must not pass. */
-  readonly swallow: Armed | undefined;
+  readonly drop: Armed | undefined;
 }
 
 interface Armed {
-  readonly rule: SwallowRule;
+  readonly rule: DropRule;
   left: number;
   /** Disarmed: it is for nothing any more. */
   over: boolean;
-  readonly settle: (hit: Swallowed | undefined) => void;
+  readonly settle: (hit: Dropped | undefined) => void;
 }
 
 type Counters = { -readonly [Name in keyof DirectionCounters]: DirectionCounters[Name] };
@@ -44,7 +44,7 @@ interface State {
   cut: Cut | undefined;
 }
 
-const ways = ['to-server', 'to-worker'] as const;
+const directions = ['to-server', 'to-worker'] as const;
 
 export class ProxyFaults {
   readonly #name: string;
@@ -60,9 +60,9 @@ export class ProxyFaults {
     this.#state = shared === undefined ? initialState() : shared.#state;
   }
 
-  arm(rule: SwallowRule): ArmedSwallow {
-    let settle: (hit: Swallowed | undefined) => void = () => undefined;
-    const hit = new Promise<Swallowed | undefined>((resolve) => {
+  arm(rule: DropRule): ArmedDrop {
+    let settle: (hit: Dropped | undefined) => void = () => undefined;
+    const hit = new Promise<Dropped | undefined>((resolve) => {
       settle = resolve;
     });
     const armed: Armed = { rule, left: rule.nth, over: false, settle };
@@ -75,55 +75,55 @@ export class ProxyFaults {
     };
   }
 
-  cut(way: Direction | 'both'): void {
+  cut(direction: Direction | 'both'): void {
     this.#endCut();
     const before = {
       'to-server': { ...this.#state.counters['to-server'] },
       'to-worker': { ...this.#state.counters['to-worker'] },
     };
-    this.#state.cut = { way, before, sinceNs: process.hrtime.bigint() };
+    this.#state.cut = { way: direction, before, sinceNs: process.hrtime.bigint() };
   }
 
-  delay(way: Direction, delayMs: number): void {
-    this.#state.delayMs[way] = delayMs;
+  delay(direction: Direction, delayMs: number): void {
+    this.#state.delayMs[direction] = delayMs;
     if (delayMs > 0) {
-      this.#note(`every frame ${way} waits ${delayMs} ms`, 'a delay was on', true);
+      this.#note(`every frame ${direction} waits ${delayMs} ms`, 'a delay was on', true);
     }
   }
 
-  delayMs(way: Direction): number {
-    return this.#state.delayMs[way];
+  delayMs(direction: Direction): number {
+    return this.#state.delayMs[direction];
   }
 
   heal(): void {
     this.#endCut();
-    for (const way of ways) this.#state.delayMs[way] = 0;
+    for (const direction of directions) this.#state.delayMs[direction] = 0;
   }
 
-  isCut(way: Direction): boolean {
+  isCut(direction: Direction): boolean {
     return (
       this.#state.cut !== undefined &&
-      (this.#state.cut.way === 'both' || this.#state.cut.way === way)
+      (this.#state.cut.way === 'both' || this.#state.cut.way === direction)
     );
   }
 
-  counters(way: Direction): DirectionCounters {
-    return { ...this.#state.counters[way] };
+  counters(direction: Direction): DirectionCounters {
+    return { ...this.#state.counters[direction] };
   }
 
-  received(way: Direction, bytes: number, frames: number): void {
-    this.listenerBytes[way] += bytes;
-    this.#state.counters[way].bytesIn += bytes;
-    this.#state.counters[way].framesIn += frames;
+  received(direction: Direction, bytes: number, frames: number): void {
+    this.listenerBytes[direction] += bytes;
+    this.#state.counters[direction].bytesIn += bytes;
+    this.#state.counters[direction].framesIn += frames;
   }
 
-  forwarded(way: Direction, bytes: number): void {
-    this.#state.counters[way].bytesForwarded += bytes;
+  forwarded(direction: Direction, bytes: number): void {
+    this.#state.counters[direction].bytesForwarded += bytes;
   }
 
-  dropped(way: Direction, bytes: number): void {
-    this.#state.counters[way].bytesDropped += bytes;
-    this.#state.counters[way].framesDropped += 1;
+  dropped(direction: Direction, bytes: number): void {
+    this.#state.counters[direction].bytesDropped += bytes;
+    this.#state.counters[direction].framesDropped += 1;
   }
 
   /**
@@ -132,8 +132,8 @@ export class ProxyFaults {
    */
   request(action: RequestAction | undefined): Exchange | undefined {
     const hit = this.#match(action);
-    if (hit?.rule.what !== 'request') return { requestBytesForwarded: 0, swallow: hit };
-    this.#swallowed(hit, {
+    if (hit?.rule.what !== 'request') return { requestBytesForwarded: 0, drop: hit };
+    this.#dropped(hit, {
       rule: hit.rule,
       requestBytesForwarded: 0,
       replyBytesReceived: 0,
@@ -145,9 +145,9 @@ export class ProxyFaults {
 
   /** Judges one reply frame. @returns whether it may pass */
   reply(bytes: number, exchange: Exchange | undefined): boolean {
-    if (exchange?.swallow === undefined) return true;
-    this.#swallowed(exchange.swallow, {
-      rule: exchange.swallow.rule,
+    if (exchange?.drop === undefined) return true;
+    this.#dropped(exchange.drop, {
+      rule: exchange.drop.rule,
       requestBytesForwarded: exchange.requestBytesForwarded,
       replyBytesReceived: bytes,
       replyBytesForwarded: 0,
@@ -158,7 +158,7 @@ export class ProxyFaults {
 
   /** The reply to a request that was not carried out here: a rule that waited for it waits on. */
   sentElsewhere(exchange: Exchange | undefined): boolean {
-    const armed = exchange?.swallow;
+    const armed = exchange?.drop;
     if (armed === undefined || armed.over) return true;
     armed.left = 1;
     this.#state.armed.unshift(armed);
@@ -198,7 +198,7 @@ export class ProxyFaults {
     armed.settle(undefined);
   }
 
-  #swallowed(armed: Armed, hit: Swallowed): void {
+  #dropped(armed: Armed, hit: Dropped): void {
     const { rule, requestBytesForwarded: request, replyBytesReceived: reply } = hit;
     const what = rule.action ?? 'any';
     if (rule.what === 'request') {
@@ -221,20 +221,20 @@ export class ProxyFaults {
    * are cut, requests must have passed (the reverse cannot be asked: no request, no reply).
    */
   #cutEvidence(cut: Cut): Evidence {
-    const since = (way: Direction): { forwarded: number; dropped: number } => ({
-      forwarded: this.#state.counters[way].bytesForwarded - cut.before[way].bytesForwarded,
-      dropped: this.#state.counters[way].bytesDropped - cut.before[way].bytesDropped,
+    const since = (direction: Direction): { forwarded: number; dropped: number } => ({
+      forwarded: this.#state.counters[direction].bytesForwarded - cut.before[direction].bytesForwarded,
+      dropped: this.#state.counters[direction].bytesDropped - cut.before[direction].bytesDropped,
     });
-    const cutWays = cut.way === 'both' ? ways : [cut.way];
-    const openWays = ways.filter((way) => !cutWays.some((other) => other === way));
-    const stopped = cutWays.every((way) => since(way).forwarded === 0);
-    const tried = cutWays.some((way) => since(way).dropped > 0);
-    const passed = openWays.every(
-      (way) => since(way).dropped === 0 && (way === 'to-worker' || since(way).forwarded > 0),
+    const cutDirections = cut.way === 'both' ? directions : [cut.way];
+    const openDirections = directions.filter((direction) => !cutDirections.some((other) => other === direction));
+    const stopped = cutDirections.every((direction) => since(direction).forwarded === 0);
+    const tried = cutDirections.some((direction) => since(direction).dropped > 0);
+    const passed = openDirections.every(
+      (direction) => since(direction).dropped === 0 && (direction === 'to-worker' || since(direction).forwarded > 0),
     );
-    const fact = ways
+    const fact = directions
       .map(
-        (way) => `${way}: ${since(way).forwarded} bytes forwarded, ${since(way).dropped} dropped`,
+        (direction) => `${direction}: ${since(direction).forwarded} bytes forwarded, ${since(direction).dropped} dropped`,
       )
       .join('; ');
     return {

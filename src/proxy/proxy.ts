@@ -1,6 +1,6 @@
 /**
  * Proxies: one per worker and server endpoint. They know where requests and replies begin and end,
- * so that exactly one can be swallowed, and count every byte, so that what they did can be proven.
+ * so that exactly one can be dropped, and count every byte, so that what they did can be proven.
  * This file is the contract; tcp-proxy.ts implements it for byte streams split by a `Framing`.
  */
 import type { ConnectionOptions } from 'node:tls';
@@ -26,8 +26,8 @@ export interface DirectionCounters {
  * replies on that same connection are held back too, or one would pass for the missing one; the
  * worker's next connection is untouched.
  */
-export interface SwallowRule {
-  /** A swallowed request never reaches the server; a swallowed reply's request did. */
+export interface DropRule {
+  /** A dropped request never reaches the server; a dropped reply's request did. */
   readonly what: 'request' | 'reply';
   /**
    * Only exchanges whose request is this action, as the protocol's `wire` classifies it. A reply that
@@ -38,11 +38,11 @@ export interface SwallowRule {
   readonly nth: number;
 }
 
-export type RequestAction = NonNullable<SwallowRule['action']>;
+export type RequestAction = NonNullable<DropRule['action']>;
 
 /** The exchange that a rule hit. */
-export interface Swallowed {
-  readonly rule: SwallowRule;
+export interface Dropped {
+  readonly rule: DropRule;
   readonly requestBytesForwarded: number;
   readonly replyBytesReceived: number;
   readonly replyBytesForwarded: number;
@@ -50,9 +50,9 @@ export interface Swallowed {
   readonly atNs: bigint;
 }
 
-export interface ArmedSwallow {
+export interface ArmedDrop {
   /** Settles when the rule hit; undefined after `disarm` or close. */
-  readonly hit: Promise<Swallowed | undefined>;
+  readonly hit: Promise<Dropped | undefined>;
   disarm(): void;
 }
 
@@ -61,11 +61,11 @@ export interface WorkerProxy {
   /** What the worker connects to. */
   readonly endpoint: Endpoint;
   readonly upstream: Endpoint;
-  arm(rule: SwallowRule): ArmedSwallow;
+  arm(rule: DropRule): ArmedDrop;
   /** Drops all bytes of one way, or both, until healed. Connections stay open; new ones connect. */
-  cut(way: Direction | 'both'): void;
+  cut(direction: Direction | 'both'): void;
   /** Adds a delay to every frame of one way; 0 ends it. Order is kept. */
-  delay(way: Direction, delayMs: number): void;
+  delay(direction: Direction, delayMs: number): void;
   /**
    * Ends the server's side of every connection that is open now; the worker's side stays open, and
    * takes what is written to it, until `closeHalves`. New connections are whole.
@@ -79,10 +79,10 @@ export interface WorkerProxy {
    * Ends cuts and delays. Connections that lost bytes are closed: they are out of step.
    */
   heal(): void;
-  counters(way: Direction): DirectionCounters;
+  counters(direction: Direction): DirectionCounters;
   /** Local addresses of our connections to the server: what the server must see as its clients. */
   upstreamAddresses(): readonly string[];
-  /** What was done so far, as proof; one entry per swallowed frame, cut and delay. */
+  /** What was done so far, as proof; one entry per dropped frame, cut and delay. */
   evidence(): readonly Evidence[];
   close(): Promise<void>;
 }
@@ -91,7 +91,7 @@ export interface WorkerProxy {
 export interface ServiceProxy extends WorkerProxy {
   readonly probeEndpoint: Endpoint;
   /** Bytes received on the worker's own connections. `counters` includes the probes. */
-  workerBytes(way: Direction): number;
+  workerBytes(direction: Direction): number;
 }
 
 export interface TcpProxyOptions {

@@ -11,9 +11,9 @@ import { Halves } from './half-open.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { ProxyFaults } from './proxy-faults.ts';
 import type {
-  ArmedSwallow,
+  ArmedDrop,
   Direction,
-  SwallowRule,
+  DropRule,
   TcpProxyOptions,
   WorkerProxy,
 } from './proxy.ts';
@@ -38,12 +38,12 @@ export async function startTcpProxy(
     name: options.name,
     endpoint: listener.endpoint,
     upstream: options.upstream,
-    arm: (rule: SwallowRule): ArmedSwallow => faults.arm(rule),
-    cut(way: Direction | 'both') {
-      faults.cut(way);
+    arm: (rule: DropRule): ArmedDrop => faults.arm(rule),
+    cut(direction: Direction | 'both') {
+      faults.cut(direction);
     },
-    delay(way: Direction, delayMs: number) {
-      faults.delay(way, delayMs);
+    delay(direction: Direction, delayMs: number) {
+      faults.delay(direction, delayMs);
     },
     halve: () => halves.make(),
     halves: () => halves.count(),
@@ -54,7 +54,7 @@ export async function startTcpProxy(
       faults.heal();
       for (const connection of connections) if (connection.outOfStep) connection.destroy();
     },
-    counters: (way: Direction) => faults.counters(way),
+    counters: (direction: Direction) => faults.counters(direction),
     upstreamAddresses: () =>
       [...connections].flatMap(({ upstreamAddress }) =>
         upstreamAddress === undefined ? [] : [displayEndpoint(upstreamAddress)],

@@ -12,29 +12,29 @@ export interface ProgramRun {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** A run that prints fewer lines did not do its work. */
-  readonly leastLines?: number;
+  readonly minLines?: number;
 }
 
 /** How often we look, in ms: what happens in the very last moment is missed. */
-const lookEveryMs = 25;
+const pollIntervalMs = 25;
 
 /** The built command line with these arguments. */
-export function fencepost(args: readonly string[], leastLines?: number): ProgramRun {
+export function fencepost(args: readonly string[], minLines?: number): ProgramRun {
   const file = fileURLToPath(new URL('../../../bin/fencepost.js', import.meta.url));
-  return node([file, ...args], leastLines);
+  return node([file, ...args], minLines);
 }
 
 /** One of the bare programs in floors/. */
-export function floor(name: string, args: readonly string[], leastLines?: number): ProgramRun {
+export function floor(name: string, args: readonly string[], minLines?: number): ProgramRun {
   const file = fileURLToPath(new URL(`./floors/${name}.js`, import.meta.url));
-  return node([file, ...args], leastLines);
+  return node([file, ...args], minLines);
 }
 
-export function node(args: readonly string[], leastLines?: number): ProgramRun {
+export function node(args: readonly string[], minLines?: number): ProgramRun {
   return {
     file: process.execPath,
     args,
-    ...(leastLines === undefined ? {} : { leastLines }),
+    ...(minLines === undefined ? {} : { minLines }),
   };
 }
 
@@ -55,8 +55,8 @@ export async function measure(run: ProgramRun): Promise<Sample> {
   });
   let seen: Pick<Sample, 'cpuMs' | 'peakMib'> = {};
   const timer = setInterval(() => {
-    if (child.pid !== undefined) seen = lookAt(child.pid) ?? seen;
-  }, lookEveryMs);
+    if (child.pid !== undefined) seen = inspect(child.pid) ?? seen;
+  }, pollIntervalMs);
   const code = await new Promise<number | null>((resolve, reject) => {
     child.once('error', reject);
     child.once('close', resolve);
@@ -64,7 +64,7 @@ export async function measure(run: ProgramRun): Promise<Sample> {
     clearInterval(timer);
   });
   const ms = performance.now() - startedMs;
-  if (code !== 0 || lines < (run.leastLines ?? 0)) {
+  if (code !== 0 || lines < (run.minLines ?? 0)) {
     throw new Error(
       `${run.file} ${run.args.join(' ')} ended with ${String(code)} after ${lines} lines: ${complaint}`,
     );
@@ -73,7 +73,7 @@ export async function measure(run: ProgramRun): Promise<Sample> {
 }
 
 /** What a process has used so far; undefined without /proc, and of a process that ended. */
-function lookAt(pid: number): Pick<Sample, 'cpuMs' | 'peakMib'> | undefined {
+function inspect(pid: number): Pick<Sample, 'cpuMs' | 'peakMib'> | undefined {
   let status: string, stat: string;
   try {
     status = readFileSync(`/proc/${pid}/status`, 'utf8');

@@ -62,13 +62,13 @@ async function fill(port: number, locks: number): Promise<void> {
   }
 }
 
-function etcdctl(port: number, leastLines: number): ProgramRun {
+function etcdctl(port: number, minLines: number): ProgramRun {
   const server = findEtcd(process.env);
   if (server === undefined) throw new Error('etcd is not installed');
   return {
     file: join(dirname(server.file), 'etcdctl'),
     args: ['--endpoints', `127.0.0.1:${port}`, 'get', '--prefix', '--keys-only', 'bench/'],
     env: { ...server.env, ETCDCTL_API: '3' },
-    leastLines,
+    minLines,
   };
 }

@@ -59,9 +59,9 @@ function contestant(
       if (taken.outcome !== 'ok') throw new Error(`no lock to ask for: ${taken.code}`);
       const tookMs: number[] = [];
       for (let count = 0; count < requests + warmUp; count += 1) {
-        const askedMs = performance.now();
+        const requestedMs = performance.now();
         await client.confirm(request);
-        if (count >= warmUp) tookMs.push(performance.now() - askedMs);
+        if (count >= warmUp) tookMs.push(performance.now() - requestedMs);
       }
       await client.release(request.lock, taken.grant);
       await client.close();

@@ -1,6 +1,6 @@
 /**
  * The shipped scenario of a fault, by the built program: one for each place where faults act. The
- * contract of each fault is in test/contract/faults, the scenarios of all others in test/soak.
+ * contract of each fault is in test/contract/chaos/faults, the scenarios of all others in test/soak.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

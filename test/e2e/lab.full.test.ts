@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { listRecords, type LabRecord } from '../../src/lab/records.ts';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
 import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { until } from '../helpers/until.ts';
@@ -83,7 +83,7 @@ describe('fencepost lab up, status and down', () => {
     expect(stderr).toMatch(
       /^(fencepost: removed .*\n)*fencepost: lab redis-\w+ runs; stop it: fencepost lab down redis-\w+\n$/,
     );
-    expect(await askRedis(Number(port), [['PING']])).toBe('+PONG\r\n');
+    expect(await queryRedis(Number(port), [['PING']])).toBe('+PONG\r\n');
   });
 
   test('several labs run side by side, and down stops one of them alone', async () => {
@@ -96,7 +96,7 @@ describe('fencepost lab up, status and down', () => {
     );
     expect((await lab('down', one.id)).code).toBe(0);
     expect((await status()).map(({ id }) => id)).toEqual([two.id]);
-    expect(await askRedis(two.servers[0]?.port ?? 0, [['PING']])).toBe('+PONG\r\n');
+    expect(await queryRedis(two.servers[0]?.port ?? 0, [['PING']])).toBe('+PONG\r\n');
     expect(existsSync(one.folder)).toBe(false);
   });
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
-import { ownEtcd, ownSentinel, upOf, useOwnServers, writeContext } from '../helpers/own-servers.ts';
+import { customEtcd, ownSentinel, upOf, useOwnServers, writeContext } from '../helpers/own-servers.ts';
 import { until } from '../helpers/until.ts';
 
 let folder: string;
@@ -55,7 +55,7 @@ controls:
 }
 
 describe('an etcd cluster of the user', () => {
-  const own = useOwnServers(ownEtcd);
+  const own = useOwnServers(customEtcd);
   const etcdDo = async (path: string, body: object): Promise<unknown> => {
     const reply = await fetch(`http://127.0.0.1:${own().servers[0]?.port ?? 0}/v3/${path}`, {
       method: 'POST',
@@ -178,7 +178,7 @@ describe('Redis behind a sentinel of the user', () => {
     const data = own().servers.filter(({ commanded }) => commanded);
     for (const { port } of data) {
       // Replicas refuse it; the primary has it then.
-      await askRedis(port, [['SET', 'fencepost-chaos-until', inAnHour(), 'EX', '3600']]);
+      await queryRedis(port, [['SET', 'fencepost-chaos-until', inAnHour(), 'EX', '3600']]);
     }
     const config = writeContext(own(), 'chaos: allowed');
     const allowed = ['--context', 'staging', '--allow', fault];
@@ -186,7 +186,7 @@ describe('Redis behind a sentinel of the user', () => {
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
     expect(ran.stdout).toMatch(seen);
     expect((await upOf(own())).every((up) => up)).toBe(true);
-    const keys = await Promise.all(data.map(({ port }) => askRedis(port, [['KEYS', '*']])));
+    const keys = await Promise.all(data.map(({ port }) => queryRedis(port, [['KEYS', '*']])));
     expect(keys.join('')).not.toContain('fencepost-run');
   });
 });

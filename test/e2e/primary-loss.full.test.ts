@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 
@@ -53,6 +53,6 @@ describe('on servers that are not ours', () => {
     expect(ran.code, ran.stdout).toBe(2);
     expect(ran.stderr).toContain('writes of others would be lost, too');
     const primary = server.lab.servers.find(({ name }) => name === 'redis')?.port ?? 0;
-    expect(await askRedis(primary, [['INFO', 'replication']])).toContain('connected_slaves:2');
+    expect(await queryRedis(primary, [['INFO', 'replication']])).toContain('connected_slaves:2');
   });
 });

@@ -24,12 +24,12 @@ const judged = z.object({
   exercised: z.number(),
   note: z.string(),
 });
-const arm = z.object({
+const execution = z.object({
   folder: z.string(),
   invariants: z.array(z.looseObject({ reportOnly: z.boolean() })),
 });
 const storedRun = z.object({
-  cells: z.tuple([z.object({ main: arm, controls: z.array(z.object({ arm })) })]),
+  cells: z.tuple([z.object({ main: execution, controls: z.array(z.object({ arm: execution })) })]),
 });
 const storedCheck = z.object({ histories: z.tuple([z.object({ results: z.array(judged) })]) });
 let folder: string;
@@ -77,10 +77,10 @@ describe('the HTML report of a run', () => {
   test('judging a stored history again gives the verdicts of the run, byte for byte', async () => {
     const text = readFileSync(join(folder, 'latest', 'run.json'), 'utf8');
     const [cell] = storedRun.parse(JSON.parse(text)).cells;
-    const arms = [cell.main, ...cell.controls.map(({ arm }) => arm)];
-    expect(arms).toHaveLength(3);
-    for (const { folder: arm, invariants } of arms) {
-      const file = join(folder, 'latest', arm, 'history.jsonl');
+    const executions = [cell.main, ...cell.controls.map(({ arm: execution }) => execution)];
+    expect(executions).toHaveLength(3);
+    for (const { folder: execution, invariants } of executions) {
+      const file = join(folder, 'latest', execution, 'history.jsonl');
       const { stdout } = await fencepost(['check', file, '-o', 'json']);
       const [, ...again] = storedCheck.parse(JSON.parse(stdout)).histories[0].results;
       const declared = invariants.filter(({ reportOnly }) => !reportOnly);

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { parseDuration } from '../../src/domain/duration.ts';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, onTerminal, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
@@ -207,7 +207,7 @@ describe('pointed at a replica', () => {
     await redisDo(primary, ['SET', 'lock:a', 'w1', 'PX', '600000']);
     await redisDo(replica, ['REPLICAOF', '127.0.0.1', String(redisPort(primary))]);
     await until('the replica has the lock', async () => {
-      const answer = await askRedis(redisPort(replica), [['EXISTS', 'lock:a']]);
+      const answer = await queryRedis(redisPort(replica), [['EXISTS', 'lock:a']]);
       return answer === ':1\r\n';
     });
   });

@@ -82,7 +82,7 @@ export function facts({
       slowest: known('none'),
       openToAll: known(false),
       clock: known(soundClock),
-      shortLocks: known([{ name: stringToText('a'), mostMs: 600, renewed: false }]),
+      shortLocks: known([{ name: stringToText('a'), maxMs: 600, renewed: false }]),
       fenceKeys: known([]),
       users: known([{ user: stringToText('app'), may: [] }]),
       account: known(stringToText('auditor')),

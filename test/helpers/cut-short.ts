@@ -118,14 +118,14 @@ async function contentOf(server: LabHandle): Promise<string> {
   const { system } = server.lab.spec;
   if (system === 'redis') return (await redisDo(server, ['DBSIZE'], ['DEBUG', 'DIGEST'])).join(' ');
   if (system !== 'etcd')
-    return /Node count: \d+/.exec(await askZooKeeper(port))?.[0] ?? 'no answer';
+    return /Node count: \d+/.exec(await queryZooKeeper(port))?.[0] ?? 'no answer';
   const { kvs } = z
     .object({ kvs: z.unknown().optional() })
-    .parse(await askEtcd(port, 'kv/range', { key: 'AA==', range_end: 'AA==' }));
+    .parse(await queryEtcd(port, 'kv/range', { key: 'AA==', range_end: 'AA==' }));
   return JSON.stringify([kvs, await leasesOf(port)]);
 }
 
-async function askEtcd(port: number, path: string, body: object): Promise<unknown> {
+async function queryEtcd(port: number, path: string, body: object): Promise<unknown> {
   const url = `http://127.0.0.1:${port}/v3/${path}`;
   const reply = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
   return reply.json();
@@ -134,11 +134,11 @@ async function askEtcd(port: number, path: string, body: object): Promise<unknow
 async function leasesOf(port: number): Promise<unknown> {
   const { leases } = z
     .object({ leases: z.unknown().optional() })
-    .parse(await askEtcd(port, 'lease/leases', {}));
+    .parse(await queryEtcd(port, 'lease/leases', {}));
   return leases;
 }
 
-function askZooKeeper(port: number): Promise<string> {
+function queryZooKeeper(port: number): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
     const socket = connect(port, '127.0.0.1', () => socket.write('srvr'));

@@ -76,7 +76,7 @@ function waitersOf(waiters: readonly string[] | number): Waiters {
 }
 
 /** A look that took no time, `atMs` after the beginning. */
-export function lookAt(
+export function inspect(
   atMs: number,
   locks: readonly LockSnapshot[],
   more: Partial<Observation> = {},

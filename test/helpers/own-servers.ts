@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll } from 'vitest';
 import { reservePorts } from '../../src/lab/ports.ts';
 import { findEtcd, findRedis, type Program } from '../../src/lab/programs.ts';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 import { shellQuote } from '../../src/platform/terminal/escape.ts';
 import { until } from './until.ts';
 
@@ -118,7 +118,7 @@ export function writeContext(own: OwnServers, marks: string): string {
   return file;
 }
 
-export async function ownEtcd(folder: string): Promise<OwnServers> {
+export async function customEtcd(folder: string): Promise<OwnServers> {
   const program = required(findEtcd(process.env));
   const ports = await portsFor(folder, 6);
   const members = ['etcd-1', 'etcd-2', 'etcd-3'].map((name, index) => ({
@@ -175,7 +175,7 @@ export async function ownSentinel(folder: string): Promise<OwnServers> {
     servers: [...data, { ...sentinel, args: [config, '--sentinel'] }],
     // It asks the primary for its replicas every ten seconds.
     isSettled: async () =>
-      /status=ok,.*,slaves=2,/.test(await askRedis(watcher, [['INFO', 'sentinel']])),
+      /status=ok,.*,slaves=2,/.test(await queryRedis(watcher, [['INFO', 'sentinel']])),
   };
 }
 

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LabServer, LabTopology } from '../../src/lab/lab.ts';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, type Ran } from './fencepost.ts';
 import { accounts, onCluster, onSentinel } from './documented-accounts.ts';
 import { useLab } from './servers.ts';
@@ -41,7 +41,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
       const holdingData = (): readonly LabServer[] =>
         handle.lab.servers.filter((server) => !isSentinel(server));
       const ask = ({ port }: LabServer, ...commands: readonly (readonly string[])[]) =>
-        askRedis(port, [['AUTH', 'lab'], ...commands], true);
+        queryRedis(port, [['AUTH', 'lab'], ...commands], true);
       const asUser = (user: string): string => {
         const url = handle.target.replace('://', `://${user}@`);
         if (system !== 'redis-sentinel') return url;

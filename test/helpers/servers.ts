@@ -3,7 +3,7 @@ import { afterAll, beforeAll } from 'vitest';
 import type { Lab, LabSpec, LabTopology } from '../../src/lab/lab.ts';
 import { defaultMembers } from '../../src/lab/lab-spec.ts';
 import { startLab } from '../../src/lab/start-lab.ts';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 
 export interface LabHandle {
   readonly system: LabTopology;
@@ -43,10 +43,10 @@ export function useLab(spec: Pick<LabSpec, 'system'> & Partial<LabSpec>): LabHan
 }
 
 /** For how long a server may be silent before another takes over. */
-const patience = '60000';
+const timeouts = '60000';
 const patiently = {
-  'redis-sentinel': ['SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', patience],
-  'redis-cluster': ['CONFIG', 'SET', 'cluster-node-timeout', patience],
+  'redis-sentinel': ['SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', timeouts],
+  'redis-cluster': ['CONFIG', 'SET', 'cluster-node-timeout', timeouts],
 } as const;
 
 /** The same where no server dies: one that a busy machine keeps waiting is not taken for dead. */
@@ -57,7 +57,7 @@ export function usePatientLab(system: keyof typeof patiently): LabHandle {
       ({ name }) => system === 'redis-cluster' || name.startsWith('sentinel'),
     );
     for (const { port } of asked) {
-      const answer = await askRedis(port, [patiently[system]]);
+      const answer = await queryRedis(port, [patiently[system]]);
       if (!answer.startsWith('+OK')) throw new Error(answer);
     }
   });

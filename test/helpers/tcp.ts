@@ -18,9 +18,9 @@ export const deadPort = 9;
 
 export interface RelayedConnection {
   /** From now on nothing that the server says on this connection reaches the client. */
-  swallowReplies(): void;
+  dropReplies(): void;
   /** The same for every connection, also later ones. */
-  swallowAllReplies(): void;
+  dropAllReplies(): void;
 }
 
 /** Carries bytes between clients and `upstreamPort`; `onRequest` sees what clients send. */
@@ -33,10 +33,10 @@ export async function relay(
     let swallowing = false;
     const upstream = connect(upstreamPort, '127.0.0.1');
     const control = {
-      swallowReplies: () => {
+      dropReplies: () => {
         swallowing = true;
       },
-      swallowAllReplies: () => {
+      dropAllReplies: () => {
         silent = true;
       },
     };

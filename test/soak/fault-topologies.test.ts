@@ -1,4 +1,4 @@
-/** The contract of every fault on each way of deploying Redis; test/contract/faults has the rest. */
+/** The contract of every fault on each way of deploying Redis; test/contract/chaos/faults has the rest. */
 import { crashPrimary } from '../../src/systems/redis/faults/crash-primary.ts';
 import { evict } from '../../src/systems/redis/faults/evict.ts';
 import { failover } from '../../src/systems/redis/faults/failover.ts';
@@ -37,7 +37,7 @@ for (const system of ['redis-sentinel', 'redis-cluster'] as const) {
     { fault: fillMemory },
     { fault: evict },
     { fault: restartEmpty },
-    { fault: keepDataFault, leastEvidence: 1 },
+    { fault: keepDataFault, minEvidence: 1 },
     { fault: restartOlder, options: { from: 'snapshot' }, before: keepDataFault },
     ...(system === 'redis-sentinel' ? [{ fault: failover }, { fault: crashPrimary }] : []),
   ]);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { askRedis } from '../../src/lab/wire.ts';
+import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { ownSentinel, upOf, useOwnServers, writeContext } from '../helpers/own-servers.ts';
 
@@ -16,7 +16,7 @@ test('primary-crashes passes on servers of the user, and all of them serve after
   const until = new Date(Date.now() + 3_600_000).toISOString();
   for (const { port } of own().servers.filter(({ commanded }) => commanded)) {
     // Replicas refuse it; the primary has it then.
-    await askRedis(port, [['SET', 'fencepost-chaos-until', until, 'EX', '3600']]);
+    await queryRedis(port, [['SET', 'fencepost-chaos-until', until, 'EX', '3600']]);
   }
   const env = {
     XDG_STATE_HOME: join(folder, 'state'),

@@ -2,9 +2,9 @@
 import { amount } from '../../domain/amount.ts';
 import type { Violation } from '../../domain/run/app-report.ts';
 import { FencepostError } from '../../domain/errors.ts';
-import type { ProbeTime } from '../../domain/run/scenario.ts';
+import type { CustomCheckTime } from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
-import { askHttp } from '../run/custom-checks.ts';
+import { queryHttp } from '../run/custom-checks.ts';
 import { checkAtMostOnce } from './at-most-once.ts';
 import type { TestContext } from './context.ts';
 import type { Execution } from './execution.ts';
@@ -39,7 +39,7 @@ export async function checkFinalState(
 /** Checks the `sql`, `command` and `http` invariants that apply at this time. @throws {Inconclusive} */
 export async function checkInvariants(
   context: TestContext,
-  time: ProbeTime,
+  time: CustomCheckTime,
 ): Promise<readonly Violation[]> {
   const results: (Violation | undefined)[] = [];
   for (const { sql, command, http } of context.file.invariants) {
@@ -117,7 +117,7 @@ async function checkHttp(
 ): Promise<Violation | undefined> {
   const url = expand(spec.url, environment.variables);
   if (!URL.canParse(url)) throw unchecked(spec.name, 'its url is not valid');
-  const answer = await askHttp({ ...spec, kind: 'http', url }, { signal });
+  const answer = await queryHttp({ ...spec, kind: 'http', url }, { signal });
   if (answer?.kind === 'unasked') throw unchecked(spec.name, answer.note);
   return answer === undefined
     ? undefined

@@ -87,9 +87,9 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
 }
 
 /** Rethrows an error that is not a result of the test. */
-function problemOf(error: unknown, { told }: EarlyEnd, { baseline }: TestState): AppProblem {
-  if (told !== undefined) {
-    const cause = told.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
+function problemOf(error: unknown, { told: reported }: EarlyEnd, { baseline }: TestState): AppProblem {
+  if (reported !== undefined) {
+    const cause = reported.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
     return { code: 'not-finished', message: `the test ${cause}` };
   }
   if (error instanceof Inconclusive) return error.problem;

@@ -4,7 +4,7 @@ import type { ProcessIdentity } from '../../platform/processes/process-evidence.
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 
 /** Servers that a fault may act on. */
-export interface SiteServers {
+export interface DeploymentServers {
   readonly all: readonly { readonly name: string; readonly endpoint: Endpoint }[];
   /** Others rely on them, too: no fault may risk what is not the run's. */
   readonly shared: boolean;
@@ -30,9 +30,9 @@ export interface ServerLog {
 }
 
 /** A lock service to run one cell on. */
-export interface Site {
+export interface Deployment {
   /** Undefined: they are not ours, and only workers can be hit. */
-  readonly servers?: SiteServers;
+  readonly servers?: DeploymentServers;
   readonly target: Target;
   /** Its servers end with the run, and nothing in them needs to be cleaned up. */
   readonly throwaway: boolean;
@@ -55,5 +55,5 @@ export interface Driver {
     members: number,
     signal: AbortSignal,
     journal: Pick<UndoJournal, 'will' | 'done'>,
-  ): Promise<Site>;
+  ): Promise<Deployment>;
 }

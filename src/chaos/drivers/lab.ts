@@ -3,7 +3,7 @@ import { parseTarget, type BackendKind } from '../../domain/target.ts';
 import type { Lab, LabTopology } from '../../lab/lab.ts';
 import { defaultMembers } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
-import type { Driver, SiteServers } from './driver.ts';
+import type { Driver, DeploymentServers } from './driver.ts';
 import { moveAddress, type MovedAddress } from './moved-address.ts';
 
 /** What the lab starts, by kind of target. Sentinel and Cluster always come with replicas. */
@@ -19,9 +19,9 @@ const topologies: Readonly<Record<BackendKind, LabTopology>> = {
 /** @param env tells where servers and records are */
 export function labDriver(env: Readonly<Record<string, string | undefined>>): Driver {
   return {
-    async open(kind, least, signal) {
+    async open(kind, min, signal) {
       const system = topologies[kind];
-      const members = Math.max(defaultMembers(system), least);
+      const members = Math.max(defaultMembers(system), min);
       const lab = await startLab({ system, members, tls: false, options: {} }, { env, signal });
       const moved: MovedAddress[] = [];
       return {
@@ -42,7 +42,7 @@ export function labDriver(env: Readonly<Record<string, string | undefined>>): Dr
 }
 
 /** The servers of a lab as faults see them. @param moved takes the addresses that were moved */
-export function labServers(lab: Lab, moved: MovedAddress[]): SiteServers {
+export function labServers(lab: Lab, moved: MovedAddress[]): DeploymentServers {
   return {
     all: lab.servers.map(({ name, host, port }) => ({ name, endpoint: { host, port } })),
     shared: false,

@@ -10,7 +10,7 @@ import { openProtocol } from '../protocol/registry.ts';
 import { factsOf, linkTo } from '../../systems/redis/faults/redis-servers.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
-import type { Driver, SiteServers } from './driver.ts';
+import type { Driver, DeploymentServers } from './driver.ts';
 import { workersOnly, type LiveMeans } from './live-means.ts';
 import { endServer, runServerCommand, settledWithinMs, startServer } from './server-command.ts';
 
@@ -34,7 +34,7 @@ export function liveDriver(target: Target, means = workersOnly): Driver {
   };
 }
 
-type Reached = SiteServers['all'][number] & { readonly hooked: HookedServer | undefined };
+type Reached = DeploymentServers['all'][number] & { readonly hooked: HookedServer | undefined };
 
 /** Every server that a client may be sent to, by the name that the user gave it, if any. */
 async function reachServers(target: Target, { servers }: LiveMeans): Promise<readonly Reached[]> {
@@ -42,9 +42,9 @@ async function reachServers(target: Target, { servers }: LiveMeans): Promise<rea
   if (target.kind === 'redis' && servers.length > 0) return replicated(target, servers);
   const protocol = await openProtocol('unfenced', target.kind);
   const clientName = 'fencepost-run';
-  const told = (await protocol.servers?.({ target, requestTimeoutMs, clientName })) ?? [];
+  const reported = (await protocol.servers?.({ target, requestTimeoutMs, clientName })) ?? [];
   // What Sentinel or a Cluster tell is complete; else the target names its servers itself.
-  const found = told.length > 0 ? told.map(({ reachable }) => reachable) : target.endpoints;
+  const found = reported.length > 0 ? reported.map(({ reachable }) => reachable) : target.endpoints;
   const all = new Map(found.map((endpoint) => [displayEndpoint(endpoint), endpoint]));
   const stranger = servers.find(({ endpoint }) => !all.has(displayEndpoint(endpoint)));
   if (stranger !== undefined) throw notAmong(stranger, target, [...all.keys()]);
@@ -94,7 +94,7 @@ function notAmong(
 }
 
 /** Every end of a server is in the journal, with the command that starts it again, before it is done. */
-class LiveServers implements SiteServers {
+class LiveServers implements DeploymentServers {
   readonly all: readonly Reached[];
   readonly shared = true;
   readonly #context: string;

@@ -76,8 +76,8 @@ export async function startServer(
   // The server itself may be among what it started: nothing of it is killed.
   const failure = await run(command, server, { folder, killLate: false });
   const { name, endpoint } = server;
-  const patienceMs = failure === undefined ? servesWithinMs : 0;
-  if (await untilTrue(() => letsIn(endpoint), patienceMs, unabortable, 100)) return;
+  const timeoutMs = failure === undefined ? servesWithinMs : 0;
+  if (await untilTrue(() => letsIn(endpoint), timeoutMs, unabortable, 100)) return;
   const why = failure === undefined ? '' : `: its command failed: ${failure}`;
   throw new UndoFailed(`server ${name} at ${displayEndpoint(endpoint)} is not back${why}`, {
     code: 'server-not-back',

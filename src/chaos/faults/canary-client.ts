@@ -10,9 +10,9 @@ import { stringToText } from '../../domain/text.ts';
 import type { AcquireRequest } from '../protocol/protocol.ts';
 import type { FaultContext } from './fault.ts';
 
-export interface Probe {
+export interface CanaryClient {
   /** Asks once. @returns whether it was answered within the time limit */
-  ask(): Promise<boolean>;
+  request(): Promise<boolean>;
   close(): Promise<void>;
 }
 
@@ -20,7 +20,7 @@ export interface Probe {
 const leaseMs = 60_000;
 
 /** @throws {FaultNotApplied} when the way was not open before the fault */
-export async function openProbe(context: FaultContext, requestTimeoutMs: number): Promise<Probe> {
+export async function openCanaryClient(context: FaultContext, requestTimeoutMs: number): Promise<CanaryClient> {
   const { protocol, proxies, prefix, id, worker } = context;
   const notOpen = (cause: unknown): FaultNotApplied =>
     new FaultNotApplied(`the way of worker ${worker.id} was not open before the fault`, {
@@ -47,7 +47,7 @@ export async function openProbe(context: FaultContext, requestTimeoutMs: number)
     throw notOpen(taken.detail ?? taken.code);
   }
   return {
-    async ask() {
+    async request() {
       const reply = await client.confirm(request);
       return reply.outcome !== 'unknown' && !(reply.outcome === 'fail' && isNotSent(reply.code));
     },

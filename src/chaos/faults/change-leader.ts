@@ -9,7 +9,7 @@ import type { Evidence } from '../../domain/lock/evidence.ts';
 import { moveEtcdLeader } from '../../systems/etcd/protocols/members.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
-import { leaderIn, leastMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
+import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from './until-true.ts';
 
 /** How the leader is ended and brought back; tests break it to see that the evidence notices. */
@@ -47,7 +47,7 @@ export function createChangeLeader(
     options: z.strictObject({}),
     kind: 'instant',
     silences: false,
-    needsServers: leastMembers,
+    needsServers: minMembers,
     unavailable: withoutMembers,
     live: ({ protocol }) => (protocol.family === 'etcd' ? [] : ['kill', 'start']),
     undo: 'a killed member is started again with its data; the new leader stays it',
@@ -77,7 +77,7 @@ async function beginChange(
     });
   }
   await context.willDo(`leader ${before} ended`, { type: 'ends-with-run' });
-  return context.lookAway(async () => {
+  return context.withoutPolling(async () => {
     await ender.end(ensemble, before);
     let after: string | undefined;
     const elected = async (): Promise<boolean> => {

@@ -19,8 +19,8 @@ const byMessage: ClockSetter = (worker, byMs) => {
   worker.setClock(byMs);
 };
 
-const leastMs = 500;
-const mostMs = 365 * 24 * 3600 * 1000;
+const minMs = 500;
+const maxMs = 365 * 24 * 3600 * 1000;
 /** Between the two stamps of one heartbeat; a jump is several times as long. */
 const toleranceMs = 100;
 const pingWithinMs = 2000;
@@ -32,7 +32,7 @@ export function createClockJump(setter: ClockSetter = byMessage, withinMs = 5000
     title: "set a worker's wall clock forward or back, while its monotonic clock goes on",
     options: z.strictObject({
       by: durationShape
-        .refine((by) => by >= leastMs && by <= mostMs, 'from 500ms to 365 days')
+        .refine((by) => by >= minMs && by <= maxMs, 'from 500ms to 365 days')
         .transform(exactText),
       way: z.enum(['forward', 'back']),
     }),
@@ -117,18 +117,18 @@ class WallClock {
   /** Of all heartbeats since the last `forget`, each must tell the same. */
   evidence({ worker, nowNs }: FaultContext, what: string, byMs: number): Evidence {
     const seen = this.#offsetsMs;
-    const [least, most] = [Math.min(...seen), Math.max(...seen)];
+    const [min, max] = [Math.min(...seen), Math.max(...seen)];
     const fact =
       seen.length === 0
         ? 'no heartbeat told its wall clock'
-        : `wall clock off by ${least.toFixed(0)} to ${most.toFixed(0)} ms (heartbeats: ${seen.length})`;
+        : `wall clock off by ${min.toFixed(0)} to ${max.toFixed(0)} ms (heartbeats: ${seen.length})`;
     return {
       source: 'heartbeats',
       atNs: nowNs(),
       fact,
       proves: `the wall clock of worker ${worker.id} ${what}`,
       holds:
-        seen.length > 0 && [least, most].every((offset) => Math.abs(offset - byMs) <= toleranceMs),
+        seen.length > 0 && [min, max].every((offset) => Math.abs(offset - byMs) <= toleranceMs),
     };
   }
 }
@@ -140,7 +140,7 @@ function exactText(byMs: number): string {
 }
 
 /** A worker that does not answer proves nothing. */
-async function askClock(worker: WorkerHandle): Promise<ClockCheck | undefined> {
+async function queryClock(worker: WorkerHandle): Promise<ClockCheck | undefined> {
   try {
     return await worker.checkClock(pingWithinMs);
   } catch (error) {
@@ -150,7 +150,7 @@ async function askClock(worker: WorkerHandle): Promise<ClockCheck | undefined> {
 }
 
 async function monotonicEvidence({ worker, nowNs }: FaultContext): Promise<Evidence> {
-  const check = await askClock(worker);
+  const check = await queryClock(worker);
   return {
     source: 'ping',
     atNs: nowNs(),

@@ -10,35 +10,35 @@ import type { Direction, WorkerProxy } from '../../proxy/proxy.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import { aimedProxies, cannotAim, serversOption } from './aimed-servers.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
-import { openProbe, type Probe } from './canary-client.ts';
+import { openCanaryClient, type CanaryClient } from './canary-client.ts';
 import { untilTrue } from './until-true.ts';
 
 /** How it is done to each proxy; tests break these to see that the evidence notices. */
 export interface Cutter {
-  cut(proxy: WorkerProxy, way: Direction | 'both'): void;
+  cut(proxy: WorkerProxy, direction: Direction | 'both'): void;
   heal(proxy: WorkerProxy): void;
 }
 
 const byProxy: Cutter = {
-  cut(proxy, way) {
-    proxy.cut(way);
+  cut(proxy, direction) {
+    proxy.cut(direction);
   },
   heal(proxy) {
     proxy.heal();
   },
 };
 
-const ways = ['to-server', 'to-worker'] as const;
+const directions = ['to-server', 'to-worker'] as const;
 const probeTimeoutMs = 800;
 /** How long what is on its way is held up, so that it is still on its way when the cut comes. */
 const heldMs = 60;
 /** By how much a busy machine may let it go later: sent before the cut, it is no proof against it. */
 const lateMs = 150;
-const lookEveryMs = 10;
-const askEveryMs = 100;
+const pollIntervalMs = 10;
+const requestIntervalMs = 100;
 
 /** How long proof is waited for. */
-export interface CutPatience {
+export interface CutTimeouts {
   readonly beginMs: number;
   readonly healMs: number;
 }
@@ -46,42 +46,42 @@ export interface CutPatience {
 /** @param broken what of the shipped injector is swapped out */
 export function createCut(
   broken: Partial<Cutter> = {},
-  patience: CutPatience = { beginMs: 2000, healMs: 10_000 },
+  timeouts: CutTimeouts = { beginMs: 2000, healMs: 10_000 },
 ): Fault {
   const cutter = { ...byProxy, ...broken };
   return {
     name: 'cut',
     title: 'drop the bytes between a worker and the lock service, one way or both',
-    options: z.strictObject({ way: z.enum([...ways, 'both']).optional(), ...serversOption }),
+    options: z.strictObject({ way: z.enum([...directions, 'both']).optional(), ...serversOption }),
     kind: 'lasting',
     silences: false,
     needsProxies: true,
     unavailable: cannotAim,
     undo: 'bytes pass again, connections that lost some are closed; by the reaper: SIGKILL',
-    begin: (context) => beginCut(context, cutter, patience),
+    begin: (context) => beginCut(context, cutter, timeouts),
   };
 }
 
 export const cut: Fault = createCut();
 
-function wayOf({ options }: FaultContext): Direction | 'both' {
-  return ways.find((way) => way === options['way']) ?? 'both';
+function directionOf({ options }: FaultContext): Direction | 'both' {
+  return directions.find((direction) => direction === options['way']) ?? 'both';
 }
 
 async function beginCut(
   context: FaultContext,
   cutter: Cutter,
-  { beginMs, healMs }: CutPatience,
+  { beginMs, healMs }: CutTimeouts,
 ): Promise<ActiveFault> {
   const { worker } = context;
   const service = aimedProxies(context);
-  const way = wayOf(context);
+  const direction = directionOf(context);
   const used = await usedEvidence(context);
-  const probe = await openProbe(context, probeTimeoutMs);
+  const probe = await openCanaryClient(context, probeTimeoutMs);
   const probing = new Probing(probe);
-  const asked = await askedProxies(service, probe);
+  const requested = await requestedProxies(service, probe);
   const end = async (): Promise<readonly Evidence[]> => {
-    const proof = counts.evidence(context, way);
+    const proof = counts.evidence(context, direction);
     for (const proxy of service) cutter.heal(proxy);
     await probing.stop();
     const healed = await healedEvidence(probe, new Counts(service), healMs, context);
@@ -90,15 +90,15 @@ async function beginCut(
   };
   let counts: Counts;
   try {
-    await context.willDo(`worker ${worker.id} cut off (${way})`, { type: 'ends-with-run' });
-    counts = await cutOff(context, cutter, beginMs, { probing, asked });
+    await context.willDo(`worker ${worker.id} cut off (${direction})`, { type: 'ends-with-run' });
+    counts = await cutOff(context, cutter, beginMs, { probing, requested });
   } catch (error) {
     for (const proxy of service) cutter.heal(proxy);
     await probing.stop();
     await probe.close();
     throw error;
   }
-  const evidence = [used, ...counts.evidence(context, way)];
+  const evidence = [used, ...counts.evidence(context, direction)];
   return { target: worker.id, evidence, end: endOnce(end) };
 }
 
@@ -106,19 +106,19 @@ async function beginCut(
  * Those by which a question of the probe goes: behind Sentinel and in a Cluster not every server is
  * asked, and where nobody says anything no counter can show that nothing passes.
  */
-async function askedProxies(
+async function requestedProxies(
   service: readonly WorkerProxy[],
-  probe: Probe,
+  probe: CanaryClient,
 ): Promise<readonly WorkerProxy[]> {
   const bytesTo = (proxy: WorkerProxy): number => proxy.counters('to-server').bytesIn;
-  let asked = service;
+  let requested = service;
   // The worker may ask another server at the same time, but hardly each time.
   for (let question = 1; question <= 3; question += 1) {
-    const before = new Map(asked.map((proxy) => [proxy, bytesTo(proxy)]));
-    await probe.ask();
-    asked = asked.filter((proxy) => bytesTo(proxy) !== before.get(proxy));
+    const before = new Map(requested.map((proxy) => [proxy, bytesTo(proxy)]));
+    await probe.request();
+    requested = requested.filter((proxy) => bytesTo(proxy) !== before.get(proxy));
   }
-  return asked.length === 0 ? service : asked;
+  return requested.length === 0 ? service : requested;
 }
 
 /**
@@ -129,28 +129,28 @@ async function cutOff(
   context: FaultContext,
   cutter: Cutter,
   beginMs: number,
-  { probing, asked }: { readonly probing: Probing; readonly asked: readonly WorkerProxy[] },
+  { probing, requested }: { readonly probing: Probing; readonly requested: readonly WorkerProxy[] },
 ): Promise<Counts> {
   const { signal } = context;
   const service = aimedProxies(context);
-  const way = wayOf(context);
-  const sent = new Counts(asked);
+  const direction = directionOf(context);
+  const sent = new Counts(requested);
   for (const proxy of service) proxy.delay('to-server', heldMs);
   probing.start();
   const arrived = (): boolean => sent.all((since) => since('to-server').bytesIn > 0);
-  await untilTrue(arrived, beginMs, signal, lookEveryMs);
-  for (const proxy of service) cutter.cut(proxy, way);
-  const opened = new Counts(asked);
+  await untilTrue(arrived, beginMs, signal, pollIntervalMs);
+  for (const proxy of service) cutter.cut(proxy, direction);
+  const opened = new Counts(requested);
   // Not after the first has gone unanswered: a client of Sentinel then asks other servers.
-  probing.askBeside();
+  probing.queryBeside();
   for (const proxy of service) proxy.delay('to-server', 0);
   await delay(heldMs + lateMs, undefined, { signal });
-  const counts = new Counts(asked, opened);
-  await untilTrue(() => counts.shows(way), beginMs, signal, lookEveryMs);
+  const counts = new Counts(requested, opened);
+  await untilTrue(() => counts.shows(direction), beginMs, signal, pollIntervalMs);
   return counts;
 }
 
-type Since = (way: Direction) => ReturnType<WorkerProxy['counters']>;
+type Since = (direction: Direction) => ReturnType<WorkerProxy['counters']>;
 
 /** The proxies' counters, from the moment that this was made. */
 class Counts {
@@ -169,7 +169,7 @@ class Counts {
   }
 
   all(holds: (since: Since) => boolean): boolean {
-    return this.#proxies.every((_, index) => holds((way) => this.#since(index, way)));
+    return this.#proxies.every((_, index) => holds((direction) => this.#since(index, direction)));
   }
 
   any(holds: (since: Since) => boolean): boolean {
@@ -177,21 +177,21 @@ class Counts {
   }
 
   /** Whether the counters prove the cut by now. */
-  shows(way: Direction | 'both'): boolean {
-    return ways.every((one) =>
-      this.#proxies.every((_, index) => this.#judged(index, one, way).holds),
+  shows(direction: Direction | 'both'): boolean {
+    return directions.every((one) =>
+      this.#proxies.every((_, index) => this.#judged(index, one, direction).holds),
     );
   }
 
-  evidence({ nowNs }: FaultContext, way: Direction | 'both'): readonly Evidence[] {
+  evidence({ nowNs }: FaultContext, direction: Direction | 'both'): readonly Evidence[] {
     return this.#proxies.flatMap(({ name }, index) =>
-      ways.map((one) => {
-        const { isCutWay, forwarded, dropped, holds } = this.#judged(index, one, way);
+      directions.map((one) => {
+        const { isCutDirection, forwarded, dropped, holds } = this.#judged(index, one, direction);
         return {
           source: `counters of proxy ${name}`,
           atNs: nowNs(),
           fact: `${one}: ${forwarded} bytes forwarded, ${dropped} dropped`,
-          proves: isCutWay ? `nothing passed ${one}` : `the way ${one} was open`,
+          proves: isCutDirection ? `nothing passed ${one}` : `the way ${one} was open`,
           holds,
         };
       }),
@@ -199,19 +199,19 @@ class Counts {
   }
 
   /** What became of the bytes that went `one` way, when `way` was cut. */
-  #judged(index: number, one: Direction, way: Direction | 'both') {
-    const isCutWay = way === 'both' || one === way;
+  #judged(index: number, one: Direction, direction: Direction | 'both') {
+    const isCutDirection = direction === 'both' || one === direction;
     const { bytesDropped: dropped } = this.#opened.#since(index, one);
-    const { bytesForwarded: forwarded } = (isCutWay ? this : this.#opened).#since(index, one);
+    const { bytesForwarded: forwarded } = (isCutDirection ? this : this.#opened).#since(index, one);
     // Without requests there are no replies to drop: when both ways are cut, requests must be.
-    const tried = dropped > 0 || (way === 'both' && one === 'to-worker');
-    const holds = isCutWay ? forwarded === 0 && tried : forwarded > 0 && dropped === 0;
-    return { isCutWay, forwarded, dropped, holds };
+    const tried = dropped > 0 || (direction === 'both' && one === 'to-worker');
+    const holds = isCutDirection ? forwarded === 0 && tried : forwarded > 0 && dropped === 0;
+    return { isCutDirection, forwarded, dropped, holds };
   }
 
-  #since(index: number, way: Direction): ReturnType<WorkerProxy['counters']> {
-    const now = this.#proxies[index]?.counters(way);
-    const then = this.#begun[index]?.[way];
+  #since(index: number, direction: Direction): ReturnType<WorkerProxy['counters']> {
+    const now = this.#proxies[index]?.counters(direction);
+    const then = this.#begun[index]?.[direction];
     if (now === undefined || then === undefined) throw new Error(`there is no proxy ${index}`);
     return {
       bytesIn: now.bytesIn - then.bytesIn,
@@ -225,22 +225,22 @@ class Counts {
 
 /** Questions one after the other, as long as the cut lasts: an opening in between would be seen. */
 class Probing {
-  readonly #probe: Probe;
+  readonly #probe: CanaryClient;
   #stopped = false;
   #loop: Promise<void> = Promise.resolve();
   #beside: Promise<unknown> = Promise.resolve();
 
-  constructor(probe: Probe) {
+  constructor(probe: CanaryClient) {
     this.#probe = probe;
   }
 
   start(): void {
-    this.#loop = this.#askOn();
+    this.#loop = this.#queryOn();
   }
 
   /** One more question, without waiting for the answer to another one. */
-  askBeside(): void {
-    this.#beside = this.#probe.ask();
+  queryBeside(): void {
+    this.#beside = this.#probe.request();
   }
 
   async stop(): Promise<void> {
@@ -248,10 +248,10 @@ class Probing {
     await Promise.all([this.#loop, this.#beside]);
   }
 
-  async #askOn(): Promise<void> {
+  async #queryOn(): Promise<void> {
     while (!this.#stopped) {
-      await this.#probe.ask();
-      await delay(askEveryMs);
+      await this.#probe.request();
+      await delay(requestIntervalMs);
     }
   }
 }
@@ -262,14 +262,14 @@ async function usedEvidence({ worker, proxies, observer, nowNs }: FaultContext):
   const ours = proxies.service.flatMap((one) => one.upstreamAddresses());
   const seen = await observer.clientAddresses();
   const strangers = seen === undefined ? [] : ours.filter((address) => !seen.includes(address));
-  const told =
+  const reported =
     seen === undefined
       ? 'the server does not tell its clients'
       : `the server sees ${ours.length - strangers.length} of its ${ours.length} connections`;
   return {
     source: `proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: `${bytes} bytes from it before; ${told}`,
+    fact: `${bytes} bytes from it before; ${reported}`,
     proves: `worker ${worker.id} goes by its proxies`,
     holds: bytes > 0 && strangers.length === 0,
   };
@@ -277,7 +277,7 @@ async function usedEvidence({ worker, proxies, observer, nowNs }: FaultContext):
 
 /** @param since the healing: some servers may be cut off while the others answer. */
 async function healedEvidence(
-  probe: Probe,
+  probe: CanaryClient,
   since: Counts,
   withinMs: number,
   { worker, options, nowNs }: FaultContext,
@@ -286,7 +286,7 @@ async function healedEvidence(
   const replied = (counted: Since): boolean => counted('to-worker').bytesForwarded > 0;
   // A Redlock client has an answer for its user also when no server gave one.
   const isBack = async (): Promise<boolean> =>
-    (await probe.ask()) &&
+    (await probe.request()) &&
     (options['servers'] === undefined ? since.any(replied) : since.all(replied));
   let answered = await isBack();
   while (!answered && performance.now() < deadline) answered = await isBack();

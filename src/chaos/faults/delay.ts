@@ -12,45 +12,45 @@ import type { Direction, WorkerProxy } from '../../proxy/proxy.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import { aimedProxies, cannotAim, serversOption } from './aimed-servers.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
-import { openProbe, type Probe } from './canary-client.ts';
+import { openCanaryClient, type CanaryClient } from './canary-client.ts';
 import { untilTrue } from './until-true.ts';
 
 /** How it is done to each proxy; tests break it to see that the evidence notices. */
-export type Delayer = (proxy: WorkerProxy, way: Direction, delayMs: number) => void;
+export type Delayer = (proxy: WorkerProxy, direction: Direction, delayMs: number) => void;
 
-const byProxy: Delayer = (proxy, way, delayMs) => {
-  proxy.delay(way, delayMs);
+const byProxy: Delayer = (proxy, direction, delayMs) => {
+  proxy.delay(direction, delayMs);
 };
 
-const ways = ['to-server', 'to-worker'] as const;
-const leastMs = 50;
-const mostMs = 60_000;
+const directions = ['to-server', 'to-worker'] as const;
+const minMs = 50;
+const maxMs = 60_000;
 /** Timers of Node may fire a little early. */
 const earlyMs = 5;
-const lookEveryMs = 5;
-const askEveryMs = 50;
+const pollIntervalMs = 5;
+const requestIntervalMs = 50;
 const answerWithinMs = 2000;
 /** Of one question, one after the other, in any protocol. */
-const mostRequests = 3;
+const maxRequests = 3;
 
 /** How long proof is waited for, besides the delay itself. */
-export interface DelayPatience {
+export interface DelayTimeouts {
   readonly beginMs: number;
   readonly healMs: number;
 }
 
-const byDefault: DelayPatience = { beginMs: 2000, healMs: 10_000 };
+const byDefault: DelayTimeouts = { beginMs: 2000, healMs: 10_000 };
 
 /** @param delayer the injector instead of the shipped one */
-export function createDelay(delayer: Delayer = byProxy, patience = byDefault): Fault {
+export function createDelay(delayer: Delayer = byProxy, timeouts = byDefault): Fault {
   return {
     name: 'delay',
     title: 'hold up what goes between a worker and the lock service, one way or both',
     options: z.strictObject({
       by: waitShape
-        .refine((by) => by >= leastMs && by <= mostMs, 'from 50ms to 60s')
+        .refine((by) => by >= minMs && by <= maxMs, 'from 50ms to 60s')
         .transform((by) => `${by}ms`),
-      way: z.enum([...ways, 'both']).optional(),
+      way: z.enum([...directions, 'both']).optional(),
       ...serversOption,
     }),
     kind: 'lasting',
@@ -58,7 +58,7 @@ export function createDelay(delayer: Delayer = byProxy, patience = byDefault): F
     needsProxies: true,
     unavailable: cannotAim,
     undo: 'what comes from then on passes at once; by the reaper: SIGKILL',
-    begin: (context) => beginDelay(context, delayer, patience),
+    begin: (context) => beginDelay(context, delayer, timeouts),
   };
 }
 
@@ -67,17 +67,17 @@ export const delay: Fault = createDelay();
 async function beginDelay(
   context: FaultContext,
   delayer: Delayer,
-  { beginMs, healMs }: DelayPatience,
+  { beginMs, healMs }: DelayTimeouts,
 ): Promise<ActiveFault> {
   const { worker, options } = context;
   const service = aimedProxies(context);
-  const late = ways.filter(
+  const late = directions.filter(
     (one) => (options['way'] ?? 'both') === 'both' || options['way'] === one,
   );
   const byMs = parseDuration(String(options['by']));
-  const probe = await openProbe(context, mostRequests * late.length * byMs + answerWithinMs);
+  const probe = await openCanaryClient(context, maxRequests * late.length * byMs + answerWithinMs);
   const lift = (): void => {
-    for (const proxy of service) for (const way of late) delayer(proxy, way, 0);
+    for (const proxy of service) for (const direction of late) delayer(proxy, direction, 0);
   };
   const asking = new Asking(probe, service);
   const traffic = trackTraffic(context, late);
@@ -85,11 +85,11 @@ async function beginDelay(
     await context.willDo(`what goes ${late.join(' and ')} of worker ${worker.id} held up`, {
       type: 'ends-with-run',
     });
-    for (const proxy of service) for (const way of late) delayer(proxy, way, byMs);
+    for (const proxy of service) for (const direction of late) delayer(proxy, direction, byMs);
     asking.start();
     // Replies come only after requests have arrived.
-    const waited = (): boolean => late.every((way) => asking.waited(way));
-    await untilTrue(waited, late.length * byMs + beginMs, context.signal, lookEveryMs);
+    const waited = (): boolean => late.every((direction) => asking.waited(direction));
+    await untilTrue(waited, late.length * byMs + beginMs, context.signal, pollIntervalMs);
   } catch (error) {
     lift();
     await asking.stop();
@@ -118,7 +118,7 @@ async function beginDelay(
 function trackTraffic(context: FaultContext, delayed: readonly Direction[]): () => Evidence {
   const { worker, nowNs } = context;
   const total = (): number =>
-    delayed.reduce((sum, way) => sum + workerBytes(aimedProxies(context), way), 0);
+    delayed.reduce((sum, direction) => sum + workerBytes(aimedProxies(context), direction), 0);
   const before = total();
   return () => ({
     source: `proxies of ${worker.id}`,
@@ -131,7 +131,7 @@ function trackTraffic(context: FaultContext, delayed: readonly Direction[]): () 
 
 /** Asks one question after the other, and sees what waits in the proxies meanwhile. */
 class Asking {
-  readonly #probe: Probe;
+  readonly #probe: CanaryClient;
   readonly #proxies: readonly WorkerProxy[];
   readonly #waitedBytes: Record<Direction, number> = { 'to-server': 0, 'to-worker': 0 };
   /** Bytes whose connection is gone wait for ever. */
@@ -141,7 +141,7 @@ class Asking {
   #asking: Promise<void> = Promise.resolve();
   #looking: Promise<void> = Promise.resolve();
 
-  constructor(probe: Probe, proxies: readonly WorkerProxy[]) {
+  constructor(probe: CanaryClient, proxies: readonly WorkerProxy[]) {
     this.#probe = probe;
     this.#proxies = proxies;
     this.#lost = {
@@ -155,12 +155,12 @@ class Asking {
     return this.#took;
   }
 
-  waited(way: Direction): boolean {
-    return this.#waitedBytes[way] > 0;
+  waited(direction: Direction): boolean {
+    return this.#waitedBytes[direction] > 0;
   }
 
   start(): void {
-    this.#asking = this.#askOn();
+    this.#asking = this.#queryOn();
     this.#looking = this.#lookOn();
   }
 
@@ -171,24 +171,24 @@ class Asking {
   }
 
   waitingEvidence({ nowNs }: FaultContext, late: readonly Direction[]): readonly Evidence[] {
-    return ways.map((way) => {
-      const bytes = this.#waitedBytes[way];
-      const isLate = late.includes(way);
+    return directions.map((direction) => {
+      const bytes = this.#waitedBytes[direction];
+      const isLate = late.includes(direction);
       return {
         source: 'counters of the proxies',
         atNs: nowNs(),
-        fact: `${way}: ${bytes === 0 ? 'nothing was ever seen to wait' : `${bytes} bytes seen to wait`}`,
-        proves: isLate ? `what goes ${way} is held up` : `what goes ${way} is not held up`,
+        fact: `${direction}: ${bytes === 0 ? 'nothing was ever seen to wait' : `${bytes} bytes seen to wait`}`,
+        proves: isLate ? `what goes ${direction} is held up` : `what goes ${direction} is not held up`,
         holds: bytes > 0 === isLate,
       };
     });
   }
 
-  async #askOn(): Promise<void> {
+  async #queryOn(): Promise<void> {
     while (!this.#stopped) {
-      const askedAt = performance.now();
-      if (await this.#probe.ask()) this.#took.push(performance.now() - askedAt);
-      await sleep(askEveryMs);
+      const requestedAt = performance.now();
+      if (await this.#probe.request()) this.#took.push(performance.now() - requestedAt);
+      await sleep(requestIntervalMs);
     }
   }
 
@@ -196,19 +196,19 @@ class Asking {
   async #lookOn(): Promise<void> {
     const before = { ...this.#lost };
     while (!this.#stopped) {
-      for (const way of ways) {
-        const now = this.#waiting(way);
-        const bytes = Math.min(before[way], now) - this.#lost[way];
-        this.#waitedBytes[way] = Math.max(this.#waitedBytes[way], bytes);
-        before[way] = now;
+      for (const direction of directions) {
+        const now = this.#waiting(direction);
+        const bytes = Math.min(before[direction], now) - this.#lost[direction];
+        this.#waitedBytes[direction] = Math.max(this.#waitedBytes[direction], bytes);
+        before[direction] = now;
       }
-      await sleep(lookEveryMs);
+      await sleep(pollIntervalMs);
     }
   }
 
-  #waiting(way: Direction): number {
+  #waiting(direction: Direction): number {
     return this.#proxies.reduce((sum, proxy) => {
-      const { bytesIn, bytesForwarded, bytesDropped } = proxy.counters(way);
+      const { bytesIn, bytesForwarded, bytesDropped } = proxy.counters(direction);
       return sum + bytesIn - bytesForwarded - bytesDropped;
     }, 0);
   }
@@ -217,35 +217,35 @@ class Asking {
 function slowEvidence(
   { worker, nowNs }: FaultContext,
   tookMs: readonly number[],
-  leastTookMs: number,
+  minTookMs: number,
 ): Evidence {
   const fastestMs = Math.min(...tookMs);
-  const told =
+  const reported =
     tookMs.length === 0
       ? 'no question was answered'
       : `each of ${tookMs.length} questions took ${fastestMs.toFixed(0)} ms or more`;
   return {
     source: `probe by the proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: told,
-    proves: `the way there and back takes ${leastTookMs} ms longer`,
-    holds: tookMs.length > 0 && fastestMs >= leastTookMs - earlyMs,
+    fact: reported,
+    proves: `the way there and back takes ${minTookMs} ms longer`,
+    holds: tookMs.length > 0 && fastestMs >= minTookMs - earlyMs,
   };
 }
 
 async function healedEvidence(
   { worker, nowNs }: FaultContext,
-  probe: Probe,
+  probe: CanaryClient,
   byMs: number,
   withinMs: number,
 ): Promise<Evidence> {
   const deadline = performance.now() + withinMs;
-  const ask = async (): Promise<number | undefined> => {
-    const askedAt = performance.now();
-    return (await probe.ask()) ? performance.now() - askedAt : undefined;
+  const request = async (): Promise<number | undefined> => {
+    const requestedAt = performance.now();
+    return (await probe.request()) ? performance.now() - requestedAt : undefined;
   };
-  let tookMs = await ask();
-  while (!isQuick(tookMs, byMs) && performance.now() < deadline) tookMs = await ask();
+  let tookMs = await request();
+  while (!isQuick(tookMs, byMs) && performance.now() < deadline) tookMs = await request();
   return {
     source: `probe by the proxies of ${worker.id}`,
     atNs: nowNs(),

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { FencepostError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { ObservedState } from '../protocol/protocol.ts';
-import type { ArmedSwallow, Swallowed, SwallowRule, WorkerProxy } from '../../proxy/proxy.ts';
+import type { ArmedDrop, Dropped, DropRule, WorkerProxy } from '../../proxy/proxy.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 import {
   endOnce,
@@ -17,12 +17,12 @@ import {
   type FaultContext,
   type FaultPlace,
 } from './fault.ts';
-import { openProbe } from './canary-client.ts';
+import { openCanaryClient } from './canary-client.ts';
 
 /** How it is done at each proxy; tests break these to see that the evidence notices. */
 export interface Swallower {
-  arm(proxy: WorkerProxy, rule: SwallowRule): ArmedSwallow;
-  disarm(armed: ArmedSwallow): void;
+  arm(proxy: WorkerProxy, rule: DropRule): ArmedDrop;
+  disarm(armed: ArmedDrop): void;
 }
 
 const byProxy: Swallower = {
@@ -32,17 +32,17 @@ const byProxy: Swallower = {
   },
 };
 
-type What = SwallowRule['what'];
+type What = DropRule['what'];
 const operations = ['acquire', 'confirm', 'renew', 'release', 'write'] as const;
 type Operation = (typeof operations)[number];
 
 /** Longer than a worker waits for a reply. */
 const answerWithinMs = 8000;
-const lookEveryMs = 10;
+const pollIntervalMs = 10;
 const probeTimeoutMs = 2000;
 
 /** @param broken what of the shipped injector is swapped out */
-export function createSwallow(
+export function createDrop(
   { name, title, what }: Pick<Fault, 'name' | 'title'> & { readonly what: What },
   broken: Partial<Swallower> = {},
 ): Fault {
@@ -56,7 +56,7 @@ export function createSwallow(
     needsProxies: true,
     undo: 'the next ones pass; by the reaper: SIGKILL',
     unavailable: notAimed,
-    begin: (context) => beginSwallow(context, what, swallower),
+    begin: (context) => beginDrop(context, what, swallower),
   };
 }
 
@@ -66,7 +66,7 @@ function notAimed({ protocol, kind }: FaultPlace): string | undefined {
   return 'an operation is a request to each of its servers, and one of them decides nothing';
 }
 
-async function beginSwallow(
+async function beginDrop(
   context: FaultContext,
   what: What,
   swallower: Swallower,
@@ -79,9 +79,9 @@ async function beginSwallow(
     type: 'ends-with-run',
   });
   const answers = new Answers(worker, operation);
-  const before = await lookAt(context, operation);
+  const before = await inspect(context, operation);
   const frames = (): number =>
-    aimed.reduce((sum, proxy) => sum + proxy.counters(wayOf(what)).framesDropped, 0);
+    aimed.reduce((sum, proxy) => sum + proxy.counters(directionOf(what)).framesDropped, 0);
   const framesBefore = frames();
   const armed = aimed.map((proxy) => swallower.arm(proxy, { what, action: operation, nth }));
   const disarm = (): void => {
@@ -93,7 +93,7 @@ async function beginSwallow(
     // Exactly one: no other server's proxy may take one more.
     disarm();
     const framesLost = frames() - framesBefore;
-    loss = { hit, framesLost, after: await lookAt(context, operation) };
+    loss = { hit, framesLost, after: await inspect(context, operation) };
   });
   const end = async (): Promise<readonly Evidence[]> => {
     disarm();
@@ -113,24 +113,24 @@ async function beginSwallow(
 }
 
 interface Loss {
-  readonly hit: Swallowed;
+  readonly hit: Dropped;
   readonly framesLost: number;
-  readonly after: Look | undefined;
+  readonly after: Poll | undefined;
 }
 
 /** What the server showed, and between which times, in ms. */
-interface Look {
+interface Poll {
   readonly state: ObservedState;
-  readonly askedAtMs: number;
+  readonly requestedAtMs: number;
   readonly answeredAtMs: number;
 }
 
-function wayOf(what: What): 'to-server' | 'to-worker' {
+function directionOf(what: What): 'to-server' | 'to-worker' {
   return what === 'request' ? 'to-server' : 'to-worker';
 }
 
 /** The first that hits; undefined once none can any more. */
-async function firstHit(armed: readonly ArmedSwallow[]): Promise<Swallowed | undefined> {
+async function firstHit(armed: readonly ArmedDrop[]): Promise<Dropped | undefined> {
   return new Promise((resolve, reject) => {
     const all = armed.map(async (one) => {
       const hit = await one.hit;
@@ -143,15 +143,15 @@ async function firstHit(armed: readonly ArmedSwallow[]): Promise<Swallowed | und
 }
 
 /** Undefined for business operations, and when the server does not answer. */
-async function lookAt(
+async function inspect(
   { observer, lock }: FaultContext,
   operation: Operation,
-): Promise<Look | undefined> {
+): Promise<Poll | undefined> {
   if (operation === 'write') return undefined;
-  const askedAtMs = performance.now();
+  const requestedAtMs = performance.now();
   try {
     const state = await observer.state(lock);
-    return { state, askedAtMs, answeredAtMs: performance.now() };
+    return { state, requestedAtMs, answeredAtMs: performance.now() };
   } catch (error) {
     // Told as missing evidence.
     if (error instanceof FencepostError) return undefined;
@@ -181,7 +181,7 @@ function exchangeEvidence(
   return {
     source: `proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: `one ${operation}: ${passed}; ${framesLost} lost ${wayOf(what)}`,
+    fact: `one ${operation}: ${passed}; ${framesLost} lost ${directionOf(what)}`,
     proves: what === 'request' ? 'its request never arrived' : 'it arrived, its reply was lost',
     holds: isRight && replyBytesForwarded === 0 && framesLost === 1,
   };
@@ -192,7 +192,7 @@ function stateEvidence(
   context: FaultContext,
   operation: Operation,
   what: What,
-  before: Look | undefined,
+  before: Poll | undefined,
   { after }: Loss,
 ): readonly Evidence[] {
   if (operation === 'confirm' || operation === 'write') return [];
@@ -217,20 +217,20 @@ function stateEvidence(
 }
 
 /** The server counts in its own steps, and answers a moment after it looked. */
-const leastMs = 100;
+const minMs = 100;
 
 /** How much longer a lease is than it would be had it run on; undefined when that cannot be told. */
 function grownMs(
-  before: Look | undefined,
-  after: Look,
+  before: Poll | undefined,
+  after: Poll,
   { protocol }: FaultContext,
 ): { readonly byMs: number; readonly isLonger: boolean } | undefined {
   const [then, now] = [before?.state, after.state];
   if (before === undefined || then?.kind !== 'held' || now.kind !== 'held') return undefined;
   if (then.owner !== now.owner || then.ttlMs === undefined || now.ttlMs === undefined)
     return undefined;
-  const enoughMs = leastMs + protocol.expiryGranularityMs;
-  const elapsedMs = after.askedAtMs - before.answeredAtMs;
+  const enoughMs = minMs + protocol.expiryGranularityMs;
+  const elapsedMs = after.requestedAtMs - before.answeredAtMs;
   if (elapsedMs < 2 * enoughMs) return undefined;
   const byMs = now.ttlMs - (then.ttlMs - elapsedMs);
   return { byMs, isLonger: byMs > enoughMs };
@@ -263,15 +263,15 @@ class Answers {
   async evidence({ nowNs }: FaultContext): Promise<Evidence> {
     const deadline = performance.now() + answerWithinMs;
     while (this.#unknown === undefined && !this.#exited && performance.now() < deadline) {
-      await delay(lookEveryMs);
+      await delay(pollIntervalMs);
     }
     this.close();
     const ended = this.#exited ? `worker ${this.#worker.id} ended before an answer` : undefined;
-    const told = this.#outcomes.length === 0 ? 'no answer' : this.#outcomes.join(', ');
+    const reported = this.#outcomes.length === 0 ? 'no answer' : this.#outcomes.join(', ');
     return {
       source: `worker ${this.#worker.id}`,
       atNs: nowNs(),
-      fact: this.#unknown ?? ended ?? `${this.#operation}: ${told}`,
+      fact: this.#unknown ?? ended ?? `${this.#operation}: ${reported}`,
       proves: 'the worker does not know what became of it',
       holds: this.#unknown !== undefined || ended !== undefined,
     };
@@ -292,7 +292,7 @@ async function openEvidence(context: FaultContext): Promise<Evidence> {
   let fact = 'the next one was answered';
   let holds = true;
   try {
-    const probe = await openProbe(context, probeTimeoutMs);
+    const probe = await openCanaryClient(context, probeTimeoutMs);
     await probe.close();
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;

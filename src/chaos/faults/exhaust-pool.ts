@@ -24,7 +24,7 @@ const byMessage: PoolExhauster = (worker, exhausted) => {
 };
 
 /** Of the heartbeats that are due: a busy machine is late with some. */
-const leastBeats = 0.25;
+const minBeats = 0.25;
 const freeWithinMs = 2000;
 
 /** @param tell the injector instead of the shipped one */
@@ -90,7 +90,7 @@ async function beginExhaustion(context: FaultContext, tell: PoolExhauster): Prom
         atNs: nowNs(),
         fact: `${lived} in ${lastedMs.toFixed(0)} ms`,
         proves: `worker ${worker.id} lived and worked meanwhile`,
-        holds: lived >= (lastedMs / heartbeatEveryMs) * leastBeats,
+        holds: lived >= (lastedMs / heartbeatEveryMs) * minBeats,
       },
     ];
   };

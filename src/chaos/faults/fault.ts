@@ -8,32 +8,32 @@ import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type { HookName } from '../../domain/run/server-command.ts';
 import type { ServiceKind, Target } from '../../domain/target.ts';
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
-import type { SiteServers } from '../drivers/driver.ts';
+import type { DeploymentServers } from '../drivers/driver.ts';
 import type { LiveMeans } from '../drivers/live-means.ts';
 import type { NewEvent } from '../../history/recorder.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
 import type { WorkerProxies } from '../workers/worker-proxies.ts';
 import type { WorkerHandle } from '../workers/worker.ts';
 
-/** What the faults of one arm act upon, besides its workers. */
-export interface FaultScene {
+/** What the faults of one execution act upon, besides its workers. */
+export interface FaultLogContext {
   readonly protocol: LockProtocol;
   /** Of our own connections: round the proxies. */
   readonly target: Target;
-  /** Every key of this arm begins with it. */
+  /** Every key of this execution begins with it. */
   readonly prefix: string;
   readonly lock: string;
   readonly observer: LockObserver;
-  /** Files of this arm; absolute. */
+  /** Files of this execution; absolute. */
   readonly folder: string;
   /** The workers' renewal timer; undefined: none. */
   readonly renewEveryMs: number | undefined;
-  /** The broken variant that this arm runs as, if it is a control. */
+  /** The broken variant that this execution runs as, if it is a control. */
   readonly mutation?: string | undefined;
   /** Undefined: nothing may be done to the servers. */
-  readonly servers: SiteServers | undefined;
+  readonly servers: DeploymentServers | undefined;
   /** Keeps the observer from looking at the lock while `work` goes on: no server may answer then. */
-  readonly lookAway: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly withoutPolling: <T>(work: () => Promise<T>) => Promise<T>;
 }
 
 /** Where a fault is planned. */
@@ -44,7 +44,7 @@ export interface FaultPlace {
   readonly live: LiveMeans | undefined;
 }
 
-export interface FaultContext extends FaultScene {
+export interface FaultContext extends FaultLogContext {
   /** Id of the step: names the fault in history and journal. */
   readonly id: string;
   readonly worker: WorkerHandle;
@@ -101,7 +101,7 @@ export interface Fault {
   readonly needsProxies?: boolean;
   /** What undoes it, for plans. */
   readonly undo: string;
-  /** Acts on the servers, of which there must be so many; each arm has its own. */
+  /** Acts on the servers, of which there must be so many; each execution has its own. */
   readonly needsServers?: number;
   /** What the worker must honour for it, as its `ready` says; undefined: any worker can be hit. */
   readonly honour?: string;

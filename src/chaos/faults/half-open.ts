@@ -52,22 +52,22 @@ async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<Act
   await context.willDo(`connections of worker ${worker.id} half open`, { type: 'ends-with-run' });
   const count = (what: 'open' | 'closed'): number =>
     proxies.service.reduce((sum, proxy) => sum + proxy.halves()[what], 0);
-  const toldBefore = count('closed');
+  const reportedBefore = count('closed');
   for (const proxy of proxies.service) halver.halve(proxy);
   const open = count('open');
   const end = (): Promise<readonly Evidence[]> => {
-    const [left, told] = [count('open'), count('closed') - toldBefore];
+    const [left, reported] = [count('open'), count('closed') - reportedBefore];
     for (const proxy of proxies.service) halver.close(proxy);
-    const itself = open - left - told;
+    const itself = open - left - reported;
     return Promise.resolve([
       {
         source: `proxies of ${worker.id}`,
         atNs: nowNs(),
         fact:
           `${left} were open until now, ${itself} the worker had given up itself` +
-          (told === 0 ? '' : `, of ${told} it was told before`),
+          (reported === 0 ? '' : `, of ${reported} it was told before`),
         proves: 'nobody else told the worker',
-        holds: told === 0 && count('open') === 0,
+        holds: reported === 0 && count('open') === 0,
       },
     ]);
   };

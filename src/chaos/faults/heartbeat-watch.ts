@@ -4,7 +4,7 @@ import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 
 const deadlineMs = 2000;
-const lookEveryMs = 5;
+const pollIntervalMs = 5;
 
 /** Begins when it is made: the worker must be silent by then. */
 export class HeartbeatWatch {
@@ -29,7 +29,7 @@ export class HeartbeatWatch {
     const deadline = performance.now() + deadlineMs;
     // Heartbeats written before the silence may be read after it; their own stamps tell them apart.
     const first = (): bigint | undefined => this.#beatsNs.find((at) => at > this.#beganNs);
-    while (first() === undefined && performance.now() < deadline) await delay(lookEveryMs);
+    while (first() === undefined && performance.now() < deadline) await delay(pollIntervalMs);
     this.#unsubscribe();
     const next = first();
     const ms = (ns: bigint): string => (Number(ns) / 1e6).toFixed(0);

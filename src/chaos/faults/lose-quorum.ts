@@ -8,7 +8,7 @@ import { parseDuration } from '../../domain/duration.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { waitShape } from '../../platform/files/shapes.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
-import { leaderIn, leastMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
+import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from './until-true.ts';
 
 /** How members are ended and brought back; tests break it to see that the evidence notices. */
@@ -43,7 +43,7 @@ export function createLoseQuorum(
     }),
     kind: 'instant',
     silences: false,
-    needsServers: leastMembers,
+    needsServers: minMembers,
     unavailable: withoutMembers,
     live: () => ['kill', 'start'],
     undo: 'the killed members are started again with their data',
@@ -64,7 +64,7 @@ async function beginLoss(
   await context.willDo(`${others.join(' and ')} killed`, { type: 'ends-with-run' });
   const anyLeads = async (): Promise<boolean> =>
     [...(await ensemble.roles()).values()].some((role) => role !== undefined);
-  return context.lookAway(async () => {
+  return context.withoutPolling(async () => {
     await ender.end(ensemble, others);
     const lost = await untilTrue(async () => !(await anyLeads()), withinMs, signal);
     await delay(parseDuration(String(options['for'])), undefined, { signal });

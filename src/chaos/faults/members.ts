@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
 import { etcdRole } from '../../systems/etcd/protocols/members.ts';
-import type { SiteServers } from '../drivers/driver.ts';
+import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
 
@@ -15,14 +15,14 @@ export interface Member {
   readonly endpoint: Endpoint;
 }
 
-type AskRole = (target: Target, endpoint: Endpoint) => Promise<MemberRole>;
+type QueryRole = (target: Target, endpoint: Endpoint) => Promise<MemberRole>;
 
-const askers: Readonly<Record<string, AskRole>> = {
+const askers: Readonly<Record<string, QueryRole>> = {
   etcd: (target, endpoint) => etcdRole(target, endpoint, requestTimeoutMs),
-  zookeeper: askZooKeeper,
+  zookeeper: queryZooKeeper,
 };
 
-export const leastMembers = 3;
+export const minMembers = 3;
 
 /** Why no fault can act on the members of an ensemble there; undefined: one can. */
 export function withoutMembers({ protocol }: FaultPlace): string | undefined {
@@ -32,7 +32,7 @@ export function withoutMembers({ protocol }: FaultPlace): string | undefined {
 
 export interface Ensemble {
   readonly target: Target;
-  readonly servers: SiteServers;
+  readonly servers: DeploymentServers;
   readonly members: readonly Member[];
   /** By name; asked of each member itself. */
   roles(): Promise<ReadonlyMap<string, MemberRole>>;
@@ -40,10 +40,10 @@ export interface Ensemble {
 
 /** @throws {FaultNotApplied} unless the servers may be acted on, and are enough to lose one */
 export function openEnsemble({ servers, protocol, target }: FaultContext): Ensemble {
-  const ask = askers[protocol.family];
+  const request = askers[protocol.family];
   const members = servers?.all ?? [];
-  if (servers === undefined || ask === undefined || members.length < leastMembers) {
-    throw new FaultNotApplied(`there is no ensemble of ${leastMembers} servers to act on`, {
+  if (servers === undefined || request === undefined || members.length < minMembers) {
+    throw new FaultNotApplied(`there is no ensemble of ${minMembers} servers to act on`, {
       code: 'fault-not-applied',
       hint: 'name every member in the target, or run it on throwaway servers: --lab',
       definite: true,
@@ -54,7 +54,7 @@ export function openEnsemble({ servers, protocol, target }: FaultContext): Ensem
     servers,
     members,
     async roles() {
-      const roles = await Promise.all(members.map(({ endpoint }) => ask(target, endpoint)));
+      const roles = await Promise.all(members.map(({ endpoint }) => request(target, endpoint)));
       return new Map(members.map(({ name }, index) => [name, roles[index]]));
     },
   };
@@ -68,7 +68,7 @@ export function leaderIn(roles: ReadonlyMap<string, MemberRole>): string | undef
   return others.length === 0 && having('follower').length > 0 ? leader : undefined;
 }
 
-function askZooKeeper(_: Target, { host, port }: Endpoint): Promise<MemberRole> {
+function queryZooKeeper(_: Target, { host, port }: Endpoint): Promise<MemberRole> {
   return new Promise((resolve) => {
     let text = '';
     const socket = connect({ host, port, timeout: requestTimeoutMs }, () => socket.write('srvr'));

@@ -50,7 +50,7 @@ const usualClients = 12;
  * Of a herd: together they ask more often than any one client that waits between tries, or at least
  * half as often as the answers of a slow service let them.
  */
-const leastPerSecond = 20;
+const minPerSecond = 20;
 const leaseMs = 10_000;
 const withinMsByDefault = 5000;
 
@@ -143,9 +143,9 @@ class Herd {
       let attempt = 0;
       const tryAgain = async (): Promise<Answer> => {
         this.#over.signal.throwIfAborted();
-        const askedMs = performance.now();
+        const requestedMs = performance.now();
         const answer = await tryOnce(client, id, (attempt += 1), this.#context);
-        this.#answeringMs += performance.now() - askedMs;
+        this.#answeringMs += performance.now() - requestedMs;
         this.tally[answer] += 1;
         return answer;
       };
@@ -180,8 +180,8 @@ function triesEvidence(
   { nowNs, options }: FaultContext,
 ): Evidence {
   const perSecond = Math.round(answers / seconds);
-  const least = Math.min(leastPerSecond, possiblePerSecond / 2);
-  const often = options['jitter'] !== undefined || perSecond >= least;
+  const min = Math.min(minPerSecond, possiblePerSecond / 2);
+  const often = options['jitter'] !== undefined || perSecond >= min;
   return {
     source: 'answers of the lock service',
     atNs: nowNs(),
@@ -231,7 +231,7 @@ async function tryOnce(
   const { lock, nowNs, record } = context;
   const owner = stringToText(`${id}.${attempt}.${randomBytes(6).toString('hex')}`);
   const request: AcquireRequest = { lock, owner, leaseMs, waitMs: 0 };
-  const askedNs = nowNs();
+  const requestedNs = nowNs();
   const reply = await client.acquire(request);
   // Any other failure is no word of the service on the lock.
   if (reply.outcome === 'fail' && reply.code !== 'busy') return 'unknown';
@@ -239,7 +239,7 @@ async function tryOnce(
   const base = { process: id, source: 'worker' } as const;
   const about = { ...base, worker: id, attempt, lock, owner };
   const op = `${id}/acquire-${attempt}`;
-  record({ ...about, kind: 'invoke', atNs: askedNs, op, action: 'acquire', leaseMs, waitMs: 0 });
+  record({ ...about, kind: 'invoke', atNs: requestedNs, op, action: 'acquire', leaseMs, waitMs: 0 });
   if (reply.outcome !== 'ok') {
     const { outcome, code } = reply;
     record({ ...base, kind: 'complete', op, outcome, code });

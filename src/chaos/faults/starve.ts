@@ -29,11 +29,11 @@ const byFile: Starver = {
   },
 };
 
-const lookEveryMs = 10;
+const pollIntervalMs = 10;
 /** Several heartbeats long. */
 const silenceMs = 200;
 /** The processor's time is counted in ticks of 10 ms. */
-const leastCpuMs = 20;
+const minCpuMs = 20;
 
 /**
  * @param broken what of the shipped injector is swapped out
@@ -102,16 +102,16 @@ async function untilSilent(
   before: readonly ProcessFacts[],
   withinMs: number,
 ): Promise<readonly [silent: boolean, group: readonly ProcessFacts[]]> {
-  const toldNs = process.hrtime.bigint();
+  const reportedNs = process.hrtime.bigint();
   const deadline = performance.now() + withinMs;
   for (;;) {
-    const lastNs = worker.lastHeartbeat?.receivedAtNs ?? toldNs;
-    const sinceNs = process.hrtime.bigint() - (lastNs > toldNs ? lastNs : toldNs);
+    const lastNs = worker.lastHeartbeat?.receivedAtNs ?? reportedNs;
+    const sinceNs = process.hrtime.bigint() - (lastNs > reportedNs ? lastNs : reportedNs);
     const silent = sinceNs > BigInt(silenceMs) * 1_000_000n;
     const group = await groupOf(worker);
-    const busy = cpuMs(group) - cpuMs(before) >= leastCpuMs;
+    const busy = cpuMs(group) - cpuMs(before) >= minCpuMs;
     if ((silent && busy) || performance.now() > deadline) return [silent, group];
-    await delay(lookEveryMs);
+    await delay(pollIntervalMs);
   }
 }
 
@@ -139,7 +139,7 @@ function runningEvidence(
     atNs,
     fact: `state ${states.join(',') || 'gone'}, ${usedMs} ms of processor time in ${elapsedMs.toFixed(0)} ms`,
     proves: `worker ${worker.id} runs`,
-    holds: lives && usedMs >= leastCpuMs,
+    holds: lives && usedMs >= minCpuMs,
   };
 }
 

@@ -7,15 +7,15 @@ import { setTimeout as delay } from 'node:timers/promises';
  * @throws {Error} `AbortError`, when `signal` comes between two questions
  */
 export async function untilTrue(
-  ask: () => boolean | Promise<boolean>,
+  request: () => boolean | Promise<boolean>,
   withinMs: number,
   signal: AbortSignal,
-  askEveryMs = 20,
+  requestIntervalMs = 20,
 ): Promise<boolean> {
   const deadline = performance.now() + withinMs;
   for (;;) {
-    if (await ask()) return true;
+    if (await request()) return true;
     if (performance.now() > deadline) return false;
-    await delay(askEveryMs, undefined, { signal });
+    await delay(requestIntervalMs, undefined, { signal });
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Grant, Reply } from './protocol.ts';
 
-const pollMs = { least: 20, spread: 60 } as const;
+const pollMs = { min: 20, spread: 60 } as const;
 
 /**
  * Tries until something else than `busy` comes, or `waitMs` is over. Every try is one request; an
@@ -18,6 +18,6 @@ export async function pollWhileBusy(
     const reply = await attempt();
     const leftMs = deadline - performance.now();
     if (reply.outcome !== 'fail' || reply.code !== 'busy' || leftMs <= 0) return reply;
-    await sleep(Math.min(leftMs, pollMs.least + random() * pollMs.spread));
+    await sleep(Math.min(leftMs, pollMs.min + random() * pollMs.spread));
   }
 }

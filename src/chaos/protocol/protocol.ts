@@ -173,7 +173,7 @@ export interface WireRequest {
   readonly path?: string;
 }
 
-/** What a proxy must know to swallow exactly one exchange of a protocol. */
+/** What a proxy must know to drop exactly one exchange of a protocol. */
 export interface WireFormat {
   readonly framing: 'resp' | 'zookeeper' | 'grpc' | 'lines';
   /** Which lock operation this request carries out; undefined: none (handshake, ping, watch). */

@@ -1,4 +1,4 @@
-/** Undoes what interrupted runs left behind, from their journals: latest deed first. */
+/** Undoes what interrupted runs left behind, from their journals: latest action first. */
 import { rmSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -87,7 +87,7 @@ export async function endStopped(journal: JournalState): Promise<string> {
         hint: `end it: kill -KILL ${pid}`,
       });
     }
-    await delay(lookEveryMs);
+    await delay(pollIntervalMs);
   }
   return `the run itself, which was stopped (pid ${pid})`;
 }
@@ -174,7 +174,7 @@ async function applyUntil(deadline: number, undo: Undo, secrets: HealSecrets): P
       return;
     } catch (error) {
       if (!(error instanceof TargetError) || performance.now() > deadline) throw error;
-      await delay(lookEveryMs);
+      await delay(pollIntervalMs);
     }
   }
 }
@@ -226,7 +226,7 @@ async function awaitCommand({ endsMs, down }: Undo & { type: 'await-command' }):
 }
 
 const resourceEndsWithinMs = 5000;
-const lookEveryMs = 25;
+const pollIntervalMs = 25;
 
 /** Left to itself for a while: what it drops from its database needs no password of ours. */
 async function endResource(group: ProcessIdentity): Promise<void> {
@@ -236,7 +236,7 @@ async function endResource(group: ProcessIdentity): Promise<void> {
     const facts = await reader.read(group.pid);
     if (facts?.startTime !== group.startTime || facts.state === 'Z') return;
     if (facts.state === 'T' || performance.now() > deadline) break;
-    await delay(lookEveryMs);
+    await delay(pollIntervalMs);
   }
   await signalGroup(group, 'SIGKILL', reader);
 }

@@ -69,7 +69,7 @@ const undoShape = z.discriminatedUnion('type', [
     host: z.string(),
     port: z.int(),
   }),
-  /** A deed of the run's own proxies, or on its throwaway servers: gone when they are. */
+  /** A action of the run's own proxies, or on its throwaway servers: gone when they are. */
   z.object({ type: z.literal('ends-with-run') }),
   /** As another version of this program wrote it. */
   z.object({ type: z.literal('not-known') }),
@@ -95,7 +95,7 @@ const lineShape = z.discriminatedUnion('kind', [
 ]);
 type Line = z.infer<typeof lineShape>;
 
-/** One deed that has not been undone. */
+/** One action that has not been undone. */
 export interface Pending {
   readonly id: number;
   readonly what: string;
@@ -106,7 +106,7 @@ export interface JournalState {
   readonly file: string;
   readonly runId: string;
   readonly owner: ProcessIdentity;
-  /** Latest deed first: the order of undoing. */
+  /** Latest action first: the order of undoing. */
   readonly pending: readonly Pending[];
 }
 
@@ -145,7 +145,7 @@ export class UndoJournal {
     return id;
   }
 
-  /** The deed is undone. */
+  /** The action is undone. */
   done(id: number): void {
     this.#write({ kind: 'done', id });
     this.#pending.delete(id);
@@ -199,7 +199,7 @@ function startOfLine(descriptor: number): string {
   return last.toString() === '\n' ? '' : '\n';
 }
 
-/** Marks a deed as undone from outside the run that did it. */
+/** Marks an action as undone from outside the run that did it. */
 export function markDone(file: string, id: number): void {
   appendLine(file, { kind: 'done', id }, true);
 }
@@ -269,7 +269,7 @@ function parseLine(text: string): readonly Line[] {
     const parsed = lineShape.safeParse(JSON.parse(text));
     return parsed.success ? [parsed.data] : [];
   } catch {
-    // The line that a crash cut, or the empty rest after the last one: its deed was not done.
+    // The line that a crash cut, or the empty rest after the last one: its action was not done.
     return [];
   }
 }

@@ -1,4 +1,4 @@
-/** What an arm has set up, undone in reverse order; what cannot be undone is told, never thrown. */
+/** What an execution has set up, undone in reverse order; what cannot be undone is told, never thrown. */
 import type { Undo, UndoJournal } from './undo-journal.ts';
 
 export class Undoing {
@@ -14,7 +14,7 @@ export class Undoing {
     this.#stack.push({ what, undo });
   }
 
-  /** Writes the deed to the journal before it is done, and crosses it out once undone. */
+  /** Writes the action to the journal before it is done, and crosses it out once undone. */
   announce(what: string, entry: Undo, undo: () => Promise<void>): void {
     const id = this.#journal.will(what, entry);
     this.push(what, async () => {

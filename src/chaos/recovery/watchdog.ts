@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { builtModule } from '../../platform/built-module.ts';
 import type { HealSecrets } from './heal.ts';
 
-const watchdogMain = fileURLToPath(builtModule('watchdog-main.js', import.meta.url));
+const watchdogMain = fileURLToPath(builtModule('cli/entry/watchdog-main.js'));
 
 export interface Watchdog {
   /** The run has undone everything itself. */

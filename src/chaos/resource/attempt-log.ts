@@ -23,7 +23,7 @@ export interface LoggedAttempt {
 }
 
 /** The newest so many of one lock are read. */
-const mostAttempts = 100_000;
+const maxAttempts = 100_000;
 
 export interface ReadOptions {
   readonly connectTimeoutMs: number;
@@ -44,7 +44,7 @@ export async function readAttemptLog(
     const found = await client.query<Row>(
       `SELECT *, extract(epoch FROM at)::text AS at_epoch_s
         FROM lock_attempts WHERE lock = ANY($1) ORDER BY at DESC LIMIT $2`,
-      [names, mostAttempts],
+      [names, maxAttempts],
     );
     return found.rows;
   });

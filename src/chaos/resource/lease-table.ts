@@ -19,10 +19,10 @@ interface Statement {
 }
 
 /** Answers one request in one transaction. Never rejects: a failing database is an answer, too. */
-export async function askLease(database: Database, request: LeaseRequest): Promise<LeaseReply> {
+export async function queryLease(database: Database, request: LeaseRequest): Promise<LeaseReply> {
   const { requestId, step, name, owner = '', leaseMs = 0, fence = '0' } = request;
-  const asked = { name, owner, lease: BigInt(leaseMs), fence: BigInt(fence) };
-  const { sql, params } = statements[step](asked, database.nowMs);
+  const requested = { name, owner, lease: BigInt(leaseMs), fence: BigInt(fence) };
+  const { sql, params } = statements[step](requested, database.nowMs);
   try {
     const rows = await database.transaction(async (session) => {
       const found = await session.all(sql, params);
@@ -44,7 +44,7 @@ export async function askLease(database: Database, request: LeaseRequest): Promi
   }
 }
 
-interface Asked {
+interface Requested {
   readonly name: string;
   readonly owner: string;
   readonly lease: bigint;
@@ -52,7 +52,7 @@ interface Asked {
 }
 
 /** `now` is the database's own clock, as an expression. */
-type Build = (asked: Asked, now: string) => Statement;
+type Build = (requested: Requested, now: string) => Statement;
 
 const free = (now: string): string => `(l.owner IS NULL OR l.lease_until <= ${now})`;
 /** Without an end it is held for ever. */
@@ -61,7 +61,7 @@ const held = (now: string): string =>
 const mine = (now: string): string => `${held(now)} AND owner = ?`;
 
 /** Takes the row if `where` holds, as one statement: the condition is met when the row is written. */
-function take(fence: string, where: string, now: string, { name, owner, lease }: Asked): Statement {
+function take(fence: string, where: string, now: string, { name, owner, lease }: Requested): Statement {
   return {
     sql: `INSERT INTO leases AS l (name, owner, attempt, fence, lease_until)
       VALUES (?, ?, 1, 1, ${now} + ?) ${onConflict(fence, where)}`,
@@ -79,7 +79,7 @@ const update = (set: string, where: string, params: readonly SqlValue[]): Statem
   params,
 });
 
-const look = (where: string, now: string, params: readonly SqlValue[]): Statement => ({
+const poll = (where: string, now: string, params: readonly SqlValue[]): Statement => ({
   sql: `SELECT owner, fence, lease_until - ${now} AS ttl_ms FROM leases WHERE ${where}`,
   params,
 });
@@ -87,14 +87,14 @@ const look = (where: string, now: string, params: readonly SqlValue[]): Statemen
 const ended = 'owner = NULL, lease_until = NULL';
 
 const statements: Readonly<Record<LeaseStep, Build>> = {
-  take: (asked, now) => take('l.fence + 1', free(now), now, asked),
-  'take-anyway': (asked, now) => take('l.fence + 1', '1 = 1', now, asked),
-  confirm: ({ name, owner }, now) => look(mine(now), now, [name, owner]),
+  take: (requested, now) => take('l.fence + 1', free(now), now, requested),
+  'take-anyway': (requested, now) => take('l.fence + 1', '1 = 1', now, requested),
+  confirm: ({ name, owner }, now) => poll(mine(now), now, [name, owner]),
   renew: ({ name, owner, lease }, now) =>
     update(`lease_until = ${now} + ?`, mine(now), [lease, name, owner]),
   release: ({ name, owner }, now) => update(ended, mine(now), [name, owner]),
   remove: ({ name, owner }, now) => update(ended, mine(now), [name, owner]),
-  look: ({ name }, now) => look(held(now), now, [name]),
+  look: ({ name }, now) => poll(held(now), now, [name]),
   time: (_, now) => ({ sql: `SELECT ${now} AS now_ms`, params: [] }),
   grants: ({ name }, now) => ({
     sql: `SELECT seq, owner, fence, ended, lease_until - ${now} AS ttl_ms FROM lease_grants
@@ -105,7 +105,7 @@ const statements: Readonly<Record<LeaseStep, Build>> = {
     sql: 'DELETE FROM leases WHERE substr(name, 1, ?) = ? RETURNING fence',
     params: [BigInt(name.length), name],
   }),
-  'take-same-fence': (asked, now) => take('l.fence', free(now), now, asked),
+  'take-same-fence': (requested, now) => take('l.fence', free(now), now, requested),
   'take-numbered': ({ name, owner, lease, fence }, now) => ({
     sql: `INSERT INTO leases AS l (name, owner, attempt, fence, lease_until)
       VALUES (?, ?, 1, ?, ${now} + ?) ${onConflict('excluded.fence', free(now))}`,

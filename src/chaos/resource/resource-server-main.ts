@@ -7,7 +7,7 @@ import { createServer, type Socket } from 'node:net';
 import { z } from 'zod';
 import { LineSplitter } from '../../domain/line-splitter.ts';
 import type { Database } from './database.ts';
-import { askLease } from './lease-table.ts';
+import { queryLease } from './lease-table.ts';
 import {
   ledgerPage,
   resourceRequest,
@@ -58,7 +58,7 @@ async function answer(
     case 'draw':
       return drawFence(main, request);
     case 'lease':
-      return askLease(main, request);
+      return queryLease(main, request);
     case 'ledger':
       return rows(
         request.ofStock === true ? stock : main,

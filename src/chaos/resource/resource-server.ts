@@ -21,7 +21,7 @@ import {
   type ServerSettings,
 } from './resource.ts';
 
-const serverMain = fileURLToPath(builtModule('resource-server-main.js', import.meta.url));
+const serverMain = fileURLToPath(builtModule('chaos/resource/resource-server-main.js'));
 
 const startTimeoutMs = 10_000;
 const requestTimeoutMs = 10_000;

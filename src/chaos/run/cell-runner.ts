@@ -11,7 +11,7 @@ import {
   UsageError,
 } from '../../domain/errors.ts';
 import type {
-  ArmReport,
+  ExecutionReport,
   CellReport,
   ControlReport,
   RunOutcome,
@@ -21,15 +21,15 @@ import type { ControlSpec } from '../../domain/run/scenario.ts';
 import { redactUrl } from '../../domain/redact.ts';
 import { displayTarget } from '../../domain/target.ts';
 import type { Cell } from './cells.ts';
-import type { ArmRequest } from './execution-request.ts';
-import { runArm } from './execution.ts';
-import type { Site } from '../drivers/driver.ts';
-import { ownDatabaseSite } from '../drivers/own-database.ts';
+import type { ExecutionRequest } from './execution-request.ts';
+import { runExecution } from './execution.ts';
+import type { Deployment } from '../drivers/driver.ts';
+import { runDatabaseDeployment } from '../drivers/own-database.ts';
 import { findFault as shippedFault } from '../faults/registry.ts';
 import { actsOnServers, serverFaults, serversNeeded } from '../faults/require-faults.ts';
 import { planControl, seedOfRound } from './plan.ts';
 import { type EarlyEnd, interrupted } from './early-end.ts';
-import { archiveArm, keepArm, prepareArmFolder } from '../store/save-execution.ts';
+import { archiveExecution, saveExecution, prepareExecutionFolder } from '../store/save-execution.ts';
 import { keepLogs } from '../store/run-folder.ts';
 import type { RunContext, RunRequest } from './run-request.ts';
 import { coded, withProblems } from './problems.ts';
@@ -88,78 +88,78 @@ export class CellRunner {
 
   async #cell(cell: Cell): Promise<CellReport> {
     const { signal } = this.#end;
-    let site: Site | undefined;
+    let deployment: Deployment | undefined;
     try {
       signal.throwIfAborted();
       if (this.#failed && this.#request.failFast === true) {
-        return this.#without(cell, site, 'inconclusive', 'not begun: another run failed before it');
+        return this.#without(cell, deployment, 'inconclusive', 'not begun: another run failed before it');
       }
-      site = await this.#open(cell);
-      const report = await this.#onSite(cell, site);
-      if (report.outcome !== 'passed') keepLogs(this.#context.folder, cell.folderName, site.logs);
+      deployment = await this.#open(cell);
+      const report = await this.#onDeployment(cell, deployment);
+      if (report.outcome !== 'passed') keepLogs(this.#context.folder, cell.folderName, deployment.logs);
       return report;
     } catch (error) {
-      if (site !== undefined) keepLogs(this.#context.folder, cell.folderName, site.logs);
-      const report = this.#notRun(cell, site, error);
+      if (deployment !== undefined) keepLogs(this.#context.folder, cell.folderName, deployment.logs);
+      const report = this.#notRun(cell, deployment, error);
       if (isRefusal(error) && report.outcome === 'inconclusive') this.refusals.push(error);
       return report;
     } finally {
-      await site?.close();
+      await deployment?.close();
     }
   }
 
-  #open({ column, protocol, scenario }: Cell): Promise<Site> {
+  #open({ column, protocol, scenario }: Cell): Promise<Deployment> {
     const { driver } = this.#context;
     const { signal } = this.#end;
     const { kind } = column;
-    if (kind === 'sql') return Promise.resolve(ownDatabaseSite);
-    const open = (): Promise<Site> =>
+    if (kind === 'sql') return Promise.resolve(runDatabaseDeployment);
+    const open = (): Promise<Deployment> =>
       driver.open(kind, serversNeeded(scenario, protocol), signal, this.#journal);
     // Not while a fault of another cell has them down.
     return this.#shared ? this.#inTurn(open) : open();
   }
 
-  async #onSite(cell: Cell, site: Site): Promise<CellReport> {
-    const [first, ...firstControls] = await this.#firstAttempts(cell, site);
+  async #onDeployment(cell: Cell, deployment: Deployment): Promise<CellReport> {
+    const [first, ...firstControls] = await this.#firstAttempts(cell, deployment);
     // Retries wait for the first attempts, so that the machine is less busy.
-    const main = first && (await this.#retry(cell, site, first, undefined));
+    const main = first && (await this.#retry(cell, deployment, first, undefined));
     const retries = main !== undefined && !hasUnexpectedViolation(main);
     const controls: ControlReport[] = [];
     for (const [index, report] of firstControls.entries()) {
       const control = cell.scenario.controls[index];
       controls.push(
         retries && control !== undefined && report.arm !== undefined
-          ? judgeControl(control, await this.#retry(cell, site, report.arm, control))
+          ? judgeControl(control, await this.#retry(cell, deployment, report.arm, control))
           : report,
       );
     }
-    const { told } = this.#end;
-    const judged = judgeCell(main, controls, told);
-    const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, told) : [];
+    const { told: reported } = this.#end;
+    const judged = judgeCell(main, controls, reported);
+    const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, reported) : [];
     this.#failed ||= judged.outcome === 'failed';
-    return { ...this.#head(cell, site), ...judged, reasons, main, controls };
+    return { ...this.#head(cell, deployment), ...judged, reasons, main, controls };
   }
 
   async #firstAttempts(
     cell: Cell,
-    site: Site,
-  ): Promise<readonly [ArmReport | undefined, ...ControlReport[]]> {
-    const main = this.#unlessEnded(this.#arm(cell, site, undefined));
+    deployment: Deployment,
+  ): Promise<readonly [ExecutionReport | undefined, ...ControlReport[]]> {
+    const main = this.#unlessEnded(this.#execution(cell, deployment, undefined));
     // Controls damage data on purpose, so they come last.
     if (sharesUserState(cell.scenario, this.#request.resourceUrl)) await main;
     return allEnded([
       main,
-      ...cell.scenario.controls.map((control) => this.#control(cell, site, control)),
+      ...cell.scenario.controls.map((control) => this.#control(cell, deployment, control)),
     ]);
   }
 
   /** Repeats an execution once if the machine disturbed it; otherwise returns `first`. */
   async #retry(
     cell: Cell,
-    site: Site,
-    first: ArmReport,
+    deployment: Deployment,
+    first: ExecutionReport,
     control: ControlSpec | undefined,
-  ): Promise<ArmReport> {
+  ): Promise<ExecutionReport> {
     const reasons = retryReasons(first, control);
     if (reasons.length === 0 || !this.#mayRetry(cell)) return first;
     const { folder, onNote } = this.#context;
@@ -167,10 +167,10 @@ export class CellRunner {
       `retrying ${cell.scenario.name} on ${cell.column.name} (${first.arm}) once: ${reasons.join(', ')}`,
     );
     try {
-      const firstAttempt = { folder: archiveArm(folder, first), reasons, problems: first.problems };
-      return { ...(await this.#laterArm(cell, site, control)), firstAttempt };
+      const firstAttempt = { folder: archiveExecution(folder, first), reasons, problems: first.problems };
+      return { ...(await this.#laterExecution(cell, deployment, control)), firstAttempt };
     } catch (error) {
-      return withProblems(first, coded('not-started', this.#notRun(cell, site, error).problems));
+      return withProblems(first, coded('not-started', this.#notRun(cell, deployment, error).problems));
     }
   }
 
@@ -184,16 +184,16 @@ export class CellRunner {
   }
 
   /** Undefined: the run was ended before this could begin. What others have seen counts without it. */
-  async #unlessEnded(arm: Promise<ArmReport>): Promise<ArmReport | undefined> {
+  async #unlessEnded(execution: Promise<ExecutionReport>): Promise<ExecutionReport | undefined> {
     try {
-      return await arm;
+      return await execution;
     } catch (error) {
       if (this.#end.told === undefined) throw error;
       return undefined;
     }
   }
 
-  async #control(cell: Cell, site: Site, control: ControlSpec): Promise<ControlReport> {
+  async #control(cell: Cell, deployment: Deployment, control: ControlSpec): Promise<ControlReport> {
     const { mutate } = control;
     const { how, reason } = planControl(control, cell.protocol);
     if (how === 'prevented') {
@@ -203,20 +203,20 @@ export class CellRunner {
       return { mutate, result: 'not-run', note: '--no-controls', arm: undefined };
     }
     try {
-      return judgeControl(control, await this.#laterArm(cell, site, control));
+      return judgeControl(control, await this.#laterExecution(cell, deployment, control));
     } catch (error) {
       // What the scenario itself has shown counts without it.
-      const { problems } = this.#notRun(cell, site, error);
+      const { problems } = this.#notRun(cell, deployment, error);
       return { mutate, result: 'inconclusive', note: problems.join('; ') };
     }
   }
 
   /** A control or a retry. It gets new servers if the scenario's faults act on servers. */
-  async #laterArm(cell: Cell, site: Site, control: ControlSpec | undefined): Promise<ArmReport> {
-    if (!actsOnServers(cell.scenario)) return this.#arm(cell, site, control?.mutate);
+  async #laterExecution(cell: Cell, deployment: Deployment, control: ControlSpec | undefined): Promise<ExecutionReport> {
+    if (!actsOnServers(cell.scenario)) return this.#execution(cell, deployment, control?.mutate);
     const own = await this.#open(cell);
     try {
-      const report = await this.#arm(cell, own, control?.mutate);
+      const report = await this.#execution(cell, own, control?.mutate);
       if (control === undefined)
         keepLogs(this.#context.folder, `${report.folder}/attempt-2`, own.logs);
       else if (judgeControl(control, report).result !== 'went-red')
@@ -227,28 +227,28 @@ export class CellRunner {
     }
   }
 
-  #arm(cell: Cell, site: Site, mutation: string | undefined): Promise<ArmReport> {
-    const execute = (): Promise<ArmReport> => this.#execute(cell, site, mutation);
+  #execution(cell: Cell, deployment: Deployment, mutation: string | undefined): Promise<ExecutionReport> {
+    const execute = (): Promise<ExecutionReport> => this.#execute(cell, deployment, mutation);
     return sharesUserState(cell.scenario, this.#request.resourceUrl)
       ? this.#userState(execute)
       : execute();
   }
 
-  #execute(cell: Cell, site: Site, mutation: string | undefined): Promise<ArmReport> {
+  #execute(cell: Cell, deployment: Deployment, mutation: string | undefined): Promise<ExecutionReport> {
     return this.#inTurn(async () => {
       this.#end.signal.throwIfAborted();
       await this.#requireLeave();
       const { folder } = this.#context;
-      const request = this.#armRequest(cell, site, mutation);
-      prepareArmFolder(request.folder);
+      const request = this.#executionRequest(cell, deployment, mutation);
+      prepareExecutionFolder(request.folder);
       const result = await this.#afterSetUp((onReady) =>
-        runArm(request, {
+        runExecution(request, {
           journal: this.#journal,
           signal: this.#end.signal,
           whyEnded: () => this.#end.told?.problem,
           findFault: this.#context.findFault ?? shippedFault,
           adopt: (group) => {
-            site.adopt(group);
+            deployment.adopt(group);
           },
           onReady,
           onStep: this.#progressOf(cell, request.arm),
@@ -256,7 +256,7 @@ export class CellRunner {
       );
       this.undoFailures.push(...result.undoFailures);
       const left = result.undoFailures.map((failure) => `not undone: ${failure}`);
-      return keepArm(
+      return saveExecution(
         folder,
         withProblems(result.report, coded('undo-failed', left)),
         result.history,
@@ -298,23 +298,23 @@ export class CellRunner {
     }
   }
 
-  #progressOf(cell: Cell, arm: string): (step: StepReport) => void {
+  #progressOf(cell: Cell, execution: string): (step: StepReport) => void {
     const total = cell.scenario.steps.length;
     let done = 0;
     return (step) => {
       done += 1;
       const { scenario, column } = cell;
-      const where = { scenario: scenario.name, column: column.name, arm };
+      const where = { scenario: scenario.name, column: column.name, arm: execution };
       this.#context.onProgress({ ...where, done, total, step });
     };
   }
 
-  #armRequest(cell: Cell, site: Site, mutation: string | undefined): ArmRequest {
+  #executionRequest(cell: Cell, deployment: Deployment, mutation: string | undefined): ExecutionRequest {
     const { folder, runId } = this.#context;
     const { tool, resourceUrl, controls } = this.#request;
     const { scenario, protocol } = cell;
     const seed = seedOfRound(this.#request, cell.round);
-    const { target, throwaway, servers } = site;
+    const { target, throwaway, servers } = deployment;
     const folderName =
       mutation === undefined ? cell.folderName : `${cell.folderName}/control-${mutation}`;
     return {
@@ -337,7 +337,7 @@ export class CellRunner {
 
   #head(
     cell: Cell,
-    site: Site | undefined,
+    deployment: Deployment | undefined,
   ): Pick<CellReport, 'scenario' | 'title' | 'column' | 'protocol' | 'target' | 'round' | 'seed'> {
     const { scenario, column, protocol, round } = cell;
     return {
@@ -345,29 +345,29 @@ export class CellRunner {
       title: scenario.title,
       column: column.name,
       protocol: protocol.id,
-      target: site === undefined ? '' : this.#shown(site),
+      target: deployment === undefined ? '' : this.#shown(deployment),
       round,
       ...(this.#request.varySeed === true ? { seed: seedOfRound(this.#request, round) } : {}),
     };
   }
 
-  #shown({ target }: Site): string {
+  #shown({ target }: Deployment): string {
     if (target.kind !== 'sql') return displayTarget(target);
     const { resourceUrl } = this.#request;
     return resourceUrl === undefined ? 'the embedded database' : redactUrl(resourceUrl);
   }
 
   /** @throws what is a fault of ours */
-  #notRun(cell: Cell, site: Site | undefined, error: unknown): CellReport {
-    const told = this.#end.told ?? (error instanceof Interrupted ? interrupted : undefined);
-    if (told !== undefined) return this.#without(cell, site, told.outcome, told.problem);
+  #notRun(cell: Cell, deployment: Deployment | undefined, error: unknown): CellReport {
+    const reported = this.#end.told ?? (error instanceof Interrupted ? interrupted : undefined);
+    if (reported !== undefined) return this.#without(cell, deployment, reported.outcome, reported.problem);
     const unreachable = error instanceof TargetError || error instanceof PermissionError;
     if (!unreachable && !isRefusal(error)) throw error;
-    return this.#without(cell, site, unreachable ? 'unreachable' : 'inconclusive', whyNot(error));
+    return this.#without(cell, deployment, unreachable ? 'unreachable' : 'inconclusive', whyNot(error));
   }
 
-  #without(cell: Cell, site: Site | undefined, outcome: RunOutcome, problem: string): CellReport {
-    const head = this.#head(cell, site);
+  #without(cell: Cell, deployment: Deployment | undefined, outcome: RunOutcome, problem: string): CellReport {
+    const head = this.#head(cell, deployment);
     const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.told) : [];
     return { ...head, outcome, problems: [problem], reasons, main: undefined, controls: [] };
   }

@@ -5,39 +5,39 @@
  */
 const everyMs = 100;
 /** Below it is the rounding of both clocks. NTP slews both alike. */
-const leastMs = 2;
+const minMs = 2;
 
 export class ClockMeter {
   readonly #wallMs: () => number;
   readonly #timer: NodeJS.Timeout;
-  #leastMs = Infinity;
-  #mostMs = -Infinity;
+  #minMs = Infinity;
+  #maxMs = -Infinity;
 
   constructor(wallMs = Date.now) {
     this.#wallMs = wallMs;
-    this.#look();
+    this.#poll();
     this.#timer = setInterval(() => {
-      this.#look();
+      this.#poll();
     }, everyMs).unref();
   }
 
   /** By how many ms it was set in all; undefined: it ran on. */
   stop(): number | undefined {
     clearInterval(this.#timer);
-    this.#look();
-    const byMs = this.#mostMs - this.#leastMs;
-    return byMs > leastMs ? Math.round(byMs) : undefined;
+    this.#poll();
+    const byMs = this.#maxMs - this.#minMs;
+    return byMs > minMs ? Math.round(byMs) : undefined;
   }
 
   /** A look in which this process was held up would tell a step that was none. */
-  #look(): void {
+  #poll(): void {
     for (;;) {
       const before = performance.now();
       const wallMs = this.#wallMs();
       const after = performance.now();
       if (after - before > 0.5) continue;
-      this.#leastMs = Math.min(this.#leastMs, wallMs - after);
-      this.#mostMs = Math.max(this.#mostMs, wallMs - after);
+      this.#minMs = Math.min(this.#minMs, wallMs - after);
+      this.#maxMs = Math.max(this.#maxMs, wallMs - after);
       return;
     }
   }

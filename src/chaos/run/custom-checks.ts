@@ -5,11 +5,11 @@
  */
 import { execFile } from 'node:child_process';
 import { FencepostError } from '../../domain/errors.ts';
-import type { InvariantSpec, Probe, ProbeTime, Scenario } from '../../domain/run/scenario.ts';
+import type { InvariantSpec, CustomCheck, CustomCheckTime, Scenario } from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 
-export interface ProbeWorld {
+export interface CustomCheckContext {
   /** One read-only statement on the run's own database. */
   readonly query: (sql: string) => Promise<readonly Readonly<Record<string, string | null>>[]>;
   /** What a command finds in its environment, besides that of this program. */
@@ -17,7 +17,7 @@ export interface ProbeWorld {
   readonly signal: AbortSignal;
 }
 
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 
 /** `undefined`: as it must be. */
 type Answer =
@@ -26,80 +26,80 @@ type Answer =
   | { readonly kind: 'unasked'; readonly note: string };
 
 interface Tally {
-  asked: number;
+  requested: number;
   wrong: string | undefined;
   unasked: string | undefined;
 }
 
-type ProbeSpec = InvariantSpec & { readonly probe: Probe };
+type CustomCheckSpec = InvariantSpec & { readonly probe: CustomCheck };
 
-export class Probes {
-  readonly #specs: readonly ProbeSpec[];
-  readonly #world: ProbeWorld;
+export class CustomChecks {
+  readonly #specs: readonly CustomCheckSpec[];
+  readonly #context: CustomCheckContext;
   readonly #tallies = new Map<string, Tally>();
 
-  constructor({ invariants, reportOnly }: Scenario, world: ProbeWorld) {
-    this.#specs = [...invariants, ...reportOnly].filter(isProbe);
-    this.#world = world;
+  constructor({ invariants, reportOnly }: Scenario, context: CustomCheckContext) {
+    this.#specs = [...invariants, ...reportOnly].filter(isCustomCheck);
+    this.#context = context;
     for (const { name } of this.#specs) {
-      this.#tallies.set(name, { asked: 0, wrong: undefined, unasked: undefined });
+      this.#tallies.set(name, { requested: 0, wrong: undefined, unasked: undefined });
     }
   }
 
   /** Why the target was not well before anything was done; empty when it was. */
   async steadyState(): Promise<readonly string[]> {
-    const answers = await this.#askAll('before');
+    const answers = await this.#queryAll('before');
     return answers.flatMap(({ name, answer }) =>
       answer === undefined ? [] : [`no steady state: ${name}: ${answer.note}`],
     );
   }
 
   /** @param where `after step B-acquire`, `at the end` */
-  async ask(when: 'during' | 'after', where: string): Promise<void> {
-    for (const { name, answer } of await this.#askAll(when)) {
+  async request(when: 'during' | 'after', where: string): Promise<void> {
+    for (const { name, answer } of await this.#queryAll(when)) {
       const tally = this.#tallies.get(name);
       if (tally === undefined) continue;
-      tally.asked += 1;
+      tally.requested += 1;
       if (answer?.kind === 'wrong') tally.wrong ??= `${where}: ${answer.note}`;
       if (answer?.kind === 'unasked') tally.unasked ??= `${where}: ${answer.note}`;
     }
   }
 
   results(): readonly CheckResult[] {
-    return [...this.#tallies].map(([invariant, { asked, wrong, unasked }]) => {
-      const about = { invariant, witness: [], exercised: asked };
+    return [...this.#tallies].map(([invariant, { requested, wrong, unasked }]) => {
+      const about = { invariant, witness: [], exercised: requested };
       if (wrong !== undefined) return { ...about, verdict: 'violated', note: wrong };
       if (unasked !== undefined) return { ...about, verdict: 'inconclusive', note: unasked };
-      return asked === 0
+      return requested === 0
         ? { ...about, verdict: 'not-exercised', note: 'it was not asked after anything was done' }
-        : { ...about, verdict: 'held', note: `asked ${asked}x, as it must be each time` };
+        : { ...about, verdict: 'held', note: `asked ${requested}x, as it must be each time` };
     });
   }
 
-  async #askAll(when: ProbeTime): Promise<readonly { name: string; answer: Answer }[]> {
+  async #queryAll(when: CustomCheckTime): Promise<readonly { name: string; answer: Answer }[]> {
     const due = this.#specs.filter(({ probe }) => probe.when.includes(when));
     return Promise.all(
-      due.map(async ({ name, probe }) => ({ name, answer: await askOne(probe, this.#world) })),
+      due.map(async ({ name, probe }) => ({ name, answer: await queryOne(probe, this.#context) })),
     );
   }
 }
 
 /** A user's own invariant: no checker knows it, and no history can be judged by it. */
-export function isProbe(spec: InvariantSpec): spec is ProbeSpec {
+export function isCustomCheck(spec: InvariantSpec): spec is CustomCheckSpec {
   return spec.probe !== undefined;
 }
 
-function askOne(probe: Probe, world: ProbeWorld): Promise<Answer> {
-  if (probe.kind === 'sql') return askSql(probe, world);
-  return probe.kind === 'command' ? runCommand(probe, world) : askHttp(probe, world);
+function queryOne(probe: CustomCheck, context: CustomCheckContext): Promise<Answer> {
+  if (probe.kind === 'sql') return querySql(probe, context);
+  return probe.kind === 'command' ? runCommand(probe, context) : queryHttp(probe, context);
 }
 
-async function askSql(
-  { query, rows, value }: Probe & { kind: 'sql' },
-  world: ProbeWorld,
+async function querySql(
+  { query, rows, value }: CustomCheck & { kind: 'sql' },
+  context: CustomCheckContext,
 ): Promise<Answer> {
   try {
-    const found = await world.query(query);
+    const found = await context.query(query);
     if (rows !== undefined) {
       return found.length === rows ? undefined : wrong(`${found.length} rows, not ${rows}`);
     }
@@ -114,14 +114,14 @@ async function askSql(
 }
 
 function runCommand(
-  { run, exit, folder }: Probe & { kind: 'command' },
-  { env, signal }: ProbeWorld,
+  { run, exit, folder }: CustomCheck & { kind: 'command' },
+  { env, signal }: CustomCheckContext,
 ): Promise<Answer> {
   const [file, ...args] = run;
   const options = {
     cwd: folder,
     env: { ...process.env, ...env },
-    timeout: patienceMs,
+    timeout: timeoutMs,
     killSignal: 'SIGKILL',
     signal,
   } as const;
@@ -138,7 +138,7 @@ function runCommand(
 function whyEnded(error: Error | null): string {
   const ended = error !== null && 'killed' in error && error.killed === true;
   return ended
-    ? `after ${patienceMs} ms, killed`
+    ? `after ${timeoutMs} ms, killed`
     : stringToText(error?.message ?? 'without a code');
 }
 
@@ -147,13 +147,13 @@ function lastLine(stderr: string): string {
   return line === '' ? '' : ` (${stringToText(line.slice(0, 200))})`;
 }
 
-export async function askHttp(
-  { url, status }: Probe & { kind: 'http' },
-  world: Pick<ProbeWorld, 'signal'>,
+export async function queryHttp(
+  { url, status }: CustomCheck & { kind: 'http' },
+  context: Pick<CustomCheckContext, 'signal'>,
 ): Promise<Answer> {
   const { origin, pathname } = new URL(url);
   try {
-    const signal = AbortSignal.any([world.signal, AbortSignal.timeout(patienceMs)]);
+    const signal = AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)]);
     const reply = await fetch(url, { redirect: 'manual', signal });
     await reply.body?.cancel();
     return reply.status === status ? undefined : wrong(`status ${reply.status}, not ${status}`);

@@ -6,12 +6,12 @@ import { formatDuration } from '../../domain/duration.ts';
 import type { RunOutcome } from '../../domain/run/run-report.ts';
 
 /** How to report what did not finish. */
-export interface ToldEnd {
+export interface ReportedEnd {
   readonly outcome: RunOutcome;
   readonly problem: string;
 }
 
-export const interrupted: ToldEnd = { outcome: 'interrupted', problem: 'interrupted' };
+export const interrupted: ReportedEnd = { outcome: 'interrupted', problem: 'interrupted' };
 
 export class EarlyEnd {
   readonly #abort = new AbortController();
@@ -51,7 +51,7 @@ export class EarlyEnd {
   }
 
   /** Undefined while nothing has ended the run. */
-  get told(): ToldEnd | undefined {
+  get told(): ReportedEnd | undefined {
     if (!this.signal.aborted) return undefined;
     if (this.signal.reason === 'permission') {
       const problem =

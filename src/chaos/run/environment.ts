@@ -1,11 +1,11 @@
-/** Sets up what an arm needs: observer, resource, workers behind their proxies; each with its undo. */
+/** Sets up what an execution needs: observer, resource, workers behind their proxies; each with its undo. */
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { TargetError, UndoFailed } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { urlWithoutPassword } from '../../domain/full-url.ts';
 import { redactUrl } from '../../domain/redact.ts';
-import { displayTarget, ownDatabaseAt } from '../../domain/target.ts';
+import { displayTarget, runDatabaseAt } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { LockObserver } from '../protocol/protocol.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
@@ -13,25 +13,25 @@ import { startResourceServer } from '../resource/resource-server.ts';
 import { withoutPassword } from '../resource/resource-url.ts';
 import { stockRun, type LedgerRow, type ResourceServer } from '../resource/resource.ts';
 import type { Actor } from '../workers/actor.ts';
-import type { ArmContext, ArmRequest } from './execution-request.ts';
+import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import { BypassCheck } from '../workers/bypass-check.ts';
-import type { SiteServers } from '../drivers/driver.ts';
+import type { DeploymentServers } from '../drivers/driver.ts';
 import { FaultLog, type FaultLogOptions } from './fault-log.ts';
 import { untilTrue } from '../faults/until-true.ts';
 import { LockWatch } from './lock-watch.ts';
 import { withGranularity } from './granularity.ts';
-import { isProbe, Probes } from './custom-checks.ts';
+import { isCustomCheck, CustomChecks } from './custom-checks.ts';
 import { coded, type Problem } from './problems.ts';
 import { Recorder } from '../../history/recorder.ts';
 import { brokenRule } from '../scenario/schema.ts';
 import type { Undoing } from '../recovery/undoing.ts';
 import { requestTimeoutMs } from './timing.ts';
-import { WayCheck } from '../workers/route-check.ts';
+import { RouteCheck } from '../workers/route-check.ts';
 import { usesLock } from '../workers/worker-demands.ts';
 import { createWorkerPool } from '../workers/worker-pool.ts';
-import { askWorker, checkClocks, findWay, startActor, type WorkersOfArm } from '../workers/start-workers.ts';
+import { queryWorker, checkClocks, findRoute, startActor, type WorkersOfExecution } from '../workers/start-workers.ts';
 
-export interface Stage {
+export interface Environment {
   readonly recorder: Recorder;
   readonly actors: ReadonlyMap<string, Actor>;
   readonly watch: LockWatch;
@@ -39,7 +39,7 @@ export interface Stage {
   readonly others: ReadonlyMap<string, LockWatch>;
   readonly faults: FaultLog;
   /** Whether workers go through their proxies, as the servers see it. */
-  readonly ways: WayCheck;
+  readonly routes: RouteCheck;
   readonly bypass: BypassCheck;
   /** What went wrong in the set-up without stopping it. */
   readonly notes: readonly Problem[];
@@ -47,32 +47,32 @@ export interface Stage {
   /** Reads every attempt that reached the resource into the history. */
   recordLedger(): Promise<readonly LedgerRow[]>;
   /** The user's own invariants. */
-  readonly probes: Probes;
+  readonly customChecks: CustomChecks;
 }
 
 const readyWithinMs = 30_000;
 /** The steady-state check does not test expiry, so its lease must not end on a slow machine. */
 const minSteadyStateLeaseMs = 10_000;
-const watchEvery = { share: 80, leastMs: 10, mostMs: 100 } as const;
+const watchEvery = { share: 80, minMs: 10, maxMs: 100 } as const;
 
 /**
  * @throws {TargetError} when service or resource cannot be reached, or a worker does not start
  * @throws {UsageError} the user's worker cannot do what a step needs
  */
-export async function setUpStage(
-  asked: ArmRequest,
-  context: ArmContext,
+export async function setUpEnvironment(
+  requested: ExecutionRequest,
+  context: ExecutionContext,
   undoing: Undoing,
-): Promise<Stage> {
-  const own = asked.target.kind === 'sql' ? await openResource(asked, undoing) : undefined;
-  const request = own === undefined ? asked : { ...asked, target: ownDatabaseAt(own.endpoint) };
+): Promise<Environment> {
+  const own = requested.target.kind === 'sql' ? await openResource(requested, undoing) : undefined;
+  const request = own === undefined ? requested : { ...requested, target: runDatabaseAt(own.endpoint) };
   const { scenario, protocol } = request;
   // Random: runs never share a key, also with what an earlier one left.
   const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
   const lock = `${prefix}/${scenario.lock.name}`;
-  const way = await findWay(request, prefix);
-  const arm = { request, context, undoing, lock, prefix, way };
-  await askWorker(arm);
+  const route = await findRoute(request, prefix);
+  const execution = { request, context, undoing, lock, prefix, way: route };
+  await queryWorker(execution);
   const observer = await openObserver(request, prefix, undoing);
   const notes = await steadyState(request, observer, `${prefix}/steady-state`);
   const resource = own ?? (await openResource(request, undoing));
@@ -86,12 +86,12 @@ export async function setUpStage(
   undoing.push('worker pool', () => pool.close());
   let attempts = 0;
   const nextAttempt = (): number => (attempts += 1);
-  const world = { ...arm, pool, resource, recorder, originNs, nextAttempt };
-  const started = await Promise.all(scenario.workers.map((id) => startActor(id, world)));
+  const sharedContext = { ...execution, pool, resource, recorder, originNs, nextAttempt };
+  const started = await Promise.all(scenario.workers.map((id) => startActor(id, sharedContext)));
   const bypass = new BypassCheck(started, [watch, ...others.values()], protocol);
   const clocks = await checkClocks(started);
   startWatching([watch, ...others.values()], undoing);
-  const scene = {
+  const logContext = {
     protocol,
     target: request.target,
     prefix,
@@ -101,9 +101,9 @@ export async function setUpStage(
     renewEveryMs: scenario.lock.renewEveryMs,
     mutation: request.mutation,
     servers: request.servers,
-    lookAway: <T>(work: () => Promise<T>) => watch.lookAway(work),
+    withoutPolling: <T>(work: () => Promise<T>) => watch.withoutPolling(work),
   };
-  const faults = openFaults({ ...context, recorder, scene, bypass }, undoing);
+  const faults = openFaults({ ...context, recorder, context: logContext, bypass }, undoing);
   // Before the rest: without its servers nothing else can be undone.
   undoing.push('servers', () => restoreServers(request.servers, observer, lock));
   return {
@@ -112,18 +112,18 @@ export async function setUpStage(
     bypass,
     watch,
     others,
-    ways: waysOf(scenario, observer, started),
+    routes: routesOf(scenario, observer, started),
     faults,
     notes: [...coded('no-steady-state', notes), ...coded('worker-error', clocks)],
     endWorkers: () => pool.close(),
     recordLedger: () => recordLedger(resource, recorder, lock, scenario.resource.kind),
-    probes: ownInvariants(arm, resource),
+    customChecks: customInvariants(execution, resource),
   };
 }
 
 /** Started is not yet ready: an ensemble elects a leader first. */
 async function restoreServers(
-  servers: SiteServers | undefined,
+  servers: DeploymentServers | undefined,
   observer: LockObserver,
   lock: string,
 ): Promise<void> {
@@ -137,14 +137,14 @@ async function restoreServers(
   await untilTrue(answers, readyWithinMs, new AbortController().signal);
 }
 
-function waysOf(scenario: Scenario, observer: LockObserver, started: readonly Actor[]): WayCheck {
+function routesOf(scenario: Scenario, observer: LockObserver, started: readonly Actor[]): RouteCheck {
   const actors = started.filter(({ id }) => usesLock(scenario, id));
-  return new WayCheck({ observer, actors, ownProgram: scenario.worker !== undefined });
+  return new RouteCheck({ observer, actors, customProgram: scenario.worker !== undefined });
 }
 
 /** One for each other lock that a step names, by that name. */
 function watchOthers(
-  request: ArmRequest,
+  request: ExecutionRequest,
   {
     prefix,
     ...seen
@@ -164,7 +164,7 @@ function startWatching(watches: readonly LockWatch[], undoing: Undoing): void {
 }
 
 function watchOf(
-  { scenario, protocol }: ArmRequest,
+  { scenario, protocol }: ExecutionRequest,
   what: { readonly observer: LockObserver; readonly lock: string; readonly recorder: Recorder },
 ): LockWatch {
   return new LockWatch({
@@ -174,12 +174,12 @@ function watchOf(
   });
 }
 
-function ownInvariants(
-  { request, context, lock }: Pick<WorkersOfArm, 'request' | 'context' | 'lock'>,
+function customInvariants(
+  { request, context, lock }: Pick<WorkersOfExecution, 'request' | 'context' | 'lock'>,
   resource: ResourceServer,
-): Probes {
+): CustomChecks {
   const { host, port } = resource.endpoint;
-  return new Probes(request.scenario, {
+  return new CustomChecks(request.scenario, {
     query: (sql) => resource.query(sql),
     env: {
       FENCEPOST_TARGET: urlWithoutPassword(request.target),
@@ -200,7 +200,7 @@ function openFaults(options: FaultLogOptions, undoing: Undoing): FaultLog {
   return faults;
 }
 
-function headerOf(request: ArmRequest): ConstructorParameters<typeof Recorder>[0] {
+function headerOf(request: ExecutionRequest): ConstructorParameters<typeof Recorder>[0] {
   const { scenario, runId, tool, seed, mutation, protocol } = request;
   return {
     runId,
@@ -210,19 +210,19 @@ function headerOf(request: ArmRequest): ConstructorParameters<typeof Recorder>[0
     clock: 'host-monotonic',
     accept: brokenRule(mutation) ?? scenario.resource.accept,
     invariants: withGranularity(
-      scenario.invariants.filter((spec) => !isProbe(spec)),
+      scenario.invariants.filter((spec) => !isCustomCheck(spec)),
       protocol,
     ),
   };
 }
 
 function watchInterval(leaseMs: number): number {
-  const { share, leastMs, mostMs } = watchEvery;
-  return Math.min(mostMs, Math.max(leastMs, Math.round(leaseMs / share)));
+  const { share, minMs, maxMs } = watchEvery;
+  return Math.min(maxMs, Math.max(minMs, Math.round(leaseMs / share)));
 }
 
 async function openObserver(
-  request: ArmRequest,
+  request: ExecutionRequest,
   prefix: string,
   undoing: Undoing,
 ): Promise<LockObserver> {
@@ -253,7 +253,7 @@ async function openObserver(
 
 /** The target must work before we blame anything on a fault: one grant, seen and given back. */
 async function steadyState(
-  request: ArmRequest,
+  request: ExecutionRequest,
   observer: LockObserver,
   lock: string,
 ): Promise<string[]> {
@@ -278,7 +278,7 @@ async function steadyState(
   }
 }
 
-async function openResource(request: ArmRequest, undoing: Undoing): Promise<ResourceServer> {
+async function openResource(request: ExecutionRequest, undoing: Undoing): Promise<ResourceServer> {
   const { resourceUrl, folder, mutation, scenario } = request;
   const { accept, stockApart } = scenario.resource;
   const run = `r${randomBytes(6).toString('hex')}`;

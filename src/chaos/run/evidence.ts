@@ -8,7 +8,7 @@ import type { LedgerRow } from '../resource/resource.ts';
 import { coded, type Problem } from './problems.ts';
 import type { Performed } from './script.ts';
 
-export interface ArmFacts {
+export interface ExecutionFacts {
   readonly scenario: Scenario;
   readonly steps: readonly StepReport[];
   readonly faults: readonly FaultReport[];
@@ -30,7 +30,7 @@ export interface ArmFacts {
 }
 
 /** Why a run proves less than it should; empty when nothing is missing. */
-export function missingEvidence(facts: ArmFacts): readonly Problem[] {
+export function missingEvidence(facts: ExecutionFacts): readonly Problem[] {
   return [
     ...facts.notes,
     ...coded('step-failed', stepProblems(facts.steps)),
@@ -52,7 +52,7 @@ function stepProblems(steps: readonly StepReport[]): readonly string[] {
   return [...wrong, missed === 1 ? 'one step was not reached' : `${missed} steps were not reached`];
 }
 
-function faultProblems({ faults }: ArmFacts): readonly string[] {
+function faultProblems({ faults }: ExecutionFacts): readonly string[] {
   return faults.flatMap(({ id, fault, proven, endedAtMs, evidence }) => {
     if (proven) return [];
     const wrong = evidence.find(({ holds }) => !holds);
@@ -65,7 +65,7 @@ function faultProblems({ faults }: ArmFacts): readonly string[] {
 const keptBack: readonly string[] = ['self-check', 'no-grant', 'nothing-to-send'];
 
 /** Each kind of operation answered ok once; each refusal that the script names, seen. */
-function operationProblems({ scenario, performed, ledger, steps }: ArmFacts): readonly string[] {
+function operationProblems({ scenario, performed, ledger, steps }: ExecutionFacts): readonly string[] {
   if (steps.some(({ status }) => status === 'not-reached')) return [];
   const problems: string[] = [];
   const refusedOnly = new Set<string>(
@@ -90,7 +90,7 @@ function operationProblems({ scenario, performed, ledger, steps }: ArmFacts): re
   return problems;
 }
 
-function ownerProblems({ scenario, grantOwners, steps }: ArmFacts): readonly string[] {
+function ownerProblems({ scenario, grantOwners, steps }: ExecutionFacts): readonly string[] {
   if (grantOwners === undefined) return [];
   const wanted = new Set(
     scenario.steps.flatMap((step) => (step.kind === 'acquire' ? [step.worker] : [])),
@@ -102,7 +102,7 @@ function ownerProblems({ scenario, grantOwners, steps }: ArmFacts): readonly str
 }
 
 /** On a slow machine a healthy holder's lease runs out, and everything after it means nothing. */
-function expiryProblems(facts: ArmFacts): readonly string[] {
+function expiryProblems(facts: ExecutionFacts): readonly string[] {
   const { leaseMs, performed, faults, expiredOwners } = facts;
   const struck = new Set(faults.map(({ target }) => target));
   const unforeseen = performed.flatMap(({ step, op }) => {
@@ -114,7 +114,7 @@ function expiryProblems(facts: ArmFacts): readonly string[] {
   );
 }
 
-function lagProblems(facts: ArmFacts): readonly string[] {
+function lagProblems(facts: ExecutionFacts): readonly string[] {
   const { schedulerLagMs, totalLagMs, leaseMs, machine } = facts;
   // Many short delays matter only if the script did not go as planned.
   const disturbed = [...stepProblems(facts.steps), ...expiryProblems(facts)].length > 0;
@@ -125,7 +125,7 @@ function lagProblems(facts: ArmFacts): readonly string[] {
   ];
 }
 
-function clockProblems({ clockStepMs, machine }: ArmFacts): readonly string[] {
+function clockProblems({ clockStepMs, machine }: ExecutionFacts): readonly string[] {
   if (clockStepMs === undefined) return [];
   return [
     `the clock of ${machine} stepped by ${clockStepMs} ms, so lease expiry times are unreliable`,

@@ -4,11 +4,11 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import type { Target } from '../../domain/target.ts';
 import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
-import type { SiteServers } from '../drivers/driver.ts';
+import type { DeploymentServers } from '../drivers/driver.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 
-export interface ArmRequest {
+export interface ExecutionRequest {
   readonly scenario: Scenario;
   /** `main`, or the mutation role of a control. */
   readonly arm: string;
@@ -20,7 +20,7 @@ export interface ArmRequest {
   /** Whether the run has controls. */
   readonly controls: boolean;
   /** Those that faults may end; undefined: none. */
-  readonly servers: SiteServers | undefined;
+  readonly servers: DeploymentServers | undefined;
   readonly resourceUrl: string | undefined;
   readonly seed: string;
   readonly runId: string;
@@ -30,8 +30,8 @@ export interface ArmRequest {
   readonly folderName: string;
 }
 
-/** What a run lends to its arms. */
-export interface ArmContext {
+/** What a run lends to its executions. */
+export interface ExecutionContext {
   readonly journal: UndoJournal;
   readonly signal: AbortSignal;
   /** Why the signal was aborted, in words; undefined: it was not. */

@@ -7,10 +7,10 @@ import { judge } from '../../history/invariants/judge.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { History } from '../../domain/run/event.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
-import type { ArmReport } from '../../domain/run/run-report.ts';
+import type { ExecutionReport } from '../../domain/run/run-report.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import type { LedgerRow } from '../resource/resource.ts';
-import type { ArmContext, ArmRequest } from './execution-request.ts';
+import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import { missingEvidence } from './evidence.ts';
 import { eventText } from '../../history/timeline/event-text.ts';
 import { withGranularity } from './granularity.ts';
@@ -18,28 +18,28 @@ import type { FaultLog } from './fault-log.ts';
 import { ClockMeter } from './clock-meter.ts';
 import { LagMeter, type SilentTime } from './lag-meter.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { isProbe } from './custom-checks.ts';
+import { isCustomCheck } from './custom-checks.ts';
 import { coded, withProblems, type Problem } from './problems.ts';
 import { runScript, scriptNotRun, type ScriptResult } from './script.ts';
-import { setUpStage, type Stage } from './environment.ts';
+import { setUpEnvironment, type Environment } from './environment.ts';
 import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from './timing.ts';
 import { Undoing } from '../recovery/undoing.ts';
 import { invariantReports } from './verdicts.ts';
 
-export interface ArmResult {
-  readonly report: ArmReport;
+export interface ExecutionResult {
+  readonly report: ExecutionReport;
   readonly history: History;
   /** What could not be undone. */
   readonly undoFailures: readonly string[];
 }
 
 /**
- * Runs one arm and undoes everything it did, whatever happens. One that the signal cuts short tells what
+ * Runs one execution and undoes everything it did, whatever happens. One that the signal cuts short tells what
  * it saw by then, and is not judged.
  * @throws {TargetError} the service or resource could not be reached at the start
  */
-export async function runArm(request: ArmRequest, context: ArmContext): Promise<ArmResult> {
+export async function runExecution(request: ExecutionRequest, context: ExecutionContext): Promise<ExecutionResult> {
   const undoing = new Undoing(context.journal);
   let observed: Observed | undefined;
   let undoFailures: readonly string[] = [];
@@ -50,7 +50,7 @@ export async function runArm(request: ArmRequest, context: ArmContext): Promise<
   }
   const cutShort = context.whyEnded();
   if (cutShort === undefined) return { ...conclude(request, observed), undoFailures };
-  const report: ArmReport = {
+  const report: ExecutionReport = {
     ...seenIn(request, observed),
     invariants: [],
     problems: [cutShort],
@@ -76,60 +76,60 @@ interface Observed {
 }
 
 async function observe(
-  request: ArmRequest,
-  context: ArmContext,
+  request: ExecutionRequest,
+  context: ExecutionContext,
   undoing: Undoing,
 ): Promise<Observed> {
-  const stage = await setUpStage(request, context, undoing);
+  const environment = await setUpEnvironment(request, context, undoing);
   await context.onReady();
-  const lag = new LagMeter(stage.actors.values(), heartbeatEveryMs);
+  const lag = new LagMeter(environment.actors.values(), heartbeatEveryMs);
   const clock = new ClockMeter();
-  const unwell = await stage.probes.steadyState();
+  const unwell = await environment.customChecks.steadyState();
   const script =
-    unwell.length > 0 ? scriptNotRun(request.scenario) : await playScript(request, context, stage);
-  await stage.faults.endAll();
-  await stage.ways.atEnd();
-  const schedulerLagMs = lag.stop(silentTimes(stage));
+    unwell.length > 0 ? scriptNotRun(request.scenario) : await playScript(request, context, environment);
+  await environment.faults.endAll();
+  await environment.routes.atEnd();
+  const schedulerLagMs = lag.stop(silentTimes(environment));
   const clockStepMs = clock.stop();
-  const seenWrong = unwell.length > 0 ? coded('no-steady-state', unwell) : notesOf(stage, request);
+  const seenWrong = unwell.length > 0 ? coded('no-steady-state', unwell) : notesOf(environment, request);
   const unread: string[] = [];
-  const { ledger, grantOwners } = await readWitnesses(stage, unread);
-  const notes = [...stage.notes, ...seenWrong, ...coded('evidence-missing', unread)];
-  if (unwell.length === 0) await stage.probes.ask('after', 'at the end');
-  const own = stage.probes.results();
+  const { ledger, grantOwners } = await readWitnesses(environment, unread);
+  const notes = [...environment.notes, ...seenWrong, ...coded('evidence-missing', unread)];
+  if (unwell.length === 0) await environment.customChecks.request('after', 'at the end');
+  const own = environment.customChecks.results();
   const expiredOwners = (grantOwners ?? []).filter(
-    (owner) => stage.watch.endOf(owner)?.cause === 'expired',
+    (owner) => environment.watch.endOf(owner)?.cause === 'expired',
   );
-  const { recorder, faults } = stage;
+  const { recorder, faults } = environment;
   const machine = { totalLagMs: lag.totalWithin(script.leaseMs), schedulerLagMs, clockStepMs };
   return { recorder, script, faults, ledger, grantOwners, expiredOwners, ...machine, notes, own };
 }
 
 function playScript(
-  { scenario, protocol }: ArmRequest,
-  context: ArmContext,
-  stage: Stage,
+  { scenario, protocol }: ExecutionRequest,
+  context: ExecutionContext,
+  environment: Environment,
 ): Promise<ScriptResult> {
   const limit = AbortSignal.timeout(scenario.limits.runMs);
   return runScript({
     scenario,
-    actors: stage.actors,
-    watch: stage.watch,
-    others: stage.others,
-    recorder: stage.recorder,
-    faults: stage.faults,
-    ways: stage.ways,
+    actors: environment.actors,
+    watch: environment.watch,
+    others: environment.others,
+    recorder: environment.recorder,
+    faults: environment.faults,
+    routes: environment.routes,
     granularityMs: protocol.expiryGranularityMs,
     signal: AbortSignal.any([context.signal, limit]),
     onStep: context.onStep,
-    afterStep: ({ id }) => stage.probes.ask('during', `after step ${id}`),
+    afterStep: ({ id }) => environment.customChecks.request('during', `after step ${id}`),
   });
 }
 
 const settlingNs = 1_000_000_000n;
 
 /** Around a fault its worker may be late for good reason. */
-function silentTimes({ faults, recorder }: Stage): readonly SilentTime[] {
+function silentTimes({ faults, recorder }: Environment): readonly SilentTime[] {
   return faults.reports().map(({ target, beganAtMs, endedAtMs }) => ({
     worker: target,
     fromNs: recorder.monotonicNs(beganAtMs) - settlingNs,
@@ -138,8 +138,8 @@ function silentTimes({ faults, recorder }: Stage): readonly SilentTime[] {
 }
 
 function notesOf(
-  { actors, bypass, ways, faults }: Stage,
-  { scenario }: ArmRequest,
+  { actors, bypass, routes, faults }: Environment,
+  { scenario }: ExecutionRequest,
 ): readonly Problem[] {
   const errors = [...actors.values()].flatMap(({ handle }) =>
     handle.problems().map(({ message }) => message),
@@ -147,30 +147,30 @@ function notesOf(
   return [
     ...coded('worker-error', errors),
     ...coded('proxy-bypassed', bypass.problems(scenario)),
-    ...ways.problems,
+    ...routes.problems,
     ...coded('undo-failed', faults.failures),
   ];
 }
 
 /** Workers are ended first: what is still on its way must have arrived, or never will. */
 async function readWitnesses(
-  stage: Stage,
+  environment: Environment,
   notes: string[],
 ): Promise<Pick<Observed, 'ledger' | 'grantOwners'>> {
-  await stage.endWorkers();
+  await environment.endWorkers();
   let grantOwners: readonly OwnerToken[] | undefined;
   let ledger: readonly LedgerRow[] | undefined;
   try {
-    for (const watch of [stage.watch, ...stage.others.values()]) await watch.settle();
-    grantOwners = stage.watch.grants.map(({ owner }) => owner);
+    for (const watch of [environment.watch, ...environment.others.values()]) await watch.settle();
+    grantOwners = environment.watch.grants.map(({ owner }) => owner);
   } catch (error) {
     notes.push(`the lock service could not be read at the end: ${messageOf(error)}`);
   }
-  if (stage.watch.failure !== undefined) {
-    notes.push(`the observer lost sight of the lock: ${messageOf(stage.watch.failure)}`);
+  if (environment.watch.failure !== undefined) {
+    notes.push(`the observer lost sight of the lock: ${messageOf(environment.watch.failure)}`);
   }
   try {
-    ledger = await stage.recordLedger();
+    ledger = await environment.recordLedger();
   } catch (error) {
     notes.push(`the resource could not be read at the end: ${messageOf(error)}`);
   }
@@ -182,15 +182,15 @@ function messageOf(error: unknown): string {
   throw error;
 }
 
-/** What an arm's report says whether or not it is judged. */
+/** What an execution's report says whether or not it is judged. */
 function seenIn(
-  { arm, folderName }: ArmRequest,
+  { arm: execution, folderName }: ExecutionRequest,
   { recorder, script, faults: log, schedulerLagMs, clockStepMs }: Observed,
-): Omit<ArmReport, 'invariants' | 'problems'> {
+): Omit<ExecutionReport, 'invariants' | 'problems'> {
   const { steps } = script;
   const faults = log.reports();
   return {
-    arm,
+    arm: execution,
     folder: folderName,
     tookMs: recorder.reportMs(),
     steps,
@@ -202,14 +202,14 @@ function seenIn(
 }
 
 function conclude(
-  request: ArmRequest,
+  request: ExecutionRequest,
   observed: Observed,
-): { readonly report: ArmReport; readonly history: History } {
+): { readonly report: ExecutionReport; readonly history: History } {
   const { scenario, protocol } = request;
   const { recorder, script, schedulerLagMs, clockStepMs } = observed;
   const history = recorder.history();
   const seen = seenIn(request, observed);
-  const specs = [...scenario.invariants, ...scenario.reportOnly].filter((spec) => !isProbe(spec));
+  const specs = [...scenario.invariants, ...scenario.reportOnly].filter((spec) => !isCustomCheck(spec));
   const results = [...judge(history, withGranularity(specs, protocol)), ...observed.own];
   const ops = new Map(script.performed.map(({ op, step }) => [op.id, step.id]));
   const describe = (seq: number): string => {

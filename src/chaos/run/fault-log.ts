@@ -1,11 +1,11 @@
-/** The faults of one arm: begun, ended in reverse order, each with its journal entries and evidence. */
+/** The faults of one execution: begun, ended in reverse order, each with its journal entries and evidence. */
 import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts';
 import type { Step } from '../../domain/run/scenario.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { BypassCheck } from '../workers/bypass-check.ts';
-import type { ActiveFault, Fault, FaultContext, FaultScene } from '../faults/fault.ts';
+import type { ActiveFault, Fault, FaultContext, FaultLogContext } from '../faults/fault.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 
@@ -24,7 +24,7 @@ export interface FaultLogOptions {
   readonly recorder: Recorder;
   readonly journal: UndoJournal;
   readonly findFault: (name: string) => Fault | undefined;
-  readonly scene: FaultScene;
+  readonly context: FaultLogContext;
   readonly bypass?: BypassCheck;
   readonly signal: AbortSignal;
 }
@@ -58,7 +58,7 @@ export class FaultLog {
 
   /** Begins the fault of a step. Its end comes by `end`, `endAll`, or after `lifetimeMs`. */
   async begin(step: FaultStep, actor: Actor, lifetimeMs: number): Promise<FaultReport> {
-    const { recorder, journal, findFault, scene, signal, bypass } = this.#options;
+    const { recorder, journal, findFault, context: logContext, signal, bypass } = this.#options;
     const fault = findFault(step.fault);
     if (fault === undefined) {
       throw new FencepostError(`there is no fault "${step.fault}"`, { code: 'unknown-fault' });
@@ -66,7 +66,7 @@ export class FaultLog {
     const journalIds: number[] = [];
     const beginning = new Beginning(signal);
     const active = await this.#act(journalIds, fault, {
-      ...scene,
+      ...logContext,
       id: step.id,
       worker: actor.handle,
       proxies: actor.proxies,

@@ -47,7 +47,7 @@ export async function askPermission(
 ): Promise<LivePermission> {
   return observed(target, async (observer, family) => {
     const key = await readKey(observer);
-    const around = await observer.surroundings().catch(nothingTold);
+    const around = await observer.surroundings().catch(nothingReported);
     return {
       findings: [
         keyFinding(key, family),
@@ -70,13 +70,13 @@ export function permittedMs(target: Target): Promise<number> {
 
 async function observed<T>(
   target: Target,
-  ask: (observer: LockObserver, family: string) => Promise<T>,
+  request: (observer: LockObserver, family: string) => Promise<T>,
 ): Promise<T> {
   const protocol = await openProtocol('unfenced', target.kind);
   const clientName = 'fencepost-permission';
   const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
   try {
-    return await ask(observer, protocol.family);
+    return await request(observer, protocol.family);
   } finally {
     await observer.close();
   }
@@ -101,7 +101,7 @@ function leftMsOf({ until, nowMs }: PermissionKey): number {
 }
 
 /** What a service does not tell counts as a refusal that may be overridden. */
-function nothingTold(error: unknown): Surroundings {
+function nothingReported(error: unknown): Surroundings {
   if (error instanceof FencepostError) return { clients: undefined, records: undefined };
   throw error;
 }

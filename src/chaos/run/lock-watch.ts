@@ -31,7 +31,7 @@ export class LockWatch {
   #last: ObservedState | undefined;
   #lastHold: SeenHold | undefined;
   readonly #holds = new Map<OwnerToken, SeenHold>();
-  #looks: Promise<unknown> = Promise.resolve();
+  #polls: Promise<unknown> = Promise.resolve();
   #failure: unknown;
   #stopped = false;
   #loop: Promise<void> = Promise.resolve();
@@ -79,16 +79,16 @@ export class LockWatch {
    * @throws {TargetError} `observation-failed`
    */
   look(always = false): Promise<ObservedState> {
-    const mine = this.#looks.then(() => this.#lookOnce(always));
+    const mine = this.#polls.then(() => this.#pollOnce(always));
     // The next look begins whatever became of this one; its own caller sees the error.
-    this.#looks = mine.catch(() => undefined);
+    this.#polls = mine.catch(() => undefined);
     return mine;
   }
 
   /** Does `work` while nobody looks. It must not look itself. */
-  lookAway<T>(work: () => Promise<T>): Promise<T> {
-    const mine = this.#looks.then(work);
-    this.#looks = mine.catch(() => undefined);
+  withoutPolling<T>(work: () => Promise<T>): Promise<T> {
+    const mine = this.#polls.then(work);
+    this.#polls = mine.catch(() => undefined);
     return mine;
   }
 
@@ -133,7 +133,7 @@ export class LockWatch {
     }
   }
 
-  async #lookOnce(always: boolean): Promise<ObservedState> {
+  async #pollOnce(always: boolean): Promise<ObservedState> {
     const state = await this.#watched.observer.state(this.#watched.lock);
     const before = this.#last;
     this.#last = state;

@@ -1,5 +1,5 @@
 /** What makes an execution inconclusive: a code for programs and a message for people. */
-import type { ArmReport, ReasonCode } from '../../domain/run/run-report.ts';
+import type { ExecutionReport, ReasonCode } from '../../domain/run/run-report.ts';
 
 export interface Problem {
   readonly code: ReasonCode;
@@ -10,7 +10,7 @@ export function coded(code: ReasonCode, messages: readonly string[]): readonly P
   return messages.map((message) => ({ code, message }));
 }
 
-export function withProblems(report: ArmReport, added: readonly Problem[]): ArmReport {
+export function withProblems(report: ExecutionReport, added: readonly Problem[]): ExecutionReport {
   return {
     ...report,
     problems: [...report.problems, ...added.map(({ message }) => message)],

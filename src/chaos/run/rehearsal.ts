@@ -10,7 +10,7 @@ import { displayTarget, type Target } from '../../domain/target.ts';
 import { chooseCells, type Cell } from './cells.ts';
 import { newRunId } from '../store/run-folder.ts';
 import type { RunRequest } from './run-request.ts';
-import { askWorker, findWay } from '../workers/start-workers.ts';
+import { queryWorker, findRoute } from '../workers/start-workers.ts';
 import { requestTimeoutMs } from './timing.ts';
 import { UndoJournal, type Environment } from '../recovery/undo-journal.ts';
 import { Undoing } from '../recovery/undoing.ts';
@@ -31,9 +31,9 @@ export async function rehearse(
   for (const cell of cells) {
     const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
     await readTarget(cell, target, `${prefix}/nothing`);
-    const asked = cell.scenario.worker !== undefined;
-    if (asked) await askOnce(cell, request, target, prefix, env, signal);
-    const worker = asked ? ', and the worker honours what it needs' : '';
+    const requested = cell.scenario.worker !== undefined;
+    if (requested) await queryOnce(cell, request, target, prefix, env, signal);
+    const worker = requested ? ', and the worker honours what it needs' : '';
     found.push(`${cell.scenario.name}: ${displayTarget(target)} can be read${worker}`);
   }
   return found;
@@ -49,7 +49,7 @@ async function readTarget({ protocol }: Cell, target: Target, lock: string): Pro
   }
 }
 
-async function askOnce(
+async function queryOnce(
   { scenario, protocol }: Cell,
   { seed, tool, controls, resourceUrl }: RunRequest,
   target: Target,
@@ -63,8 +63,8 @@ async function askOnce(
   const undoing = new Undoing(journal);
   const nothing = (): Promise<void> => Promise.resolve();
   try {
-    const way = await findWay({ protocol, target, folder }, prefix);
-    await askWorker({
+    const route = await findRoute({ protocol, target, folder }, prefix);
+    await queryWorker({
       request: {
         scenario,
         arm: 'main',
@@ -93,7 +93,7 @@ async function askOnce(
       undoing,
       lock: `${prefix}/${scenario.lock.name}`,
       prefix,
-      way,
+      way: route,
     });
   } finally {
     await undoing.run();

@@ -1,5 +1,5 @@
 /** Decides which executions may overlap, and which are retried. Pure. */
-import type { ArmReport, ReasonCode } from '../../domain/run/run-report.ts';
+import type { ExecutionReport, ReasonCode } from '../../domain/run/run-report.ts';
 import type { ControlSpec, Scenario } from '../../domain/run/scenario.ts';
 import { judgeControl } from './verdicts.ts';
 
@@ -27,19 +27,19 @@ export function sharesUserState(scenario: Scenario, resourceUrl: string | undefi
  * @param control undefined for the main execution
  */
 export function retryReasons(
-  arm: ArmReport,
+  execution: ExecutionReport,
   control: ControlSpec | undefined,
 ): readonly ReasonCode[] {
-  const { reasons = [] } = arm;
+  const { reasons = [] } = execution;
   const final =
     control === undefined
-      ? hasUnexpectedViolation(arm)
-      : judgeControl(control, arm).result === 'went-red';
+      ? hasUnexpectedViolation(execution)
+      : judgeControl(control, execution).result === 'went-red';
   if (final || reasons.includes('undo-failed') || reasons.includes('proxy-bypassed')) return [];
   return reasons.filter((reason) => reason === 'scheduler-lag' || reason === 'clock-step');
 }
 
-export function hasUnexpectedViolation({ invariants }: ArmReport): boolean {
+export function hasUnexpectedViolation({ invariants }: ExecutionReport): boolean {
   return invariants.some(
     ({ verdict, expected, reportOnly }) =>
       !reportOnly && verdict === 'violated' && expected !== 'violated',

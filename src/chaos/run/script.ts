@@ -16,7 +16,7 @@ import type { LockWatch } from './lock-watch.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { findBegun } from '../scenario/script.ts';
 import { stepText } from '../scenario/step-text.ts';
-import type { WayCheck } from '../workers/route-check.ts';
+import type { RouteCheck } from '../workers/route-check.ts';
 import {
   businessActions,
   parkPoints,
@@ -24,7 +24,7 @@ import {
   type ResultMessage,
 } from '../workers/worker-protocol.ts';
 
-export interface ScriptWorld {
+export interface ScriptContext {
   readonly scenario: Scenario;
   readonly actors: ReadonlyMap<string, Actor>;
   readonly watch: LockWatch;
@@ -32,7 +32,7 @@ export interface ScriptWorld {
   readonly others: ReadonlyMap<string, LockWatch>;
   readonly recorder: Recorder;
   readonly faults: FaultLog;
-  readonly ways: Pick<WayCheck, 'beforeFault'>;
+  readonly routes: Pick<RouteCheck, 'beforeFault'>;
   /** Expiry granularity of the server, added to every lease. */
   readonly granularityMs: number;
   /** Aborted by Ctrl-C and by the limit of the run. */
@@ -68,16 +68,16 @@ interface Parked {
 }
 
 /** Runs the whole script. @throws only for what is not the script's doing (Ctrl-C, our own bugs) */
-export async function runScript(world: ScriptWorld): Promise<ScriptResult> {
-  const script = new Script(world);
+export async function runScript(context: ScriptContext): Promise<ScriptResult> {
+  const script = new Script(context);
   const steps: StepReport[] = [];
   let failed = false;
-  for (const step of world.scenario.steps) {
+  for (const step of context.scenario.steps) {
     const report: StepReport = failed ? notReached(step) : await script.run(step);
-    if (!failed) await world.afterStep(step);
+    if (!failed) await context.afterStep(step);
     failed ||= report.status === 'failed';
     steps.push(report);
-    world.onStep(report);
+    context.onStep(report);
   }
   return { steps, performed: script.performed, leaseMs: script.leaseMs };
 }
@@ -95,16 +95,16 @@ function notReached(step: Step): StepReport {
 class Script {
   readonly performed: Performed[] = [];
   leaseMs: number;
-  readonly #world: ScriptWorld;
+  readonly #context: ScriptContext;
   readonly #parked = new Map<string, Parked>();
 
-  constructor(world: ScriptWorld) {
-    this.#world = world;
-    this.leaseMs = world.scenario.lock.leaseMs + world.granularityMs;
+  constructor(context: ScriptContext) {
+    this.#context = context;
+    this.leaseMs = context.scenario.lock.leaseMs + context.granularityMs;
   }
 
   async run(step: Step): Promise<StepReport> {
-    const { recorder, signal } = this.#world;
+    const { recorder, signal } = this.#context;
     let outcome: Outcome;
     try {
       signal.throwIfAborted();
@@ -117,7 +117,7 @@ class Script {
   }
 
   #whyFailed(error: unknown): string {
-    const { signal, scenario } = this.#world;
+    const { signal, scenario } = this.#context;
     if (signal.aborted) {
       const limit = signal.reason instanceof Error && signal.reason.name === 'TimeoutError';
       return limit
@@ -205,7 +205,7 @@ class Script {
     const result = await this.#orAbort(sent.result);
     this.performed.push({ step, op: sent.op, result });
     if (step.kind === 'acquire' && result.outcome === 'ok') {
-      this.leaseMs = (result.grantedTtlMs ?? this.leaseMs) + this.#world.granularityMs;
+      this.leaseMs = (result.grantedTtlMs ?? this.leaseMs) + this.#context.granularityMs;
     }
     await this.#lookAround(step);
     if (result.code === 'worker-exited' || result.code === 'worker-protocol') {
@@ -219,7 +219,7 @@ class Script {
   }
 
   async #wait(step: Step & { kind: 'wait' }): Promise<Outcome> {
-    const { watch, signal, faults, recorder } = this.#world;
+    const { watch, signal, faults, recorder } = this.#context;
     const holder = this.#holder(step);
     const withinMs = spanMs(step.within, this.leaseMs);
     const state = await watch.until((seen) => this.#isReached(step, seen), withinMs, signal);
@@ -238,8 +238,8 @@ class Script {
   /** Whose hold is waited out: the named worker's, or of who was seen last. */
   #holder(step: Step & { kind: 'wait' }): Actor | undefined {
     if (step.worker !== undefined) return this.#actor(step.worker);
-    const owner = this.#world.watch.lastHold?.owner;
-    return [...this.#world.actors.values()].find((actor) => actor.owner === owner);
+    const owner = this.#context.watch.lastHold?.owner;
+    return [...this.#context.actors.values()].find((actor) => actor.owner === owner);
   }
 
   #isReached(step: Step & { kind: 'wait' }, state: ObservedState): boolean {
@@ -250,8 +250,8 @@ class Script {
   }
 
   async #beginFault(step: Step & { kind: 'fault' }): Promise<Outcome> {
-    const { faults, scenario, ways } = this.#world;
-    await ways.beforeFault();
+    const { faults, scenario, routes } = this.#context;
+    await routes.beforeFault();
     const lifetimeMs = Math.min(spanMs(step.lifetime, this.leaseMs), scenario.limits.faultMs);
     const report = await faults.begin(step, this.#actor(step.worker ?? ''), lifetimeMs);
     const wrong = report.evidence.find(({ holds }) => !holds);
@@ -260,7 +260,7 @@ class Script {
   }
 
   async #endFault(step: Step & { kind: 'end-fault' }): Promise<Outcome> {
-    const { faults } = this.#world;
+    const { faults } = this.#context;
     const begun = findBegun(faults.active, step);
     if (begun === undefined) return { status: 'failed', note: `${step.fault} is not on` };
     const report = await faults.end(begun.id);
@@ -271,18 +271,18 @@ class Script {
   /** The observer reads the record right before and after whatever could take it away. */
   async #lookAround(step: WorkerStep): Promise<void> {
     if (step.kind === 'business') return;
-    const { watch, others } = this.#world;
+    const { watch, others } = this.#context;
     await (step.lock === undefined ? watch : others.get(step.lock))?.look(true);
   }
 
   #actor(id: string): Actor {
-    const actor = this.#world.actors.get(id);
+    const actor = this.#context.actors.get(id);
     if (actor !== undefined) return actor;
     throw new FencepostError(`there is no worker "${id}"`, { code: 'unknown-worker' });
   }
 
   #orAbort<T>(promise: Promise<T>): Promise<T> {
-    const { signal } = this.#world;
+    const { signal } = this.#context;
     return new Promise((resolve, reject) => {
       const abort = (): void => {
         reject(new FencepostError('the run was stopped', { code: 'aborted' }));

@@ -1,6 +1,6 @@
-/** Verdicts of one arm against what the scenario expects, and how arms join to a cell's outcome. Pure. */
+/** Verdicts of one execution against what the scenario expects, and how executions join to a cell's outcome. Pure. */
 import type {
-  ArmReport,
+  ExecutionReport,
   CellReport,
   ControlReport,
   InvariantReport,
@@ -11,7 +11,7 @@ import type { ControlSpec, InvariantSpec, Scenario } from '../../domain/run/scen
 import { formatSpan } from '../../domain/run/span.ts';
 import { joinVerdicts, type CheckResult } from '../../domain/run/verdict.ts';
 import { exitCodes, type ExitCode } from '../../domain/errors.ts';
-import type { ToldEnd } from './early-end.ts';
+import type { ReportedEnd } from './early-end.ts';
 import { invariantId } from '../scenario/invariants.ts';
 
 /** One report per invariant of the scenario, in its order. */
@@ -52,30 +52,30 @@ function concerned(results: readonly CheckResult[]): readonly CheckResult[] {
 }
 
 /** Whether a control showed what it was declared to show. */
-export function judgeControl(control: ControlSpec, arm: ArmReport): ControlReport {
+export function judgeControl(control: ControlSpec, execution: ExecutionReport): ControlReport {
   const { mutate } = control;
-  if (arm.clockStepMs !== undefined || arm.cutShort !== undefined) {
-    return { mutate, result: 'inconclusive', note: arm.problems.join('; '), arm };
+  if (execution.clockStepMs !== undefined || execution.cutShort !== undefined) {
+    return { mutate, result: 'inconclusive', note: execution.problems.join('; '), arm: execution };
   }
   const missed = Object.entries(control.expect).flatMap(([name, expected]) => {
-    const found = arm.invariants.find(({ invariant }) => invariant === name);
+    const found = execution.invariants.find(({ invariant }) => invariant === name);
     return found?.verdict === expected ? [] : [{ name, expected, found }];
   });
   const [first] = missed;
   if (first === undefined) {
     const names = Object.keys(control.expect).join(', ');
-    return { mutate, result: 'went-red', note: names, arm };
+    return { mutate, result: 'went-red', note: names, arm: execution };
   }
   const { name, expected, found } = first;
   const verdict = found?.verdict ?? 'inconclusive';
   const result = verdict === 'held' ? 'stayed-green' : 'inconclusive';
-  const why = [found?.note, ...(verdict === 'held' ? [] : arm.problems)].slice(0, 2).join('; ');
-  return { mutate, result, note: `${name} is ${verdict}, not ${expected}: ${why}`, arm };
+  const why = [found?.note, ...(verdict === 'held' ? [] : execution.problems)].slice(0, 2).join('; ');
+  return { mutate, result, note: `${name} is ${verdict}, not ${expected}: ${why}`, arm: execution };
 }
 
 /** Why the controls do not show that the judge can see a violation; empty when they do. */
 export function controlProblems(
-  main: ArmReport | undefined,
+  main: ExecutionReport | undefined,
   controls: readonly ControlReport[],
 ): readonly string[] {
   const broken = controls
@@ -104,9 +104,9 @@ export const controlWords: Readonly<Record<ControlReport['result'], string>> = {
  * violation that was proven before still counts, and Ctrl-C more than everything
  */
 export function judgeCell(
-  main: ArmReport | undefined,
+  main: ExecutionReport | undefined,
   controls: readonly ControlReport[],
-  ended: ToldEnd | undefined,
+  ended: ReportedEnd | undefined,
 ): Pick<CellReport, 'outcome' | 'problems'> {
   const own = main?.problems ?? [];
   if (ended === undefined) {
@@ -120,16 +120,16 @@ export function judgeCell(
 
 /** The reason codes of an inconclusive cell. */
 export function cellReasons(
-  main: ArmReport | undefined,
+  main: ExecutionReport | undefined,
   controls: readonly ControlReport[],
-  ended: ToldEnd | undefined,
+  ended: ReportedEnd | undefined,
 ): readonly ReasonCode[] {
   if (main === undefined) return [ended === undefined ? 'not-started' : 'ended-early'];
   const reasons = [...(main.reasons ?? []), ...main.invariants.flatMap(invariantReasons)];
   if (ended !== undefined) reasons.push('ended-early');
   else if (controlProblems(main, controls).length > 0) {
     const open = controls.filter(({ result }) => result !== 'went-red');
-    reasons.push('control-not-violated', ...open.flatMap(({ arm }) => arm?.reasons ?? []));
+    reasons.push('control-not-violated', ...open.flatMap(({ arm: execution }) => execution?.reasons ?? []));
   }
   return [...new Set(reasons)];
 }
@@ -148,7 +148,7 @@ function invariantReasons({
  * expectation tells nothing while something of its own run is missing, such as a fault that did not come.
  * No violation is proven while the clock was set by which leases end.
  */
-export function cellOutcome(main: ArmReport, problems: readonly string[]): RunOutcome {
+export function cellOutcome(main: ExecutionReport, problems: readonly string[]): RunOutcome {
   const named = main.invariants.filter(({ reportOnly }) => !reportOnly);
   const complete = main.problems.length === 0;
   const counts = ({ verdict }: InvariantReport): boolean =>

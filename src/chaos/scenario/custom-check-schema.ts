@@ -1,10 +1,10 @@
 /** The user's own invariants in a scenario file: `- sql: { … }`, `- command: { … }`, `- http: { … }`. */
 import { z } from 'zod';
-import type { Probe, ProbeTime } from '../../domain/run/scenario.ts';
+import type { CustomCheck, CustomCheckTime } from '../../domain/run/scenario.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
 import type { Path, Problem } from '../../platform/files/yaml-source.ts';
 
-const times = ['before', 'during', 'after'] as const satisfies readonly ProbeTime[];
+const times = ['before', 'during', 'after'] as const satisfies readonly CustomCheckTime[];
 
 const common = {
   name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'lower-case letters, digits and "-"'),
@@ -35,27 +35,27 @@ const shapes = {
   }),
 };
 
-export type ProbeKind = keyof typeof shapes;
-export const probeKinds = Object.keys(shapes);
+export type CustomCheckKind = keyof typeof shapes;
+export const customCheckKinds = Object.keys(shapes);
 
-export function isProbeKind(word: string): word is ProbeKind {
+export function isCustomCheckKind(word: string): word is CustomCheckKind {
   return Object.hasOwn(shapes, word);
 }
 
 /** One invariant of the user's own, and its name; what is wrong goes to `problems`. */
-export function parseProbe(
-  kind: ProbeKind,
+export function parseCustomCheck(
+  kind: CustomCheckKind,
   value: unknown,
   place: { readonly path: Path; readonly folder: string },
   problems: Problem[],
-): { readonly name: string; readonly probe: Probe } | undefined {
+): { readonly name: string; readonly probe: CustomCheck } | undefined {
   if (kind === 'sql') {
     const parsed = checkShape(shapes.sql, value, place.path, problems);
     if (parsed === undefined) return undefined;
     const { name, when, query, rows, value: wanted } = parsed;
-    const asked =
+    const requested =
       rows === undefined ? { value: wanted === null ? null : String(wanted) } : { rows };
-    return { name, probe: { kind, when, query, ...asked } };
+    return { name, probe: { kind, when, query, ...requested } };
   }
   if (kind === 'command') {
     const parsed = checkShape(shapes.command, value, place.path, problems);

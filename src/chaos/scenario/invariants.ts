@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import { checkShape, durationShape, entriesOf, spanShape, unknownWord } from '../../platform/files/shapes.ts';
 import type { Path, Problem } from '../../platform/files/yaml-source.ts';
-import { isProbeKind, parseProbe, probeKinds, type ProbeKind } from './custom-check-schema.ts';
+import { isCustomCheckKind, parseCustomCheck, customCheckKinds, type CustomCheckKind } from './custom-check-schema.ts';
 
 /** What a scenario may ask to be checked: names, and the levels of each where it has any. */
 export type InvariantNames = Readonly<Record<string, readonly string[]>>;
@@ -47,13 +47,13 @@ function parseInvariant(
   }
   const [name, detail] = entry;
   const place = typeof value === 'string' ? path : [...path, name];
-  if (isProbeKind(name))
-    return ownInvariant(name, detail, { path: place, folder }, known, problems);
+  if (isCustomCheckKind(name))
+    return customInvariant(name, detail, { path: place, folder }, known, problems);
   const levels = Object.hasOwn(known, name) ? known[name] : undefined;
   if (levels === undefined) {
     const problem = unknownWord(
       name,
-      [...Object.keys(known), ...probeKinds],
+      [...Object.keys(known), ...customCheckKinds],
       'there is no invariant',
     );
     problems.push({ path: place, atKey: true, ...problem });
@@ -72,14 +72,14 @@ function nameAndLevel(text: string, known: InvariantNames): readonly [string, un
   return level !== undefined && Object.hasOwn(known, name) ? [name, level] : [text, {}];
 }
 
-function ownInvariant(
-  kind: ProbeKind,
+function customInvariant(
+  kind: CustomCheckKind,
   detail: unknown,
   place: { readonly path: Path; readonly folder: string },
   known: InvariantNames,
   problems: Problem[],
 ): InvariantSpec | undefined {
-  const own = parseProbe(kind, detail, place, problems);
+  const own = parseCustomCheck(kind, detail, place, problems);
   if (own === undefined || !Object.hasOwn(known, own.name)) {
     return own === undefined ? undefined : { ...own, options: {} };
   }

@@ -124,7 +124,7 @@ export function parseScenario(text: string, file: string, known: InvariantNames)
     parseInvariants(parsed[list] ?? [], { list, folder }, listed, problems);
   const invariants = [...listOf('invariants'), ...policySpecs(parsed.policy)];
   const reportOnly = listOf('report-only');
-  checkOwnNames([...invariants, ...reportOnly], problems);
+  checkCustomNames([...invariants, ...reportOnly], problems);
   checkExpectations(parsed, [...invariants, ...reportOnly], problems);
   if (problems.length > 0) return stop();
   return assemble({ ...parsed, folder }, steps, invariants, reportOnly);
@@ -190,7 +190,7 @@ function checkWorkers(workers: readonly string[], problems: Problem[]): void {
   }
 }
 
-function checkOwnNames(specs: readonly InvariantSpec[], problems: Problem[]): void {
+function checkCustomNames(specs: readonly InvariantSpec[], problems: Problem[]): void {
   const own = specs.filter(({ probe }) => probe !== undefined).map(({ name }) => name);
   const twice = own.find((name, index) => own.indexOf(name) !== index);
   if (twice === undefined) return;

@@ -46,12 +46,12 @@ export function planFileText(
   columns: readonly Column[],
   sources: readonly ScenarioSource[],
 ): string {
-  const told = sources.map(({ scenario, text }) => ({
+  const reported = sources.map(({ scenario, text }) => ({
     name: scenario.name,
     text,
     ...(scenario.worker === undefined ? {} : { folder: scenario.worker.folder }),
   }));
-  return `${JSON.stringify({ ...plan, columns, sources: told }, undefined, 2)}\n`;
+  return `${JSON.stringify({ ...plan, columns, sources: reported }, undefined, 2)}\n`;
 }
 
 /**

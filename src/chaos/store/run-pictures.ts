@@ -6,14 +6,14 @@ import { parseHistory } from '../../history/format/parse-history.ts';
 import { drawPicture } from '../../history/timeline/picture.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { RunPicture } from '../../domain/run/run-picture.ts';
-import type { ArmReport } from '../../domain/run/run-report.ts';
+import type { ExecutionReport } from '../../domain/run/run-report.ts';
 
-/** The picture of one arm, its violations pointed at; undefined when its history is gone or broken. */
-export function pictureOfArm(runFolder: string, arm: ArmReport): RunPicture | undefined {
-  const file = join(runFolder, arm.folder, 'history.jsonl');
+/** The picture of one execution, its violations pointed at; undefined when its history is gone or broken. */
+export function pictureOfExecution(runFolder: string, execution: ExecutionReport): RunPicture | undefined {
+  const file = join(runFolder, execution.folder, 'history.jsonl');
   try {
     const history = parseHistory(readFileSync(file, 'utf8'), file);
-    const violations = arm.invariants.filter(
+    const violations = execution.invariants.filter(
       ({ verdict, reportOnly }) => verdict === 'violated' && !reportOnly,
     );
     return drawPicture(buildIndex(history), violations);

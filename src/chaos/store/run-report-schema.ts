@@ -1,6 +1,6 @@
 /** The shape of `run.json`, checked when a finished run is read again. */
 import { z } from 'zod';
-import { reasonCodes, type ArmReport, type RunReport } from '../../domain/run/run-report.ts';
+import { reasonCodes, type ExecutionReport, type RunReport } from '../../domain/run/run-report.ts';
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
 const outcome = z.enum(['passed', 'failed', 'inconclusive', 'interrupted', 'unreachable']);
@@ -49,7 +49,7 @@ const invariant = z.object({
   witnessLines: z.array(z.string()),
 });
 
-const arm: z.ZodType<ArmReport> = z.object({
+const execution: z.ZodType<ExecutionReport> = z.object({
   arm: z.string(),
   folder: z.string(),
   tookMs: z.number(),
@@ -72,7 +72,7 @@ const arm: z.ZodType<ArmReport> = z.object({
   clockStepMs: maybeNumber,
   shortfalls: maybeNumber,
 });
-const maybeArm = arm.optional();
+const maybeArm = execution.optional();
 
 export const runReportShape: z.ZodType<RunReport> = z.object({
   schemaVersion: z.literal(1),

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { writeHistory } from '../../history/format/write-history.ts';
 import { failedPath, systemReason } from '../../domain/errors.ts';
 import { cutShortFault, type FaultEvent, type History } from '../../domain/run/event.ts';
-import type { ArmReport } from '../../domain/run/run-report.ts';
+import type { ExecutionReport } from '../../domain/run/run-report.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
 import { coded, withProblems } from '../run/problems.ts';
 import { faultLines, writeRunFile } from './run-folder.ts';
 
 /** The report, with a problem more where a file could not be written: the verdict must not go with it. */
-export function keepArm(runFolder: string, report: ArmReport, seen: History): ArmReport {
+export function saveExecution(runFolder: string, report: ExecutionReport, seen: History): ExecutionReport {
   const { folder, cutShort } = report;
   const history = cutShort === undefined ? seen : withEnd(seen, cutShort);
   try {
@@ -28,13 +28,13 @@ export function keepArm(runFolder: string, report: ArmReport, seen: History): Ar
 }
 
 /** Fails before the execution if its history cannot be written. Keeps that of an earlier attempt. */
-export function prepareArmFolder(folder: string): void {
+export function prepareExecutionFolder(folder: string): void {
   makeFolder(folder);
   appendFileSync(join(folder, 'history.jsonl'), '');
 }
 
 /** Copies the files that a retry will replace. @returns their folder, relative to `runFolder` */
-export function archiveArm(runFolder: string, { folder }: ArmReport): string {
+export function archiveExecution(runFolder: string, { folder }: ExecutionReport): string {
   const archive = join(folder, 'attempt-1');
   for (const name of ['history.jsonl', 'faults.jsonl'])
     cpSync(join(runFolder, folder, name), join(runFolder, archive, name));

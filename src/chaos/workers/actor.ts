@@ -29,7 +29,7 @@ export interface ActorOptions {
   readonly leaseMs: number;
   /** Kind of the business resource, as the history names it. */
   readonly resource: string;
-  /** Number of the next grant in the arm: later attempts have larger ones, whoever's they are. */
+  /** Number of the next grant in the execution: later attempts have larger ones, whoever's they are. */
   readonly nextAttempt: () => number;
 }
 
@@ -116,11 +116,11 @@ export class Actor {
       const nonce = randomBytes(6).toString('hex');
       const owner = stringToText(`${this.id}.${this.#tries}.${nonce}`);
       this.proxies.traffic.expectToken(owner);
-      const asked = { ...base, action: order.action, waitMs: order.waitMs, owner };
-      if (order.lock !== undefined) return { ...asked, lock: this.#fullName(order.lock) };
+      const requested = { ...base, action: order.action, waitMs: order.waitMs, owner };
+      if (order.lock !== undefined) return { ...requested, lock: this.#fullName(order.lock) };
       this.#owner = owner;
       this.#fence = undefined;
-      return asked;
+      return requested;
     }
     if (order.action === 'confirm') {
       return { ...base, action: order.action, waitMs: 0, owner: this.#owner ?? `${this.id}.none` };

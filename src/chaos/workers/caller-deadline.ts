@@ -6,7 +6,7 @@ import type { InitMessage } from './worker-protocol.ts';
 
 export class CallerDeadline {
   readonly #caller: InitMessage['caller'];
-  #askedNs: bigint | undefined;
+  #requestedNs: bigint | undefined;
   #untilNs = 0n;
   #enough = true;
 
@@ -16,12 +16,12 @@ export class CallerDeadline {
   }
 
   /** An acquire that was begun at `askedNs` has its answer. */
-  answered(askedNs: bigint, answer: 'granted' | 'busy' | 'other', nowNs: bigint): void {
+  answered(requestedNs: bigint, answer: 'granted' | 'busy' | 'other', nowNs: bigint): void {
     if (this.#caller === undefined) return;
-    const firstNs = this.#askedNs ?? askedNs;
+    const firstNs = this.#requestedNs ?? requestedNs;
     // Who skips what is busy asks for other work next time.
     const over = answer === 'granted' || (answer === 'busy' && this.#caller.skips);
-    this.#askedNs = over ? undefined : firstNs;
+    this.#requestedNs = over ? undefined : firstNs;
     if (answer !== 'granted') return;
     this.#untilNs = firstNs + toNs(this.#caller.deadlineMs);
     this.#enough = this.#untilNs - nowNs >= toNs(this.#caller.workMs);

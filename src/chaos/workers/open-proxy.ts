@@ -24,7 +24,7 @@ const framings: Readonly<Record<Exclude<WireFormat['framing'], 'grpc'>, Framing>
   lines: linesFraming,
 };
 
-export interface ServiceWay {
+export interface ServiceRoute {
   /** Servers that those of the target send clients to. */
   readonly servers?: readonly NatEntry[] | undefined;
   /** Undefined: workers speak clear text to their proxies, whatever the service speaks. */
@@ -47,7 +47,7 @@ export async function openServiceProxies(
   target: Target,
   wire: WireFormat | undefined,
   originNs: bigint,
-  { servers = [], workerTls }: ServiceWay = {},
+  { servers = [], workerTls }: ServiceRoute = {},
 ): Promise<ServiceProxies> {
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   const traffic = new WorkerTraffic();
@@ -107,7 +107,7 @@ async function openServiceProxy(
   return {
     ...worker,
     probeEndpoint: probe.endpoint,
-    workerBytes: (way) => workerFaults.listenerBytes[way],
+    workerBytes: (route) => workerFaults.listenerBytes[route],
     heal() {
       worker.heal();
       probe.heal();

@@ -12,21 +12,21 @@ export type ConnectedWorker = Pick<Actor, 'id' | 'clientName'> & {
   readonly proxies: Pick<Actor['proxies'], 'service'>;
 };
 
-export interface CheckedWays {
+export interface CheckedRoutes {
   readonly observer: Pick<LockObserver, 'connectionsOf'>;
   readonly actors: readonly ConnectedWorker[];
   /** A user's own program need not name its connections. */
-  readonly ownProgram: boolean;
+  readonly customProgram: boolean;
 }
 
-export class WayCheck {
-  readonly #ways: CheckedWays;
+export class RouteCheck {
+  readonly #routes: CheckedRoutes;
   readonly #problems = new Set<string>();
   readonly #doubts = new Set<string>();
   #early = false;
 
-  constructor(ways: CheckedWays) {
-    this.#ways = ways;
+  constructor(routes: CheckedRoutes) {
+    this.#routes = routes;
   }
 
   /** What was found, a sentence each; empty when every connection comes from a proxy. */
@@ -50,16 +50,16 @@ export class WayCheck {
   }
 
   async #check(complete: boolean): Promise<void> {
-    const { observer, actors, ownProgram } = this.#ways;
+    const { observer, actors, customProgram } = this.#routes;
     for (const worker of actors) {
       // A connection may open or close while the servers are asked.
       const before = proxied(worker);
       const seen = await observer.connectionsOf?.(worker.clientName);
       if (seen === undefined) return;
       const own = [...before, ...proxied(worker)];
-      for (const problem of wrongWays(worker.id, seen, own)) this.#problems.add(problem);
+      for (const problem of wrongRoutes(worker.id, seen, own)) this.#problems.add(problem);
       if (!complete) continue;
-      for (const problem of holes(worker, seen, ownProgram)) this.#doubts.add(problem);
+      for (const problem of gaps(worker, seen, customProgram)) this.#doubts.add(problem);
     }
   }
 }
@@ -77,7 +77,7 @@ function proxied({ proxies }: ConnectedWorker): readonly Proxied[] {
   });
 }
 
-function wrongWays(
+function wrongRoutes(
   worker: string,
   seen: readonly ServerConnections[],
   proxies: readonly Proxied[],
@@ -96,10 +96,10 @@ function wrongWays(
   });
 }
 
-function holes(
+function gaps(
   worker: ConnectedWorker,
   seen: readonly ServerConnections[],
-  ownProgram: boolean,
+  customProgram: boolean,
 ): readonly string[] {
   const silent = seen.filter(({ addresses }) => addresses === undefined);
   if (silent.length > 0) {
@@ -108,6 +108,6 @@ function holes(
       `whether worker ${worker.id} goes through its proxies is unknown: ${names} did not list its clients`,
     ];
   }
-  if (ownProgram || seen.some(({ addresses }) => addresses?.length !== 0)) return [];
+  if (customProgram || seen.some(({ addresses }) => addresses?.length !== 0)) return [];
   return [`no server shows a connection of worker ${worker.id} before the first fault`];
 }

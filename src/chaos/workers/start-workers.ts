@@ -1,9 +1,9 @@
-/** Starts the workers of an arm, each behind proxies of its own, and checks their clocks. */
+/** Starts the workers of an execution, each behind proxies of its own, and checks their clocks. */
 import { FencepostError, UsageError } from '../../domain/errors.ts';
 import type { ResourceServer } from '../resource/resource.ts';
 import { Actor } from './actor.ts';
-import type { ArmContext, ArmRequest } from '../run/execution-request.ts';
-import type { ServiceWay } from './open-proxy.ts';
+import type { ExecutionContext, ExecutionRequest } from '../run/execution-request.ts';
+import type { ServiceRoute } from './open-proxy.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { callerOf } from '../scenario/policy.ts';
 import { brokenRule } from '../scenario/schema.ts';
@@ -22,23 +22,23 @@ const pingTimeoutMs = 5000;
 /** The resource is not there yet: a worker that connects to it early finds its proxy. */
 const noResource = { host: '127.0.0.1', port: 9 };
 
-/** What the workers of one arm share. */
-export interface WorkersOfArm {
-  readonly request: ArmRequest;
-  readonly context: ArmContext;
+/** What the workers of one execution share. */
+export interface WorkersOfExecution {
+  readonly request: ExecutionRequest;
+  readonly context: ExecutionContext;
   readonly undoing: Undoing;
   readonly lock: string;
   /** No other arm and no other run has it. */
   readonly prefix: string;
   /** How workers reach the lock service. */
-  readonly way: ServiceWay;
+  readonly way: ServiceRoute;
 }
 
 /** Asks the service for servers that it sends clients to. @param prefix of the run's keys and names */
-export async function findWay(
-  { protocol, target, folder }: Pick<ArmRequest, 'protocol' | 'target' | 'folder'>,
+export async function findRoute(
+  { protocol, target, folder }: Pick<ExecutionRequest, 'protocol' | 'target' | 'folder'>,
   prefix: string,
-): Promise<ServiceWay> {
+): Promise<ServiceRoute> {
   const asking = { target, requestTimeoutMs, clientName: `${prefix}-probe` };
   return {
     servers: await protocol.servers?.(asking),
@@ -47,16 +47,16 @@ export async function findWay(
 }
 
 /** Starts a user's own worker once to learn what it honours, and ends it. */
-export async function askWorker(arm: WorkersOfArm): Promise<void> {
-  const { request, context, undoing, way } = arm;
+export async function queryWorker(execution: WorkersOfExecution): Promise<void> {
+  const { request, context, undoing, way: route } = execution;
   const { scenario, protocol, target } = request;
   if (scenario.worker === undefined) return;
   const id = scenario.workers[0] ?? 'worker';
   const origin = process.hrtime.bigint();
-  const proxies = await startWorkerProxies(id, target, protocol, noResource, origin, way);
+  const proxies = await startWorkerProxies(id, target, protocol, noResource, origin, route);
   undoing.push('proxies of the asked worker', () => proxies.close());
   const pool = createWorkerPool();
-  const init = initMessage(id, arm, proxies);
+  const init = initMessage(id, execution, proxies);
   try {
     const { ready } = await pool.start(init, commandOf(scenario), readyTimeoutMs, (group) => {
       undoing.announce(`asked worker (pid ${group.pid})`, { type: 'kill-group', group }, () =>
@@ -79,28 +79,28 @@ function rethrowAfterStart(error: unknown): never {
   throw new UsageError(error.message, { code: error.code, hint, cause: error });
 }
 
-function commandOf({ worker }: ArmRequest['scenario']): WorkerCommand {
+function commandOf({ worker }: ExecutionRequest['scenario']): WorkerCommand {
   return worker === undefined ? {} : { argv: worker.command, folder: worker.folder };
 }
 
-interface World extends WorkersOfArm {
+interface Context extends WorkersOfExecution {
   readonly pool: WorkerPool;
   readonly resource: ResourceServer;
   readonly recorder: Recorder;
   readonly originNs: bigint;
-  /** Number of the next grant in this arm, by whichever worker. */
+  /** Number of the next grant in this execution, by whichever worker. */
   readonly nextAttempt: () => number;
 }
 
 /** @throws {TargetError} when the worker does not come up */
-export async function startActor(id: string, world: World): Promise<Actor> {
-  const { request, context, undoing, pool, resource, recorder, originNs, way } = world;
-  const { lock, prefix } = world;
+export async function startActor(id: string, sharedContext: Context): Promise<Actor> {
+  const { request, context, undoing, pool, resource, recorder, originNs, way: route } = sharedContext;
+  const { lock, prefix } = sharedContext;
   const { scenario, protocol, target } = request;
   const { endpoint } = resource;
-  const proxies = await startWorkerProxies(id, target, protocol, endpoint, originNs, way);
+  const proxies = await startWorkerProxies(id, target, protocol, endpoint, originNs, route);
   undoing.push(`proxies of ${id}`, () => proxies.close());
-  const init = initMessage(id, world, proxies);
+  const init = initMessage(id, sharedContext, proxies);
   const handle = await pool
     .start(init, commandOf(scenario), readyTimeoutMs, (group) => {
       undoing.announce(`worker ${id} (pid ${group.pid})`, { type: 'kill-group', group }, () =>
@@ -110,7 +110,7 @@ export async function startActor(id: string, world: World): Promise<Actor> {
     })
     .catch(rethrowAfterStart);
   const { clientName } = init;
-  const { nextAttempt } = world;
+  const { nextAttempt } = sharedContext;
   const { leaseMs } = scenario.lock;
   const { kind } = scenario.resource;
   const about = { recorder, lock, prefix, leaseMs, resource: kind, nextAttempt };
@@ -119,7 +119,7 @@ export async function startActor(id: string, world: World): Promise<Actor> {
 
 function initMessage(
   workerId: string,
-  { request, lock, prefix }: WorkersOfArm,
+  { request, lock, prefix }: WorkersOfExecution,
   proxies: WorkerProxies,
 ): InitMessage {
   const { protocol, mutation, scenario, seed } = request;

@@ -7,7 +7,7 @@ import type { WorkerMutation } from './worker-mutations.ts';
 /** Longer than any run. */
 const endlessMs = 3_600_000;
 /** Whoever only looks in now and then misses the moment at which the lock is free. */
-const lookEveryMs = 5000;
+const pollIntervalMs = 5000;
 
 export function acquireAs(
   mutation: WorkerMutation | undefined,
@@ -37,7 +37,7 @@ async function poll(
   for (;;) {
     const reply = await client.acquire({ ...request, waitMs: 0 });
     const busy = reply.outcome === 'fail' && reply.code === 'busy';
-    if (!busy || performance.now() + lookEveryMs > deadlineMs) return reply;
-    await delay(lookEveryMs);
+    if (!busy || performance.now() + pollIntervalMs > deadlineMs) return reply;
+    await delay(pollIntervalMs);
   }
 }

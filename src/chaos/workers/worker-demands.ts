@@ -22,11 +22,11 @@ interface Demand {
 export function requireHonoured(
   scenario: Scenario,
   protocol: LockProtocol,
-  honours: readonly string[],
+  capabilities: readonly string[],
   controls: boolean,
 ): void {
   const lacking = demandsOf(scenario, protocol, controls).filter(
-    ({ honour }) => !honours.includes(honour),
+    ({ honour }) => !capabilities.includes(honour),
   );
   if (lacking.length === 0) return;
   const reasons = lacking.map(
@@ -75,17 +75,17 @@ export function usesLock({ steps }: Scenario, worker: string): boolean {
 const lockActions: readonly string[] = ['renew', 'confirm'];
 
 function stepDemands(step: Step): Demand[] {
-  const honours: string[] = [];
-  if (lockActions.includes(step.kind)) honours.push(step.kind);
+  const capabilities: string[] = [];
+  if (lockActions.includes(step.kind)) capabilities.push(step.kind);
   if (step.kind === 'business') {
-    honours.push(step.action);
-    if (step.selfCheck === true) honours.push('self-check');
-    if (step.bypass === true) honours.push('bypass');
+    capabilities.push(step.action);
+    if (step.selfCheck === true) capabilities.push('self-check');
+    if (step.bypass === true) capabilities.push('bypass');
   }
-  if ('park' in step) honours.push(step.park);
-  if ('lock' in step) honours.push('other-lock');
+  if ('park' in step) capabilities.push(step.park);
+  if ('lock' in step) capabilities.push('other-lock');
   const honour = step.kind === 'fault' ? findFault(step.fault)?.honour : undefined;
-  if (honour !== undefined) honours.push(honour);
+  if (honour !== undefined) capabilities.push(honour);
   const neededBy = `line ${step.line}, step ${step.id}`;
-  return honours.map((honour) => ({ honour, neededBy }));
+  return capabilities.map((honour) => ({ honour, neededBy }));
 }

@@ -9,7 +9,7 @@ import { WorkerProcess } from './worker-process.ts';
 import type { InitMessage } from './worker-protocol.ts';
 import type { WorkerCommand, WorkerHandle, WorkerPool } from './worker.ts';
 
-const workerMain = fileURLToPath(builtModule('worker-main.js', import.meta.url));
+const workerMain = fileURLToPath(builtModule('cli/entry/worker-main.js'));
 
 const closeGraceMs = 500;
 

@@ -1,7 +1,7 @@
 /** The proxies of one worker together: to each server of the lock service, and to the resource. */
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
-import { openResourceProxy, openServiceProxies, type ServiceWay } from './open-proxy.ts';
+import { openResourceProxy, openServiceProxies, type ServiceRoute } from './open-proxy.ts';
 import type { Direction, ServiceProxy, WorkerProxy } from '../../proxy/proxy.ts';
 import type { WorkerTraffic } from './worker-traffic.ts';
 
@@ -24,9 +24,9 @@ export async function startWorkerProxies(
   protocol: LockProtocol,
   resource: Endpoint,
   originNs: bigint,
-  way: ServiceWay = {},
+  route: ServiceRoute = {},
 ): Promise<WorkerProxies> {
-  const service = await openServiceProxies(worker, target, protocol.wire, originNs, way);
+  const service = await openServiceProxies(worker, target, protocol.wire, originNs, route);
   const toResource = await openResourceProxy(worker, resource, originNs);
   return {
     serviceUrl: service.url,
@@ -43,7 +43,7 @@ export async function startWorkerProxies(
 /** Bytes that these proxies received on the worker's own connections. */
 export function workerBytes(
   proxies: readonly ServiceProxy[],
-  way: Direction = 'to-server',
+  route: Direction = 'to-server',
 ): number {
-  return proxies.reduce((sum, proxy) => sum + proxy.workerBytes(way), 0);
+  return proxies.reduce((sum, proxy) => sum + proxy.workerBytes(route), 0);
 }

@@ -227,14 +227,14 @@ export class WorkerSession {
   }
 
   #renew(id: string, grant: Grant, automatic: boolean): Promise<void> {
-    const renewal = this.#askRenewal(id, grant, automatic).finally(() => {
+    const renewal = this.#queryRenewal(id, grant, automatic).finally(() => {
       this.#renewing = undefined;
     });
     this.#renewing = renewal;
     return renewal;
   }
 
-  async #askRenewal(id: string, grant: Grant, automatic: boolean): Promise<void> {
+  async #queryRenewal(id: string, grant: Grant, automatic: boolean): Promise<void> {
     const invokedAtNs = this.#invoked(id, 'renew', automatic, grant);
     const reply = await this.#client.renew(this.#init.lock, grant, this.#init.leaseMs);
     // A renewal by the timer may have replaced the object meanwhile; the grant is the same.

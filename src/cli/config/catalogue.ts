@@ -1,5 +1,5 @@
 /** Every convention that fencepost knows, built in or a team's own: for lists, completion and checks. */
-import type { OwnConventions } from '../../locks/conventions/convention-set.ts';
+import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import type {
   EtcdConvention,
   RedisConvention,
@@ -14,18 +14,18 @@ import { nearestName } from '../../domain/nearest.ts';
 
 export type KnownConvention = RedisConvention | EtcdConvention | ZooKeeperConvention;
 
-export const builtInConventions: OwnConventions = {
+export const builtInConventions: CustomConventions = {
   redis: redisConventions,
   etcd: etcdConventions,
   zookeeper: zookeeperConventions,
 };
 
 /** A team's own first, as they are asked; by system. */
-export function allConventions(own: OwnConventions): readonly KnownConvention[] {
+export function allConventions(custom: CustomConventions): readonly KnownConvention[] {
   return [
-    ...[...own.redis, ...builtInConventions.redis],
-    ...[...own.etcd, ...builtInConventions.etcd],
-    ...[...own.zookeeper, ...builtInConventions.zookeeper],
+    ...[...custom.redis, ...builtInConventions.redis],
+    ...[...custom.etcd, ...builtInConventions.etcd],
+    ...[...custom.zookeeper, ...builtInConventions.zookeeper],
   ];
 }
 
@@ -34,8 +34,8 @@ export function allConventions(own: OwnConventions): readonly KnownConvention[] 
  * and say nothing of why.
  * @throws {UsageError} `unknown-convention`
  */
-export function checkConventionNames(ids: readonly ConventionId[], own: OwnConventions): void {
-  const known = [...new Set(allConventions(own).map(({ id }) => id)), unrecognised];
+export function checkConventionNames(ids: readonly ConventionId[], custom: CustomConventions): void {
+  const known = [...new Set(allConventions(custom).map(({ id }) => id)), unrecognised];
   const wrong = ids.find((id) => !known.includes(id));
   if (wrong === undefined) return;
   const near = nearestName(wrong, known);

@@ -1,6 +1,6 @@
 /** Finds the config file and gives the contexts that were named. */
 import { stat } from 'node:fs/promises';
-import type { OwnConventions } from '../../locks/conventions/convention-set.ts';
+import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { UsageError } from '../../domain/errors.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { nearestName } from '../../domain/nearest.ts';
@@ -86,10 +86,10 @@ export function contextNamed(name: string, { byName, file }: ContextsFile): Cont
  */
 export async function checkPatterns(
   patterns: readonly string[],
-  own: OwnConventions,
+  custom: CustomConventions,
 ): Promise<void> {
   const { allConventions } = await import('./catalogue.ts');
-  const ids = allConventions(own).map(({ id }) => id);
+  const ids = allConventions(custom).map(({ id }) => id);
   const wrong = patterns.find((one) => !ids.map(stringToText).some(globMatcher([one])));
   if (wrong === undefined) return;
   const near = nearestName(wrong, ids);

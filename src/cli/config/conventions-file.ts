@@ -1,5 +1,5 @@
 /** Finds a team's conventions file and makes conventions of it. */
-import { noConventions, type OwnConventions } from '../../locks/conventions/convention-set.ts';
+import { noConventions, type CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { readUserFile, type Environment, type UserFile } from './user-file.ts';
 
 const conventionsFile: UserFile = {
@@ -18,7 +18,7 @@ const conventionsFile: UserFile = {
 export async function loadConventions(
   named: string | undefined,
   env: Environment,
-): Promise<OwnConventions> {
+): Promise<CustomConventions> {
   const found = await readUserFile(conventionsFile, named, env);
   if (found === undefined) return noConventions;
   // Decoders and schema are only needed where there is a file.
@@ -27,7 +27,7 @@ export async function loadConventions(
     import('./catalogue.ts'),
     import('./custom-conventions.ts'),
   ]);
-  const taken = (system: keyof OwnConventions): readonly string[] =>
+  const taken = (system: keyof CustomConventions): readonly string[] =>
     builtInConventions[system].map(({ id }) => id);
   return toConventions(parseConventions(found.text, found.file, taken));
 }

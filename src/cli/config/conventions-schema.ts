@@ -5,9 +5,9 @@
 import { z } from 'zod';
 import {
   wholeKey,
-  type OwnDescription,
+  type CustomDescription,
   type OwnerSource,
-  type OwnRedis,
+  type CustomRedis,
   type Wake,
 } from '../../locks/conventions/custom/description.ts';
 import { ownerCaptures } from '../../locks/conventions/custom/owner.ts';
@@ -102,8 +102,8 @@ const systemShape = z.looseObject({ system: z.enum(['redis', 'etcd', 'zookeeper'
 export function parseConventions(
   text: string,
   file: string,
-  taken: (system: OwnDescription['system']) => readonly ConventionId[],
-): readonly OwnDescription[] {
+  taken: (system: CustomDescription['system']) => readonly ConventionId[],
+): readonly CustomDescription[] {
   const source = readYaml(text, file, conventionsFile);
   const problems: Problem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
@@ -117,7 +117,7 @@ export function parseConventions(
 
 interface Read {
   readonly index: number;
-  readonly description: OwnDescription;
+  readonly description: CustomDescription;
 }
 
 type File = { [K in keyof typeof shapes]: z.output<(typeof shapes)[K]> };
@@ -143,7 +143,7 @@ class Entry {
       : { index: this.#index, description };
   }
 
-  #describe(system: keyof typeof shapes, value: unknown): OwnDescription | undefined {
+  #describe(system: keyof typeof shapes, value: unknown): CustomDescription | undefined {
     const path = ['conventions', this.#index];
     switch (system) {
       case 'redis': {
@@ -164,7 +164,7 @@ class Entry {
   #common(
     file: File[keyof File],
   ): Pick<
-    OwnDescription,
+    CustomDescription,
     'id' | 'title' | 'key' | 'owner' | 'confidence' | 'neverRelease' | 'warnings'
   > {
     if (file.key.parts.every((part) => 'capture' in part)) {
@@ -197,7 +197,7 @@ class Entry {
     }
   }
 
-  #redis(file: File['redis']): OwnRedis {
+  #redis(file: File['redis']): CustomRedis {
     if (file.type === 'hash') this.#hash(file);
     else this.#string(file);
     if (file.fence !== undefined) this.#helper(file, file.fence, ['fence']);
@@ -267,7 +267,7 @@ class Entry {
     return { push: wake.push, value, ttlMs: wake.expires ?? 1_000 };
   }
 
-  #zookeeper(file: File['zookeeper']): OwnDescription {
+  #zookeeper(file: File['zookeeper']): CustomDescription {
     if (!file.key.source.startsWith('/')) {
       this.#complain(['key'], `"${file.key.source}" is no path`, 'paths begin with /');
     }
@@ -332,7 +332,7 @@ const one: Template = { source: '1', parts: [{ text: parseText('1') }], captures
 
 function checkNames(
   found: readonly Read[],
-  taken: (system: OwnDescription['system']) => readonly ConventionId[],
+  taken: (system: CustomDescription['system']) => readonly ConventionId[],
   problems: Problem[],
 ): void {
   for (const [at, { index, description }] of found.entries()) {

@@ -1,16 +1,16 @@
 /** Descriptions in, conventions out, by system and in the order of the file. */
-import type { OwnConventions } from '../../locks/conventions/convention-set.ts';
-import type { OwnDescription } from '../../locks/conventions/custom/description.ts';
-import { ownEtcd } from '../../systems/etcd/conventions/custom.ts';
-import { ownRedis } from '../../systems/redis/conventions/custom.ts';
-import { ownZooKeeper } from '../../systems/zookeeper/conventions/custom.ts';
+import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
+import type { CustomDescription } from '../../locks/conventions/custom/description.ts';
+import { customEtcd } from '../../systems/etcd/conventions/custom.ts';
+import { customRedis } from '../../systems/redis/conventions/custom.ts';
+import { customZooKeeper } from '../../systems/zookeeper/conventions/custom.ts';
 
-export function toConventions(descriptions: readonly OwnDescription[]): OwnConventions {
+export function toConventions(descriptions: readonly CustomDescription[]): CustomConventions {
   return {
-    redis: descriptions.flatMap((one) => (one.system === 'redis' ? [ownRedis(one)] : [])),
-    etcd: descriptions.flatMap((one) => (one.system === 'etcd' ? [ownEtcd(one)] : [])),
+    redis: descriptions.flatMap((one) => (one.system === 'redis' ? [customRedis(one)] : [])),
+    etcd: descriptions.flatMap((one) => (one.system === 'etcd' ? [customEtcd(one)] : [])),
     zookeeper: descriptions.flatMap((one) =>
-      one.system === 'zookeeper' ? [ownZooKeeper(one)] : [],
+      one.system === 'zookeeper' ? [customZooKeeper(one)] : [],
     ),
   };
 }

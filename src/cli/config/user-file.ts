@@ -31,14 +31,14 @@ export async function readUserFile(
   named: string | undefined,
   env: Environment,
 ): Promise<{ readonly file: string; readonly text: string } | undefined> {
-  const asked = askedFor(kind, named, env);
-  const file = asked ?? ('usual' in kind ? usualPlace(kind, env) : undefined);
+  const requested = requestedFor(kind, named, env);
+  const file = requested ?? ('usual' in kind ? usualPlace(kind, env) : undefined);
   if (file === undefined) return undefined;
   try {
     return { file, text: await readText(file, writtenByHand) };
   } catch (cause) {
     const code = systemCode(cause, 'unreadable');
-    if (asked === undefined && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined;
+    if (requested === undefined && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined;
     throw new UsageError(`cannot read the ${kind.what} "${file}": ${systemReason(cause)}`, {
       code: kind.code,
       hint: `name a readable file with ${kind.flag}, or leave it out (also: ${kind.variable})`,
@@ -48,7 +48,7 @@ export async function readUserFile(
   }
 }
 
-function askedFor(
+function requestedFor(
   { variable }: NamedFile,
   named: string | undefined,
   env: Environment,
@@ -59,7 +59,7 @@ function askedFor(
 
 /** Where `readUserFile` looks, whether the file is there or not. */
 export function placeOf(kind: UserFile, named: string | undefined, env: Environment): string {
-  return askedFor(kind, named, env) ?? usualPlace(kind, env);
+  return requestedFor(kind, named, env) ?? usualPlace(kind, env);
 }
 
 /** Where the file is when nobody names it. */

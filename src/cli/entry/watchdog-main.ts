@@ -10,9 +10,9 @@ import { endStopped, healFile, secretsFrom } from '../../chaos/recovery/heal.ts'
 import { ownerOf, readJournal } from '../../chaos/recovery/undo-journal.ts';
 
 /** The pipe tells of the run's end; a stop is seen by looking. */
-const lookEveryMs = 500;
+const pollIntervalMs = 500;
 /** Once the pipe is closed the run is about to be gone: its files close before it ends. */
-const lookSoonMs = 50;
+const pollSoonMs = 50;
 /** Long enough for Ctrl-Z and bg. */
 const mayBeStoppedForMs = 5000;
 
@@ -20,10 +20,10 @@ async function main(file: string): Promise<void> {
   process.title = 'fencepost-watchdog';
   // Ctrl-C and a closing terminal are for the run, which undoes everything itself.
   for (const name of ['SIGINT', 'SIGHUP'] as const) process.on(name, () => undefined);
-  let pauseMs = lookEveryMs;
+  let pauseMs = pollIntervalMs;
   let wake = (): void => undefined;
   process.stdin.resume().once('close', () => {
-    pauseMs = lookSoonMs;
+    pauseMs = pollSoonMs;
     wake();
   });
   let stoppedForMs = 0;

@@ -70,8 +70,8 @@ function lostItsEnd(sample: RenewalSample | undefined): sample is RenewalSample 
 /** What ran out has nothing left, and not less. */
 function moved(lease: Lease, byMs: number): Lease {
   if (lease.kind !== 'ttl') return lease;
-  const least = Math.min(0, lease.ttlMs);
-  return { ...lease, ttlMs: Math.max(least, Math.round(lease.ttlMs + byMs)) };
+  const min = Math.min(0, lease.ttlMs);
+  return { ...lease, ttlMs: Math.max(min, Math.round(lease.ttlMs + byMs)) };
 }
 
 function withLease<T extends { readonly lease?: Lease }>(one: T, now: (lease: Lease) => Lease): T {

@@ -22,7 +22,7 @@ export interface Capabilities {
   readonly waiters: Ability;
 }
 
-export interface Probe {
+export interface ServerInfo {
   /** Product and version, e.g. `Redis 7.0.15`. */
   readonly version: Known<string>;
   /** `standalone`, `primary with 2 replicas`, `ensemble of 3` … */

@@ -1,6 +1,6 @@
 /**
  * The result of `fencepost run`: what reports render and what `run.json` keeps. Plain JSON data:
- * times in milliseconds since the arm began, 64-bit numbers as decimal strings.
+ * times in milliseconds since the execution began, 64-bit numbers as decimal strings.
  */
 import type { Verdict } from './verdict.ts';
 
@@ -93,7 +93,7 @@ export interface TimelineEntry {
 }
 
 /** One execution of the script: the scenario as it is, or one of its controls. */
-export interface ArmReport {
+export interface ExecutionReport {
   /** `main`, or the control's mutation. */
   readonly arm: string;
   /** Folder of its files, relative to the run's. */
@@ -103,7 +103,7 @@ export interface ArmReport {
   readonly faults: readonly FaultReport[];
   readonly invariants: readonly InvariantReport[];
   readonly timeline: readonly TimelineEntry[];
-  /** Why this arm proves less than it should; empty for a pass. */
+  /** Why this execution proves less than it should; empty for a pass. */
   readonly problems: readonly string[];
   /** The codes of `problems`. Absent in older reports. */
   readonly reasons?: readonly ReasonCode[] | undefined;
@@ -122,7 +122,7 @@ export interface ControlReport {
   readonly mutate: string;
   readonly result: 'went-red' | 'stayed-green' | 'prevented' | 'not-run' | 'inconclusive';
   readonly note: string;
-  readonly arm?: ArmReport | undefined;
+  readonly arm?: ExecutionReport | undefined;
 }
 
 /** One scenario on one column of the matrix. */
@@ -142,7 +142,7 @@ export interface CellReport {
   readonly problems: readonly string[];
   /** Empty unless the outcome is `inconclusive`. Absent in older reports. */
   readonly reasons?: readonly ReasonCode[] | undefined;
-  readonly main?: ArmReport | undefined;
+  readonly main?: ExecutionReport | undefined;
   readonly controls: readonly ControlReport[];
 }
 

@@ -80,10 +80,10 @@ export type Step = { readonly id: string; readonly line: number } & (
 );
 
 /** `before`: must hold for anything to be done at all; `during`: after each step; `after`: at the end. */
-export type ProbeTime = 'before' | 'during' | 'after';
+export type CustomCheckTime = 'before' | 'during' | 'after';
 
 /** An invariant of the user's own, asked from outside the history. */
-export type Probe = { readonly when: readonly ProbeTime[] } & (
+export type CustomCheck = { readonly when: readonly CustomCheckTime[] } & (
   | {
       readonly kind: 'sql';
       readonly query: string;
@@ -108,7 +108,7 @@ export interface InvariantSpec {
   readonly within?: Span;
   readonly options: Readonly<Record<string, string | number | boolean>>;
   /** How it is asked, if it is the user's own. */
-  readonly probe?: Probe;
+  readonly probe?: CustomCheck;
 }
 
 export interface ControlSpec {

@@ -22,7 +22,7 @@ export interface Step {
 
 export const lineEnd = -1;
 /** After how many different ones a value is left to the slow way: looking for one would take as long. */
-const mostFollowers = 24;
+const maxFollowers = 24;
 
 export class LineShapes {
   readonly #table: EventTable;
@@ -104,7 +104,7 @@ export class LineShapes {
       ...{ bytes: viewOf(Uint8Array.from(bytes)), length: to - from },
       ...{ field, form, next: [] },
     };
-    if (steps.length < mostFollowers) {
+    if (steps.length < maxFollowers) {
       steps.push(step);
       this.count += 1;
     }

@@ -125,9 +125,9 @@ export class ValueReader {
     return value >= 0 ? value : NaN;
   }
 
-  #count(field: number, least: number): boolean {
+  #count(field: number, min: number): boolean {
     const value = this.#amount(field);
-    return value >= least && Number.isSafeInteger(value);
+    return value >= min && Number.isSafeInteger(value);
   }
 
   #boolean(field: number): boolean {

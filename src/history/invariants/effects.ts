@@ -149,8 +149,8 @@ function distinctRows({ rows, reads }: Mentions): readonly ObservationRow[] {
     if (list === undefined) byReading.set(reading, [row]);
     else list.push(row);
   }
-  return [[...ordered.values()], ...byReading.values()].reduce((most, next) =>
-    next.length > most.length ? next : most,
+  return [[...ordered.values()], ...byReading.values()].reduce((max, next) =>
+    next.length > max.length ? next : max,
   );
 }
 

@@ -141,7 +141,7 @@ class SightingsReader {
   }
 
   of(victim: Grant): Sightings {
-    const known = this.#known.get(victim) ?? this.#withToldLater(victim, this.#read(victim));
+    const known = this.#known.get(victim) ?? this.#withReportedLater(victim, this.#read(victim));
     this.#known.set(victim, known);
     return known;
   }
@@ -165,10 +165,10 @@ class SightingsReader {
   }
 
   /** That a record was removed early is a fact about its hold, also when read after its end. */
-  #withToldLater(victim: Grant, seen: Sightings): Sightings {
+  #withReportedLater(victim: Grant, seen: Sightings): Sightings {
     if (seen.loss !== undefined) return seen;
     const untilNs = recordEndNs(victim);
-    const told = this.#early.find(
+    const reported = this.#early.find(
       ({ fact, atNs }) =>
         atNs > untilNs && victim.owner !== undefined && fact.owner === victim.owner,
     );
@@ -176,9 +176,9 @@ class SightingsReader {
       ({ index, owner }) => index > victim.index && owner === victim.owner,
     );
     // An owner token used again: the fact may be about the later hold.
-    if (told === undefined || (again?.startNs ?? Infinity) < told.atNs) return seen;
+    if (reported === undefined || (again?.startNs ?? Infinity) < reported.atNs) return seen;
     const how = `the record of ${grantName(victim)} was removed`;
-    return { ...seen, loss: { atNs: told.atNs, seq: told.fact.seq, how } };
+    return { ...seen, loss: { atNs: reported.atNs, seq: reported.fact.seq, how } };
   }
 
   #firstAt(instant: number): number {

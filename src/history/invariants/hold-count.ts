@@ -17,8 +17,8 @@ export const holdCount: Checker = {
 
 /** How often a grant may be held: both ends alike unless a reply was lost. */
 interface Depth {
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
   /** Event that shows it. */
   readonly seq: number;
 }
@@ -38,7 +38,7 @@ function judge(lock: LockHistory): Findings {
       if (said > 1 || invoke.action === 'release') nested += 1;
       violation ??= miscounted(grant, operation, before, expected);
     }
-    depths.set(grant, said === undefined ? expected : { ...expected, least: said, most: said });
+    depths.set(grant, said === undefined ? expected : { ...expected, min: said, max: said });
   }
   return {
     violation,
@@ -59,7 +59,7 @@ function miscounted(
   expected: Depth,
 ): Findings['violation'] {
   const said = saidCount(operation);
-  if (said === undefined || (said >= expected.least && said <= expected.most)) return undefined;
+  if (said === undefined || (said >= expected.min && said <= expected.max)) return undefined;
   return {
     witness: [before?.seq ?? lastSeq(grant.proof), lastSeq(operation)],
     note: `after its ${operation.invoke.action} ${grantName(grant)} held the lock ${times(expected)}, but the service said ${said}`,
@@ -68,19 +68,19 @@ function miscounted(
 
 function step(before: Depth | undefined, operation: Operation): Depth {
   const { invoke, outcome } = operation;
-  const { least, most } = before ?? { least: 0, most: 0 };
+  const { min, max } = before ?? { min: 0, max: 0 };
   const seq = lastSeq(operation);
-  if (outcome === 'fail') return { least, most, seq };
+  if (outcome === 'fail') return { min, max, seq };
   if (invoke.action === 'acquire') {
-    return { least: outcome === 'ok' ? least + 1 : least, most: most + 1, seq };
+    return { min: outcome === 'ok' ? min + 1 : min, max: max + 1, seq };
   }
   return {
-    least: Math.max(0, least - 1),
-    most: outcome === 'ok' ? Math.max(0, most - 1) : most,
+    min: Math.max(0, min - 1),
+    max: outcome === 'ok' ? Math.max(0, max - 1) : max,
     seq,
   };
 }
 
-function times({ least, most }: Depth): string {
-  return least === most ? count(least, 'time') : `${least} to ${most} times`;
+function times({ min, max }: Depth): string {
+  return min === max ? count(min, 'time') : `${min} to ${max} times`;
 }

@@ -46,7 +46,7 @@ interface State {
 }
 
 /** Some tens of megabytes, and about a second. */
-const mostStates = 100_000;
+const maxStates = 100_000;
 /** How many comparisons of two states take as long as a new one. */
 const comparisonsAsOne = 20;
 
@@ -77,7 +77,7 @@ export function isExplained(
       byBegin.pop();
     }
     search.reach(due);
-    if (search.seen > mostStates) return undefined;
+    if (search.seen > maxStates) return undefined;
     if (search.states.length === 0) return false;
   }
   return true;
@@ -102,13 +102,13 @@ class Search {
       if (known.has(key)) continue;
       known.add(key);
       this.seen += 1;
-      if (this.seen > mostStates) return;
+      if (this.seen > maxStates) return;
       if (state.done.has(due)) reached.push(state);
       else for (const move of this.open) next.push(...this.#after(state, move));
     }
     this.open.delete(due);
     this.seen += Math.floor(reached.length ** 2 / comparisonsAsOne);
-    if (this.seen > mostStates) return;
+    if (this.seen > maxStates) return;
     this.states = reached
       .filter((state) => !reached.some((other) => other !== state && isAhead(other, state)))
       .map(({ done, holders }) => ({

@@ -48,7 +48,7 @@ function isNoSlowTry({ operation, tookNs }: Try): boolean {
 
 export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: number): Findings {
   const waits = triesOf(history, lock);
-  const longest = waits.reduce((most, { tookNs }) => Math.max(most, tookNs), 0);
+  const longest = waits.reduce((max, { tookNs }) => Math.max(max, tookNs), 0);
   const long = waits.filter(({ tookNs }) => tookNs > boundNs + promptNs);
   // One that was never completed may have ended with its worker, at any time.
   const late = long.find(
@@ -66,23 +66,23 @@ export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: num
   };
 }
 
-export function judgeWaiters(history: HistoryIndex, lock: LockHistory, most: number): Findings {
+export function judgeWaiters(history: HistoryIndex, lock: LockHistory, max: number): Findings {
   const waits = triesOf(history, lock).filter(({ tookNs }) => tookNs > promptNs);
-  const sure = crowdOf(waits.filter(isAnswered), requestNs, most);
-  const { peak } = crowdOf(waits.filter(isNoSlowTry), promptNs, most);
+  const sure = crowdOf(waits.filter(isAnswered), requestNs, max);
+  const { peak } = crowdOf(waits.filter(isNoSlowTry), promptNs, max);
   return {
     violation: sure.tooMany && {
       witness: [sure.tooMany.invoke.seq],
-      note: `${sure.tooMany.invoke.worker} is one more than the ${most} declared: ${sure.peak} waited at once`,
+      note: `${sure.tooMany.invoke.worker} is one more than the ${max} declared: ${sure.peak} waited at once`,
     },
     doubt:
-      peak > most
-        ? `possible violation: ${peak} may have waited at once; declared are ${most}`
+      peak > max
+        ? `possible violation: ${peak} may have waited at once; declared are ${max}`
         : undefined,
     exercised: waits.length,
-    held: `${peak} waited at once, of ${most} declared`,
+    held: `${peak} waited at once, of ${max} declared`,
     idle: 'nobody waited for the lock',
-    remarks: [`at most ${count(herdOf(lock).most, 'acquire')} within 100 ms after a release`],
+    remarks: [`at most ${count(herdOf(lock).max, 'acquire')} within 100 ms after a release`],
   };
 }
 
@@ -90,7 +90,7 @@ export function judgeWaiters(history: HistoryIndex, lock: LockHistory, most: num
 function crowdOf(
   waits: readonly Try[],
   arrivedNs: number,
-  most: number,
+  max: number,
 ): { readonly peak: number; readonly tooMany: Operation | undefined } {
   const edges = waits
     .filter(({ tookNs }) => tookNs > arrivedNs)
@@ -104,30 +104,30 @@ function crowdOf(
   for (const { more, operation } of edges) {
     now += more;
     peak = Math.max(peak, now);
-    if (now > most) tooMany ??= operation;
+    if (now > max) tooMany ??= operation;
   }
   return { peak, tooMany };
 }
 
 export function judgeHerd(history: HistoryIndex, lock: LockHistory, bound: number): Findings {
-  const { most, after } = herdOf(lock);
+  const { max, after } = herdOf(lock);
   return {
     violation:
-      after !== undefined && most > bound
+      after !== undefined && max > bound
         ? {
             witness: bothSeqs(after),
-            note: `${count(most, 'acquire')} within 100 ms after a release; declared are ${bound}`,
+            note: `${count(max, 'acquire')} within 100 ms after a release; declared are ${bound}`,
           }
         : undefined,
     exercised: after === undefined ? 0 : triesOf(history, lock).length,
-    held: `at most ${count(most, 'acquire')} within 100 ms after a release`,
+    held: `at most ${count(max, 'acquire')} within 100 ms after a release`,
     idle: 'nobody released a lock that others had found busy',
   };
 }
 
 /** The most acquires that were begun within 100 ms after one release, and that release. */
 function herdOf({ releases, acquires }: LockHistory): {
-  readonly most: number;
+  readonly max: number;
   readonly after: Operation | undefined;
 } {
   const starts = acquires.map(({ startNs }) => startNs).sort((a, b) => a - b);
@@ -135,14 +135,14 @@ function herdOf({ releases, acquires }: LockHistory): {
   const ends = releases
     .filter(({ replyNs }) => replyNs < Infinity)
     .sort((a, b) => a.replyNs - b.replyNs);
-  let [from, to, most] = [0, 0, 0];
+  let [from, to, max] = [0, 0, 0];
   let after = ends[0];
   for (const release of ends) {
     while ((starts[from] ?? Infinity) < release.replyNs) from += 1;
     while ((starts[to] ?? Infinity) <= release.replyNs + herdNs) to += 1;
-    if (to - from > most) [most, after] = [to - from, release];
+    if (to - from > max) [max, after] = [to - from, release];
   }
-  return { most, after };
+  return { max, after };
 }
 
 type BusyRule = 'skip' | 'queue' | 'retry';
@@ -156,7 +156,7 @@ export function judgeBusy(history: HistoryIndex, lock: LockHistory, declared: Bu
   });
   const open = declared === 'skip' ? tries.find(mayHaveWaited) : undefined;
   const refused = tries.filter(({ operation }) => isBusy(operation)).length;
-  const slowest = tries.reduce((most, { tookNs }) => Math.max(most, tookNs), 0);
+  const slowest = tries.reduce((max, { tookNs }) => Math.max(max, tookNs), 0);
   return {
     violation: breaches[0],
     doubt:
@@ -165,7 +165,7 @@ export function judgeBusy(history: HistoryIndex, lock: LockHistory, declared: Bu
     exercised: tries.length,
     held:
       `${count(tries.length, 'acquire')} met a holder, ${refused} refused, the slowest after ${formatNs(slowest)}; ` +
-      `at most ${count(mostTries(lock), 'attempt')} for a grant`,
+      `at most ${count(maxTries(lock), 'attempt')} for a grant`,
     idle: 'nobody found the lock busy',
   };
 }
@@ -210,15 +210,15 @@ function notSkipped(one: Try, next: Operation | undefined): string | undefined {
 }
 
 /** Acquires that a worker needed for one grant, counted since the one before. */
-function mostTries({ acquires }: LockHistory): number {
+function maxTries({ acquires }: LockHistory): number {
   const since = new Map<string, number>();
-  let most = 0;
+  let max = 0;
   for (const { invoke, outcome } of acquires) {
     const tries = (since.get(invoke.worker) ?? 0) + 1;
     since.set(invoke.worker, outcome === 'ok' ? 0 : tries);
-    if (outcome === 'ok') most = Math.max(most, tries);
+    if (outcome === 'ok') max = Math.max(max, tries);
   }
-  return most;
+  return max;
 }
 
 export interface Work {
@@ -230,12 +230,12 @@ export interface Work {
 
 export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): Findings {
   const { needsNs: workNs, skipped } = work;
-  const asked = skipped ? undefined : firstAsked(lock);
+  const requested = skipped ? undefined : firstRequested(lock);
   const workOf = attemptsByGrant(lock);
   let violation: Findings['violation'];
   let [late, onTime] = [0, 0];
   for (const grant of lock.grants) {
-    const deadlineNs = (asked?.get(grant.proof) ?? grant.startNs) + boundNs;
+    const deadlineNs = (requested?.get(grant.proof) ?? grant.startNs) + boundNs;
     const leftNs = deadlineNs - grant.grantedNs;
     const steps = workOf.get(grant) ?? [];
     const [begun] = steps;
@@ -260,18 +260,18 @@ export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): F
 }
 
 /** For each acquire that was granted, when its worker began to want it: its first try since the last grant. */
-function firstAsked({ acquires }: LockHistory): ReadonlyMap<Operation, number> {
+function firstRequested({ acquires }: LockHistory): ReadonlyMap<Operation, number> {
   const open = new Map<string, number>();
-  const asked = new Map<Operation, number>();
+  const requested = new Map<Operation, number>();
   for (const one of acquires) {
     const { worker } = one.invoke;
     const firstNs = open.get(worker) ?? one.startNs;
     open.set(worker, firstNs);
     if (one.outcome !== 'ok') continue;
-    asked.set(one, firstNs);
+    requested.set(one, firstNs);
     open.delete(worker);
   }
-  return asked;
+  return requested;
 }
 
 /** Business steps that were sent, by the grant under which they were. */

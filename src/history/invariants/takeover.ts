@@ -103,17 +103,17 @@ function lateness(
   if (boundNs === undefined) return 'unknown-lease';
   const deadline = startNs + boundNs;
   if (to !== undefined && to.grantedNs <= deadline) return 'in-time';
-  const asked = lock.acquires.find(
+  const requested = lock.acquires.find(
     ({ startNs: at, grant }) => at > from.grantedNs && at < deadline && grant !== from,
   );
-  if (asked === undefined) return 'unasked';
+  if (requested === undefined) return 'unasked';
   if (to === undefined && history.endNs <= deadline) return 'open';
   const what =
     to === undefined
       ? 'nobody was granted the lock'
       : `${grantName(to)} was granted it after ${formatNs(to.grantedNs - startNs)}`;
   return {
-    witness: [startSeq, asked.invoke.seq, ...(to === undefined ? [] : [lastSeq(to.proof)])],
+    witness: [startSeq, requested.invoke.seq, ...(to === undefined ? [] : [lastSeq(to.proof)])],
     note: `${grantName(from)} had to be replaced within ${formatNs(boundNs)}; ${what}`,
   };
 }

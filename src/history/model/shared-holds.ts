@@ -78,12 +78,12 @@ export function findCrowd(holds: readonly SharedHold[], limit: number): Crowd {
  * none was counted: a read/write lock.
  */
 export function permitLimit(lock: LockHistory): number {
-  let most: number | undefined;
+  let max: number | undefined;
   for (const { sharing } of lock.grants) {
     if (sharing === undefined || sharing.limit === Infinity) continue;
-    most = Math.max(most ?? 0, sharing.limit);
+    max = Math.max(max ?? 0, sharing.limit);
   }
-  return most ?? Infinity;
+  return max ?? Infinity;
 }
 
 function openAt(starts: readonly SharedHold[], last: SharedHold): readonly SharedHold[] {

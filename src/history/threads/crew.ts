@@ -10,11 +10,11 @@ import type { Answers, Order } from './orders.ts';
 const youngMib = 48;
 
 /** Joining what they read is the work of one. */
-const mostThreads = 4;
+const maxThreads = 4;
 
 /** For these histories; undefined: none is large, or there is but one processor. */
 export function crewFor(files: readonly string[]): Crew | undefined {
-  const size = Math.min(mostThreads, availableParallelism());
+  const size = Math.min(maxThreads, availableParallelism());
   return size > 1 && files.some(isLarge) ? new Crew(size) : undefined;
 }
 
@@ -31,7 +31,7 @@ export class Crew {
 
   constructor(size: number) {
     for (const flag of engineFlags) setFlagsFromString(flag);
-    const url = builtModule('thread-main.js', import.meta.url);
+    const url = builtModule('history/threads/thread-main.js');
     this.#threads = Array.from(
       { length: size },
       () => new Worker(url, { resourceLimits: { maxYoungGenerationSizeMb: youngMib } }),
@@ -51,7 +51,7 @@ export class Crew {
       orders.map(async (order, at) => {
         const thread = this.#threads[at];
         if (thread === undefined) throw new Error(`no thread ${at} for ${order.kind}`);
-        return await ask<Answers[Kind]>(thread, order, transfer);
+        return await request<Answers[Kind]>(thread, order, transfer);
       }),
     );
   }
@@ -61,7 +61,7 @@ export class Crew {
   }
 }
 
-function ask<Answer>(
+function request<Answer>(
   thread: Worker,
   order: Order,
   transfer: readonly Transferable[],

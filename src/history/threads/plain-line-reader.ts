@@ -18,7 +18,7 @@ const kinds: Readonly<Record<Exclude<FieldType, 'word'>, number>> = {
 };
 
 /** More are not told: lines that go on to differ are better read one by one. */
-const mostSteps = 2000;
+const maxSteps = 2000;
 const stepInts = 8;
 /** For steps, and what they know of the lines. */
 const programBytes = 2 ** 20;
@@ -51,7 +51,7 @@ export class PlainLineReader implements PlainReader {
     const { arrays } = this.#table.texts;
     const needed = [bytes, arrays.bytes, arrays.starts, arrays.hashes, arrays.slots, arrays.tags];
     if (needed.some(({ buffer }) => buffer !== this.#memory.buffer)) return from;
-    if (shapes.count !== this.#known && shapes.count <= mostSteps) {
+    if (shapes.count !== this.#known && shapes.count <= maxSteps) {
       this.#known = shapes.count;
       this.#desk[0] = this.#program.write(shapes.first, this.#table);
     }
@@ -87,7 +87,7 @@ export class PlainLineReader implements PlainReader {
 }
 
 function instantiate(memory: WebAssembly.Memory): Module {
-  const code = readFileSync(builtModule('plain-lines.wasm', import.meta.url));
+  const code = readFileSync(builtModule('history/threads/plain-lines.wasm'));
   const { exports } = new WebAssembly.Instance(new WebAssembly.Module(code), { env: { memory } });
   return exports as Module;
 }

@@ -18,9 +18,9 @@ export interface ReadingMemory {
 
 const pageBytes = 2 ** 16;
 /** What the module declares: 4 GiB. */
-const mostPages = 2 ** 16;
+const maxPages = 2 ** 16;
 /** Of a place, beside texts: the piece that is read, and steps. */
-const leastPlaceBytes = 2 ** 24;
+const minPlaceBytes = 2 ** 24;
 
 /**
  * Memory for the parts of a file, which have these lengths. What nobody writes to costs nothing.
@@ -29,10 +29,10 @@ const leastPlaceBytes = 2 ** 24;
 export function makeReadingMemory(lengths: readonly number[]): ReadingMemory {
   const bytes = lengths.reduce((sum, length) => sum + length, 0);
   // Rows and their begins; and texts, which in most histories take a tenth of what is here.
-  const placeBytes = lengths.map((length) => leastPlaceBytes + Math.ceil(length / 2));
-  const most = bytes + bytes / 16 + placeBytes.reduce((sum, length) => sum + length, 0);
-  const pages = Math.ceil(most / pageBytes) + 1;
-  if (pages > mostPages) throw new RangeError('the history is too long for WebAssembly');
+  const placeBytes = lengths.map((length) => minPlaceBytes + Math.ceil(length / 2));
+  const max = bytes + bytes / 16 + placeBytes.reduce((sum, length) => sum + length, 0);
+  const pages = Math.ceil(max / pageBytes) + 1;
+  if (pages > maxPages) throw new RangeError('the history is too long for WebAssembly');
   const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
   // Address 0 stands for nothing.
   let at = pageBytes / 2;

@@ -7,7 +7,7 @@ import type { ObservationRow } from '../model/event-rows.ts';
 import type { ExactNumber } from '../model/event-table.ts';
 import type { Attempt, Fate, Grant, LockHistory, Operation } from '../model/history.ts';
 
-export interface Books {
+export interface Ledger {
   /** The row that an operation left there. */
   readonly rowOf: ReadonlyMap<Operation, ObservationRow>;
   /** Rows that no operation of the history explains. */
@@ -15,7 +15,7 @@ export interface Books {
 }
 
 /** Each row belongs to one operation at most, and each operation has one row at most. */
-export function readBooks(lock: LockHistory): Books {
+export function readLedger(lock: LockHistory): Ledger {
   const rowOf = new Map<Operation, ObservationRow>();
   const alone: ObservationRow[] = [];
   const open = new OpenAttempts(lock.attempts);
@@ -85,7 +85,7 @@ export function grantOfRow({ fence, owner }: ObservationRow, lock: LockHistory):
 }
 
 /** What became of an attempt, by its answer or else by the books. */
-export function fateIn({ rowOf }: Books, { operation, fate }: Attempt): Fate {
+export function fateIn({ rowOf }: Ledger, { operation, fate }: Attempt): Fate {
   const row = fate === 'maybe' ? rowOf.get(operation) : undefined;
   if (row === undefined) return fate;
   return row.accepted === false ? 'refused' : 'counted';

@@ -6,7 +6,7 @@ import { isBusiness } from '../model/attempts.ts';
 import type { ObservationRow } from '../model/event-rows.ts';
 import type { Grant, HistoryFacts, LockHistory, Operation } from '../model/history.ts';
 import { grantName } from '../invariants/witness.ts';
-import { fateIn, grantOfRow, readBooks, type Books } from './ledger.ts';
+import { fateIn, grantOfRow, readLedger, type Ledger } from './ledger.ts';
 
 export interface TimelineEntry {
   /** Nanoseconds since the first event; undefined: seen by a clock that the events do not have. */
@@ -34,7 +34,7 @@ export interface LockTimeline {
 }
 
 /** A pair a grant is enough for an incident; a thousand say nothing more. */
-const mostOverlaps = 1000;
+const maxOverlaps = 1000;
 
 /**
  * Tells the lock. Times beyond the last event end with it.
@@ -45,19 +45,19 @@ export function tellLock(
   facts: Pick<HistoryFacts, 'endNs' | 'timeOf'>,
   seen: readonly TimelineEntry[] = [],
 ): LockTimeline {
-  const books = readBooks(lock);
+  const ledger = readLedger(lock);
   const timeOf = (row: ObservationRow): number | undefined =>
     row.clock === undefined ? facts.timeOf(row) : undefined;
-  const alone = books.alone.map((row) => ({
+  const alone = ledger.alone.map((row) => ({
     row,
     atNs: timeOf(row),
     grant: grantOfRow(row, lock),
   }));
-  const overlaps = overlapsOf(lock, { endNs: facts.endNs, books, alone });
+  const overlaps = overlapsOf(lock, { endNs: facts.endNs, ledger, alone });
   const entries = [
     ...seen,
     ...lock.grants.flatMap((grant, at) => grantEntries(grant, lock.grants[at - 1])),
-    ...lock.operations.flatMap((operation) => workEntry(operation, books)),
+    ...lock.operations.flatMap((operation) => workEntry(operation, ledger)),
     ...alone.map(rowEntry),
     ...lock.observations.flatMap((fact) =>
       fact.fact === 'removal' || fact.fact === 'expiry'
@@ -103,7 +103,7 @@ function grantEntries(grant: Grant, before: Grant | undefined): readonly Timelin
   return entries;
 }
 
-function workEntry(operation: Operation, { rowOf }: Books): readonly TimelineEntry[] {
+function workEntry(operation: Operation, { rowOf }: Ledger): readonly TimelineEntry[] {
   const { invoke, complete, outcome, replyNs, startNs } = operation;
   if (!isBusiness(invoke.action)) return [];
   const step = stepWords(invoke.worker, invoke.business ?? invoke.action, invoke);
@@ -152,7 +152,7 @@ interface Work {
 
 interface WorkFacts {
   readonly endNs: number;
-  readonly books: Books;
+  readonly ledger: Ledger;
   readonly alone: readonly LoneRow[];
 }
 
@@ -161,8 +161,8 @@ interface WorkFacts {
  * deadline, for it may be dead by then; and as long as something shows it at work.
  */
 function workOf(grant: Grant, lock: LockHistory, { endNs, alone }: WorkFacts): Work {
-  const told = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
-  const believed = told === Infinity ? grant.validUntilNs : told;
+  const reported = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
+  const believed = reported === Infinity ? grant.validUntilNs : reported;
   const signs = [
     ...lock.attempts
       .filter(({ operation }) => operation.grant === grant)
@@ -182,7 +182,7 @@ function overlapsOf(lock: LockHistory, facts: WorkFacts): readonly WorkOverlap[]
   const overlaps: WorkOverlap[] = [];
   for (const [at, first] of work.entries()) {
     for (const second of work.slice(at + 1)) {
-      if (second.fromNs >= first.toNs || overlaps.length >= mostOverlaps) break;
+      if (second.fromNs >= first.toNs || overlaps.length >= maxOverlaps) break;
       const toNs = Math.min(first.toNs, second.toNs);
       const fates = fatesWithin(first.grant, { fromNs: second.fromNs, toNs }, lock, facts);
       overlaps.push({
@@ -203,13 +203,13 @@ function fatesWithin(
   grant: Grant,
   { fromNs, toNs }: Pick<Work, 'fromNs' | 'toNs'>,
   lock: LockHistory,
-  { books, alone }: WorkFacts,
+  { ledger, alone }: WorkFacts,
 ): readonly string[] {
   return [
     ...lock.attempts
       .filter(({ operation: one }) => one.grant === grant)
       .filter(({ operation: { startNs, replyNs } }) => startNs <= toNs && replyNs > fromNs)
-      .map((attempt) => fateIn(books, attempt)),
+      .map((attempt) => fateIn(ledger, attempt)),
     ...alone
       .filter((one) => one.grant === grant && (one.atNs ?? -1) >= fromNs && (one.atNs ?? 0) <= toNs)
       .map(({ row }) => (row.accepted === false ? 'refused' : 'counted')),

@@ -18,9 +18,9 @@ import { recordBars, recordMarks } from './picture-record.ts';
 import { grantName } from '../invariants/witness.ts';
 
 /** Marks beyond this make a picture that nobody reads: the most telling ones are drawn. */
-const mostMarks = 1500;
+const maxMarks = 1500;
 /** More of these hide what lies between a worker and its resource. */
-const mostLinks = 100;
+const maxLinks = 100;
 
 /** A violation to point at: its name and the events that show it. */
 export interface Pointed {
@@ -38,7 +38,7 @@ export function drawPicture(index: HistoryIndex, violations: readonly Pointed[])
     ...locks.flatMap((lock) => lock.attempts.map((attempt) => attemptMark(attempt, lanes))),
     ...operationsOf(index).flatMap((operation) => operationMark(operation, lanes)),
   ];
-  const drawn = mostTelling(marks, mostMarks, (mark) => mark);
+  const drawn = mostRelevant(marks, maxMarks, (mark) => mark);
   const links = locks.flatMap((lock) => linksOf(lock, lanes));
   return {
     durationMs: endMs,
@@ -48,7 +48,7 @@ export function drawPicture(index: HistoryIndex, violations: readonly Pointed[])
       ...lock.grants.flatMap((grant) => holdBars(grant, lanes, endMs)),
       ...recordBars(index, lock, lanes, endMs),
     ]),
-    links: mostTelling(links, mostLinks, ({ to }) => to),
+    links: mostRelevant(links, maxLinks, ({ to }) => to),
     marks: drawn,
     arrows: arrowsOf(violations, index, lanes),
     leftOut: leftOutOf(marks, drawn),
@@ -60,7 +60,7 @@ function holdBars(grant: Grant, lanes: Lanes, endMs: number): readonly PictureBa
   const name = grantName(grant);
   const [fromMs, heldMs] = [toMs(grant.grantedNs), Math.min(toMs(grant.endNs), endMs)];
   const text = grant.fence === undefined ? grant.worker : `${grant.fence}`;
-  const toldMs = Math.min(toMs(grant.lossNs), toMs(grant.release?.startNs ?? Infinity), endMs);
+  const reportedMs = Math.min(toMs(grant.lossNs), toMs(grant.release?.startNs ?? Infinity), endMs);
   const bars: PictureBar[] = [
     {
       ...shared,
@@ -79,11 +79,11 @@ function holdBars(grant: Grant, lanes: Lanes, endMs: number): readonly PictureBa
       about: `${name} held the lock from ${atText(fromMs)} to ${atText(heldMs)}`,
     },
   ];
-  if (toldMs <= heldMs) return bars;
+  if (reportedMs <= heldMs) return bars;
   const about = `${name} still believed it held the lock: its lease was over at ${atText(heldMs)}`;
   return [
     ...bars,
-    { ...shared, kind: 'believed', fromMs: heldMs, toMs: toldMs, text: `${text}?`, about },
+    { ...shared, kind: 'believed', fromMs: heldMs, toMs: reportedMs, text: `${text}?`, about },
   ];
 }
 
@@ -196,9 +196,9 @@ const rank: Readonly<Record<PictureTone, number>> = { refused: 0, unknown: 0, go
  * All of them, or as many as can be read: what was refused, unknown or lost before what went well, and
  * of equals some from every lane and time.
  */
-function mostTelling<Item extends { readonly tone: PictureTone }>(
+function mostRelevant<Item extends { readonly tone: PictureTone }>(
   items: readonly Item[],
-  most: number,
+  max: number,
   placeOf: (item: Item) => PicturePoint,
 ): readonly Item[] {
   const byTime = (a: Item, b: Item): number => placeOf(a).atMs - placeOf(b).atMs;
@@ -207,7 +207,7 @@ function mostTelling<Item extends { readonly tone: PictureTone }>(
     const equals = items
       .filter(({ tone }) => rank[tone] === wanted)
       .sort((a, b) => placeOf(a).lane - placeOf(b).lane || byTime(a, b));
-    const room = Math.min(equals.length, most - chosen.length);
+    const room = Math.min(equals.length, max - chosen.length);
     const step = (at: number): number => Math.floor((at * room) / equals.length);
     chosen.push(...equals.filter((_, at) => step(at) !== step(at - 1)));
   }

@@ -16,7 +16,7 @@ export type ResourceRow = Pick<
 };
 
 /** Nanoseconds since 1970 are beyond this since 2001; no machine has run for as long. */
-const leastUnixNs = 10n ** 18n;
+const minUnixNs = 10n ** 18n;
 
 /** Ms since 1970 of the history's instant 0; undefined: its events tell no wall-clock time. */
 export function wallClockOf(history: TableHistory): number | undefined {
@@ -30,7 +30,7 @@ export function wallClockOf(history: TableHistory): number | undefined {
 /** Ms since 1970 of `atNs` 0. */
 function unixMsOfZero({ header }: TableHistory, firstNs: bigint): number | undefined {
   if (header.startedAt !== undefined) return Date.parse(header.startedAt);
-  return firstNs > leastUnixNs ? 0 : undefined;
+  return firstNs > minUnixNs ? 0 : undefined;
 }
 
 /** An event on the clock of the header. */

@@ -21,14 +21,14 @@ export async function withInstallLock(
   makeFolder(dirname(file));
   const self = await identify(process.pid);
   const deadline = Date.now() + waitDeadlineMs;
-  let told = false;
+  let reported = false;
   while (!take(file, `${process.pid} ${self?.startTime ?? ''}`)) {
     if (!(await holderRuns(file))) {
       rmSync(file, { force: true });
       continue;
     }
-    if (!told) report('waiting for another installation to finish');
-    told = true;
+    if (!reported) report('waiting for another installation to finish');
+    reported = true;
     if (Date.now() > deadline) {
       throw new TargetError(`another installation holds "${file}" for too long`, {
         code: 'install-locked',

@@ -34,7 +34,7 @@ export async function findServer(env: Environment, name: Tree): Promise<FoundSer
     java: [findJava(env), ['-XX:-UsePerfData', '-version']] as const,
   }[name];
   if (program === undefined) return undefined;
-  const version = await askVersion(program, args);
+  const version = await queryVersion(program, args);
   return { name, version, file: program.file, from: program.from };
 }
 
@@ -51,7 +51,7 @@ export function isForeign(env: Environment, name: Tree): boolean {
   return from !== undefined && from !== 'installed';
 }
 
-async function askVersion(program: Program, args: readonly string[]): Promise<string> {
+async function queryVersion(program: Program, args: readonly string[]): Promise<string> {
   const output = await runProgram(program.file, args, { env: program.env });
   return (
     /(?:v=|Version: |version "|\(PostgreSQL\) )([^\s"]+)/.exec(output)?.[1] ?? 'unknown version'

@@ -12,18 +12,18 @@ import type { EtcdConvention, RedisConvention, ZooKeeperConvention } from './con
 import { lockNameTest, type LockNameTest } from './lock-names.ts';
 
 /** Conventions that a team describes in a file, by system. */
-export interface OwnConventions {
+export interface CustomConventions {
   readonly redis: readonly RedisConvention[];
   readonly etcd: readonly EtcdConvention[];
   readonly zookeeper: readonly ZooKeeperConvention[];
 }
 
-export const noConventions: OwnConventions = { redis: [], etcd: [], zookeeper: [] };
+export const noConventions: CustomConventions = { redis: [], etcd: [], zookeeper: [] };
 
 export class ConventionSet<
   C extends {
     readonly id: ConventionId;
-    readonly system: keyof OwnConventions;
+    readonly system: keyof CustomConventions;
     readonly forbidden?: string;
   },
 > {
@@ -84,7 +84,7 @@ export class ConventionSet<
 }
 
 /** As their makers write them. */
-const systemNames: Readonly<Record<keyof OwnConventions, string>> = {
+const systemNames: Readonly<Record<keyof CustomConventions, string>> = {
   redis: 'Redis',
   etcd: 'etcd',
   zookeeper: 'ZooKeeper',

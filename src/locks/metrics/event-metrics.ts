@@ -21,7 +21,7 @@ interface Belief {
 }
 
 /** Operations and beliefs that are remembered; the oldest are forgotten first. */
-const mostRemembered = 20_000;
+const maxRemembered = 20_000;
 const buckets = [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 1800];
 
 /** Codes that may be a label; an application may send any others. */
@@ -142,7 +142,7 @@ export class EventMetrics {
     this.#holders.set(lock, holders.add(key));
     this.#holding.set(key, { ...labels, lock, sinceNs: event.atNs });
     for (const oldest of this.#holding.keys()) {
-      if (this.#holding.size <= mostRemembered) return;
+      if (this.#holding.size <= maxRemembered) return;
       this.#forget(oldest);
     }
   }
@@ -215,7 +215,7 @@ function remember<Value>(map: Map<string, Value>, key: string, value: Value): vo
   map.delete(key);
   map.set(key, value);
   for (const oldest of map.keys()) {
-    if (map.size <= mostRemembered) return;
+    if (map.size <= maxRemembered) return;
     map.delete(oldest);
   }
 }

@@ -13,17 +13,17 @@ interface Heat {
 }
 
 /** Names that are counted; whoever was not heard of for longest makes way. */
-const mostCounted = 20_000;
+const maxCounted = 20_000;
 const longestName = 200;
 
 export class HotResources {
-  readonly #most: number;
+  readonly #max: number;
   readonly #heats = new Map<string, Heat>();
   readonly #gauges: Readonly<Record<keyof Heat, Gauge>>;
 
   /** @param most so many are told */
-  constructor(registry: Registry, most: number) {
-    this.#most = most;
+  constructor(registry: Registry, max: number) {
+    this.#max = max;
     const gauge = (name: string, help: string): Gauge =>
       new Gauge({
         name: `fencepost_hot_resource_${name}`,
@@ -47,7 +47,7 @@ export class HotResources {
     this.#heats.delete(lock);
     this.#heats.set(lock, heat);
     const [oldest] = this.#heats.keys();
-    if (this.#heats.size > mostCounted && oldest !== undefined) this.#heats.delete(oldest);
+    if (this.#heats.size > maxCounted && oldest !== undefined) this.#heats.delete(oldest);
   }
 
   held(lock: string, seconds: number): void {
@@ -60,7 +60,7 @@ export class HotResources {
     for (const gauge of Object.values(this.#gauges)) gauge.reset();
     const hottest = [...this.#heats]
       .sort(([, a], [, b]) => b.waitedS - a.waitedS || b.acquires - a.acquires)
-      .slice(0, this.#most);
+      .slice(0, this.#max);
     for (const [lock, { acquires, failed, waitedS, heldS }] of hottest) {
       const labels = { resource: parseText(lock.slice(0, longestName)) };
       this.#gauges.acquires.set(labels, acquires);

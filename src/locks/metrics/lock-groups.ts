@@ -7,8 +7,8 @@ import type { Text } from '../../domain/text.ts';
 
 /** Where locks are counted for which no group is left. */
 export const otherGroup = 'other';
-const mostGroups = 100;
-const mostChars = 120;
+const maxGroups = 100;
+const maxChars = 120;
 
 /** Numbers, hashes and UUIDs: what tells one lock of a kind from the next. */
 const id = /^(?:\d+|[0-9a-f]{8,}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|.*\d{4,}.*)$/i;
@@ -28,7 +28,7 @@ export class LockGroups {
     if (named !== undefined) return named.glob;
     const group = withoutIds(lock);
     if (this.#found.has(group)) return group;
-    if (this.#found.size >= mostGroups) return otherGroup;
+    if (this.#found.size >= maxGroups) return otherGroup;
     this.#found.add(group);
     return group;
   }
@@ -39,5 +39,5 @@ function withoutIds(lock: string): string {
   const uuids = lock.replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi, '*');
   const parts = uuids.split(/([:/.{}|#@ _-])/);
   const group = parts.map((part) => (id.test(part) ? '*' : part)).join('');
-  return group.length > mostChars ? `${group.slice(0, mostChars - 1)}*` : group;
+  return group.length > maxChars ? `${group.slice(0, maxChars - 1)}*` : group;
 }

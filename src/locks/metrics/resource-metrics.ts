@@ -33,13 +33,13 @@ export class ResourceMetrics {
   /** Asks the resource; called before each scrape. One that is away leaves the counters as they were. */
   refresh(): Promise<void> {
     // Scrapes at the same time share an answer.
-    this.#asking ??= this.#ask().finally(() => {
+    this.#asking ??= this.#request().finally(() => {
       this.#asking = undefined;
     });
     return this.#asking;
   }
 
-  async #ask(): Promise<void> {
+  async #request(): Promise<void> {
     let counts: ReadonlyMap<string, number>;
     try {
       counts = await this.#count();

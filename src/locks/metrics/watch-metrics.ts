@@ -49,11 +49,11 @@ export class WatchMetrics {
 
   /** Takes what one look at a target showed. */
   take(
-    look: { readonly target: string; readonly endedMs: number },
+    poll: { readonly target: string; readonly endedMs: number },
     changes: readonly Change[],
     memory: Memory,
   ): void {
-    const { target, endedMs } = look;
+    const { target, endedMs } = poll;
     this.#latest.set(target, { memory, up: true, lookedMs: endedMs });
     for (const change of changes) this.#count(change);
     this.#begin(target, memory);
@@ -70,7 +70,7 @@ export class WatchMetrics {
     for (const gauge of Object.values(this.#gauges)) gauge.reset();
     for (const [target, latest] of this.#latest) {
       this.#gauges.up.set({ target }, latest.up ? 1 : 0);
-      this.#gauges.lookAge.set({ target }, seconds(nowMs - latest.lookedMs));
+      this.#gauges.pollAge.set({ target }, seconds(nowMs - latest.lookedMs));
       // What was seen before the target went away is no longer so.
       if (latest.up) this.#describe(target, latest.memory, nowMs);
     }
@@ -126,14 +126,14 @@ export class WatchMetrics {
     locks.set(labels, tracks.length);
     noTtl.set(labels, states.filter((state) => state === 'no-ttl').length);
     orphans.set(labels, states.filter((state) => state === 'orphan-waiters').length);
-    setIf(held, labels, most(tracks.map((track) => heldMs(track, nowMs))), seconds);
-    setIf(ttlLeft, labels, least(tracks.map((track) => ttlLeftMs(track, nowMs))), seconds);
-    setIf(lowest, labels, least(tracks.map(lowestShare)), (share) => share);
+    setIf(held, labels, max(tracks.map((track) => heldMs(track, nowMs))), seconds);
+    setIf(ttlLeft, labels, min(tracks.map((track) => ttlLeftMs(track, nowMs))), seconds);
+    setIf(lowest, labels, min(tracks.map(lowestShare)), (share) => share);
     const counts = tracks.map(({ snapshot }) => waiterCount(snapshot.waiters)).filter(isGiven);
     setIf(waiters, labels, counts.length === 0 ? undefined : sum(counts), (count) => count);
     // As a float: exact to 2^53, and rules look at its direction only.
     const tokens = tracks.map(({ snapshot }) => tokenOf(snapshot)).filter(isGiven);
-    setIf(fence, labels, most(tokens.map(Number)), (token) => token);
+    setIf(fence, labels, max(tokens.map(Number)), (token) => token);
   }
 
   /** By waiters, then by hand-overs; one that has neither is not hot. */
@@ -175,7 +175,7 @@ function gaugesIn(registry: Registry): Readonly<Record<GaugeName, Gauge>> {
     new Gauge({ name: `fencepost_${name}`, help, labelNames: [...labelNames], registers });
   return {
     up: gauge('target_up', 'Whether the last look at the target succeeded.', ['target']),
-    lookAge: gauge('look_age_seconds', 'Time since the last look at the target.', ['target']),
+    pollAge: gauge('look_age_seconds', 'Time since the last look at the target.', ['target']),
     locks: gauge('locks', 'Locks that are followed.', byGroup),
     held: gauge('lock_held_seconds', 'Longest present hold, at least.', byGroup),
     ttlLeft: gauge('lock_ttl_left_seconds', 'Least time left of any lease.', byGroup),
@@ -195,7 +195,7 @@ function gaugesIn(registry: Registry): Readonly<Record<GaugeName, Gauge>> {
 
 type GaugeName =
   | 'up'
-  | 'lookAge'
+  | 'pollAge'
   | 'locks'
   | 'held'
   | 'ttlLeft'
@@ -262,7 +262,7 @@ function isGiven<T>(value: T | undefined): value is T {
   return value !== undefined;
 }
 
-function most(values: readonly (number | undefined)[]): number | undefined {
+function max(values: readonly (number | undefined)[]): number | undefined {
   return values
     .filter(isGiven)
     .reduce<number | undefined>(
@@ -271,7 +271,7 @@ function most(values: readonly (number | undefined)[]): number | undefined {
     );
 }
 
-function least(values: readonly (number | undefined)[]): number | undefined {
+function min(values: readonly (number | undefined)[]): number | undefined {
   return values
     .filter(isGiven)
     .reduce<number | undefined>(

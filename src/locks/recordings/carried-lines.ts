@@ -15,7 +15,7 @@ const lastWords: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
 ]);
 
 /** Locks of which the last word is kept; the longest silent are forgotten first. */
-const mostLocks = 10_000;
+const maxLocks = 10_000;
 
 interface Carried {
   /** Line of the grant. */
@@ -51,7 +51,7 @@ export class CarriedLines {
       lowestTtlMs: change.kind === 'renewed' ? change.lowestTtlMs : Infinity,
     });
     for (const oldest of this.#locks.keys()) {
-      if (this.#locks.size <= mostLocks) return;
+      if (this.#locks.size <= maxLocks) return;
       this.#locks.delete(oldest);
     }
   }

@@ -34,7 +34,7 @@ const flushEveryMs = 500;
 /** A silent recorder says at least so often that it looked. */
 const aliveEveryMs = 30_000;
 /** Lines that wait for a disk that is full; more are dropped, the oldest first, and counted. */
-const mostPending = 20_000;
+const maxPending = 20_000;
 
 export class Recorder {
   readonly #id: string;
@@ -103,7 +103,7 @@ export class Recorder {
     this.#seq += 1;
     this.#pending.push(line);
     this.#lastLineMs = performance.now();
-    const excess = this.#pending.length - mostPending;
+    const excess = this.#pending.length - maxPending;
     if (excess > 0) {
       this.#pending.splice(0, excess);
       this.#dropped += excess;

@@ -8,7 +8,7 @@ import {
   type ExitCode,
 } from '../../domain/errors.ts';
 import { isSameCluster } from '../../domain/lock/cluster-id.ts';
-import type { Probe } from '../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { ReleaseResult } from '../../domain/lock/release.ts';
 import {
   CopyFailed,
@@ -91,7 +91,7 @@ export function requireUnrefused([first]: readonly Guard[]): void {
 /** The server may have changed its role while a person was reading; undefined: it is as planned. */
 export async function changedServer(
   backend: Backend,
-  planned: Probe,
+  planned: ServerInfo,
   signal: AbortSignal,
 ): Promise<ReleaseResult | undefined> {
   const difference = serverDifference(planned, await backend.probe(signal));
@@ -104,7 +104,7 @@ export async function changedServer(
  * Asks the server once. Whatever `step` throws besides an interruption is an outcome, too.
  * @throws {Interrupted} nothing was sent
  */
-export async function askOnce(step: () => Promise<ReleaseResult>): Promise<ReleaseResult> {
+export async function queryOnce(step: () => Promise<ReleaseResult>): Promise<ReleaseResult> {
   try {
     return await step();
   } catch (error) {
@@ -140,7 +140,7 @@ export function actFacts(
   };
 }
 
-function serverDifference(planned: Probe, now: Probe): string | undefined {
+function serverDifference(planned: ServerInfo, now: ServerInfo): string | undefined {
   if (!isSameCluster(clusterIdOf(planned), clusterIdOf(now))) {
     return `the server is another one: ${clusterIdOf(planned) ?? '?'} → ${clusterIdOf(now) ?? '?'}`;
   }

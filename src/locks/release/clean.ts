@@ -7,11 +7,11 @@ import { GuardRefused, LockChanged, type ExitCode } from '../../domain/errors.ts
 import { known, unknown } from '../../domain/known.ts';
 import { judgeLiveness } from '../../domain/lock/liveness.ts';
 import type { Leftovers, LockDetail } from '../../domain/lock/lock.ts';
-import type { Probe } from '../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { ReleasePreview, ReleaseResult } from '../../domain/lock/release.ts';
 import {
   actFacts,
-  askOnce,
+  queryOnce,
   changedServer,
   exitOfResult,
   nothingSent,
@@ -43,7 +43,7 @@ import { inspectAgain, inspectNamed } from './presence.ts';
 export interface CleanPlan {
   readonly request: PlanRequest;
   readonly display: string;
-  readonly probe: Probe;
+  readonly probe: ServerInfo;
   readonly detail: LockDetail;
   readonly leftovers: Leftovers;
   readonly guards: readonly Guard[];
@@ -78,7 +78,7 @@ export async function planClean(
   const { cleaning, display } = backend;
   if (!cleaning.can) throw nothingKept(cleaning);
   const probe = await backend.probe(signal);
-  const { detail, leftovers } = await lookAt(backend, request, probe, signal);
+  const { detail, leftovers } = await inspect(backend, request, probe, signal);
   const input: GuardInput = {
     probe,
     detail: { ...detail, identity: leftovers.identity },
@@ -121,10 +121,10 @@ function nothingKept({ reason, remedy }: { reason: string; remedy?: string }): G
   });
 }
 
-async function lookAt(
+async function inspect(
   backend: Backend,
   { ref, expect }: PlanRequest,
-  probe: Probe,
+  probe: ServerInfo,
   signal: AbortSignal,
 ): Promise<Pick<CleanPlan, 'detail' | 'leftovers'>> {
   const detail = await inspectNamed(backend, ref, signal);
@@ -145,7 +145,7 @@ async function lookAt(
 }
 
 /** "Nothing is left" requires every key of the lock and the server's clock. */
-function requireRead({ ref, notes }: LockDetail, { clockOffsetMs: clock }: Probe): void {
+function requireRead({ ref, notes }: LockDetail, { clockOffsetMs: clock }: ServerInfo): void {
   const unread = notes.find(({ code }) => code === 'part-unreadable')?.text;
   const reason = clock.kind === 'unknown' ? clock.reason : unread;
   if (reason === undefined) return;
@@ -191,7 +191,7 @@ export async function executeClean(
   signal: AbortSignal,
 ): Promise<CleanReport> {
   requireUnrefused(plan.refusedBy);
-  const before = await lookAgain(backend, plan, signal);
+  const before = await pollAgain(backend, plan, signal);
   if (before !== undefined) return notBegun(before);
   const facts = factsOf(plan, operator);
   const begun = await recordIntent(log, facts);
@@ -213,7 +213,7 @@ export async function executeClean(
       : refusal(cleaning.reason, cleaning.remedy ?? 'leave it as it is');
   let result: ReleaseResult;
   try {
-    result = await askOnce(clean);
+    result = await queryOnce(clean);
   } catch (error) {
     await record('interrupted', { reply: 'nothing was sent' });
     throw error;
@@ -239,7 +239,7 @@ function notBegun(result: ReleaseResult): CleanReport {
   return { result, seen: undefined, log: { kind: 'not-begun' }, exitCode };
 }
 
-async function lookAgain(
+async function pollAgain(
   backend: Backend,
   { probe, detail, leftovers }: CleanPlan,
   signal: AbortSignal,

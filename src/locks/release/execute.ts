@@ -8,7 +8,7 @@ import { exitCodes, FencepostError, type ExitCode } from '../../domain/errors.ts
 import type { ReleaseOutcome, ReleaseResult } from '../../domain/lock/release.ts';
 import {
   actFacts,
-  askOnce,
+  queryOnce,
   changedServer,
   exitOfResult,
   nothingSent,
@@ -23,7 +23,7 @@ import {
 import { placeWord, type AuditLog } from './audit-log.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
-import { verifyRelease, type OnLook, type Verification } from './verify.ts';
+import { verifyRelease, type OnPoll, type Verification } from './verify.ts';
 import { inspectAgain, isAbsent } from './presence.ts';
 
 export interface ExecuteOptions {
@@ -33,7 +33,7 @@ export interface ExecuteOptions {
   /** Deadline of the command that is told of the floor. */
   readonly notifyMs: number;
   /** Told after each look of the verification. */
-  readonly onLook?: OnLook;
+  readonly onPoll?: OnPoll;
 }
 
 export interface ReleaseReport {
@@ -67,7 +67,7 @@ export async function executeRelease(
   signal: AbortSignal,
 ): Promise<ReleaseReport> {
   requireUnrefused(plan.refusedBy);
-  const notBegun = await lookAgain(backend, plan, signal);
+  const notBegun = await pollAgain(backend, plan, signal);
   if (notBegun !== undefined) return withoutAct(notBegun);
   const facts = auditFacts(plan, options.operator);
   const begun = await recordIntent(log, facts);
@@ -84,8 +84,8 @@ export async function executeRelease(
     notified = await tellResource(plan, options, signal);
     result =
       notified?.told === false
-        ? refusal(`the resource was not told: ${notified.reason}`, notToldRemedy)
-        : await inWords(backend, plan, await askOnce(release), signal);
+        ? refusal(`the resource was not told: ${notified.reason}`, notReportedRemedy)
+        : await inWords(backend, plan, await queryOnce(release), signal);
   } catch (error) {
     await record('interrupted', { reply: 'nothing was sent', notified });
     throw error;
@@ -97,7 +97,7 @@ export async function executeRelease(
   return { outcome, result, notified, verification, log: logged, exitCode };
 }
 
-const notToldRemedy =
+const notReportedRemedy =
   'see to the command of --notify, or tell the resource by hand and leave --notify out';
 
 /** Undefined: nobody asked for it. @throws {Interrupted} nothing was sent */
@@ -127,7 +127,7 @@ function exitCodeOf(outcome: ReleaseOutcome, signal: AbortSignal): ExitCode {
 }
 
 /** The server may have changed its role, and the lock its owner, while a person was reading. */
-async function lookAgain(
+async function pollAgain(
   backend: Backend,
   plan: ReleasePlan,
   signal: AbortSignal,
@@ -171,13 +171,13 @@ async function verify(
   backend: Backend,
   plan: ReleasePlan,
   result: ReleaseResult,
-  { verifyMs, onLook }: ExecuteOptions,
+  { verifyMs, onPoll }: ExecuteOptions,
   signal: AbortSignal,
 ): Promise<Verification | undefined> {
   if (result.outcome !== 'released' && result.outcome !== 'unknown') return undefined;
   const holdOwner = plan.request.holdMs === undefined ? undefined : plan.request.holdOwner;
   try {
-    return await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onLook);
+    return await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
   } catch (error) {
     // The release is done: a look that fails must not lose its outcome.
     return { outcome: 'unknown', note: `could not look: ${reasonOf(error)}` };

@@ -6,7 +6,7 @@
 import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
-import type { Probe } from '../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { ReleasePreview } from '../../domain/lock/release.ts';
 import type { Text } from '../../domain/text.ts';
 
@@ -50,7 +50,7 @@ export interface ReleaseRequest {
 
 /** Everything the guards look at. */
 export interface GuardInput {
-  readonly probe: Probe;
+  readonly probe: ServerInfo;
   readonly detail: LockDetail;
   readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness;

@@ -6,7 +6,7 @@ import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef, ServerView } from '../../domain/lock/lock.ts';
 import { lockNow } from '../../domain/lock/lock-now.ts';
 import { valueOf } from '../../domain/known.ts';
-import type { Probe } from '../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type { ReleaseOptions, ReleasePreview, Preflight } from '../../domain/lock/release.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -44,7 +44,7 @@ export interface ReleaseMemory {
 export interface ReleasePlan {
   readonly request: PlanRequest;
   readonly display: string;
-  readonly probe: Probe;
+  readonly probe: ServerInfo;
   readonly detail: LockDetail;
   readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness;
@@ -165,7 +165,7 @@ export function releaseOptions(request: PlanRequest, timeoutMs: number): Release
   };
 }
 
-export function clusterIdOf(probe: Probe): string | undefined {
+export function clusterIdOf(probe: ServerInfo): string | undefined {
   return probe.clusterId.kind === 'unknown' ? undefined : probe.clusterId.value;
 }
 

@@ -6,7 +6,7 @@ import { bytesToText, type Text } from '../../domain/text.ts';
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;
 
-const mostOutput = 4_096;
+const maxOutput = 4_096;
 
 /**
  * Runs the command by `sh -c` and waits for it; at the signal or the deadline it is ended with its
@@ -64,7 +64,7 @@ function lastWords({ stdout, stderr }: Child): () => Text {
   let kept = Buffer.alloc(0);
   for (const stream of [stdout, stderr]) {
     stream.on('data', (chunk: Buffer) => {
-      kept = Buffer.concat([kept, chunk]).subarray(-mostOutput);
+      kept = Buffer.concat([kept, chunk]).subarray(-maxOutput);
     });
   }
   return () => {

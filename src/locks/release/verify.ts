@@ -24,7 +24,7 @@ export type Verification = { readonly note: string } & (
   | { readonly outcome: 'unknown' }
 );
 
-export type OnLook = (seen: string, elapsedMs: number, totalMs: number) => void;
+export type OnPoll = (seen: string, elapsedMs: number, totalMs: number) => void;
 
 const everyMs = 250;
 
@@ -39,17 +39,17 @@ export async function verifyRelease(
   holdOwner: OwnerToken | undefined,
   forMs: number,
   signal: AbortSignal,
-  onLook: OnLook = () => undefined,
+  onPoll: OnPoll = () => undefined,
 ): Promise<Verification> {
   const endsAt = performance.now() + forMs;
   let last = 'it was not looked at';
   for (;;) {
-    const seen = await lookOnce(backend, before, holdOwner, signal);
+    const seen = await pollOnce(backend, before, holdOwner, signal);
     if (signal.aborted) return { outcome: 'unknown', note: `interrupted; last seen: ${last}` };
     if (seen?.outcome === 'came-back') return seen;
     last = seen?.note ?? 'free';
     const leftMs = endsAt - performance.now();
-    onLook(last, Math.min(forMs, forMs - leftMs), forMs);
+    onPoll(last, Math.min(forMs, forMs - leftMs), forMs);
     if (leftMs <= 0) return seen ?? { outcome: 'free', forMs, note: freeNote(forMs) };
     await pause(Math.min(everyMs, leftMs), signal);
   }
@@ -71,7 +71,7 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
 }
 
 /** Undefined: nobody holds it. A failed look is not the end: the next one may succeed. */
-async function lookOnce(
+async function pollOnce(
   backend: Backend,
   before: LockDetail,
   holdOwner: OwnerToken | undefined,

@@ -97,32 +97,32 @@ export type ChangeKind = Change['kind'];
 const rememberedGone = 10_000;
 
 /** The changes that a look shows, in the order of its locks, and what to remember for the next. */
-export function compareLooks(
+export function comparePolls(
   memory: Memory,
-  look: Observation,
+  poll: Observation,
 ): { readonly changes: readonly Change[]; readonly memory: Memory } {
-  const changes: Change[] = [...gapOf(look)];
+  const changes: Change[] = [...gapOf(poll)];
   const tracks = new Map<string, Track>();
   const tell = (lock: LockSnapshot, news: readonly LockNews[]): void => {
-    for (const one of news) changes.push({ ...envelope(look), ...about(lock, look), ...one });
+    for (const one of news) changes.push({ ...envelope(poll), ...about(lock, poll), ...one });
   };
-  for (const lock of look.locks) {
+  for (const lock of poll.locks) {
     const key = lockKey(lock);
     const before = memory.tracks.get(key);
     const { track, news } =
       before === undefined
-        ? firstSight(lock, look, memory.gone.get(key), memory.begun)
-        : nextSight(before, lock, look);
+        ? firstSight(lock, poll, memory.gone.get(key), memory.begun)
+        : nextSight(before, lock, poll);
     tracks.set(key, track);
     tell(lock, news);
   }
   const gone = new Map(memory.gone);
-  const missing = new Set(look.gone);
+  const missing = new Set(poll.gone);
   for (const key of tracks.keys()) gone.delete(key);
   for (const [key, track] of memory.tracks) {
     if (tracks.has(key)) continue;
-    if (look.complete || missing.has(key)) {
-      tell(track.snapshot, goneNews(track, look));
+    if (poll.complete || missing.has(key)) {
+      tell(track.snapshot, goneNews(track, poll));
       if (track.fence !== undefined) gone.set(key, track.fence);
     } else tracks.set(key, track);
   }
@@ -133,25 +133,25 @@ export function compareLooks(
   return { changes, memory: { begun: true, tracks, gone } };
 }
 
-function envelope(look: Observation): ChangeBase {
-  return { target: look.target, atMs: look.endedMs, at: look.at };
+function envelope(poll: Observation): ChangeBase {
+  return { target: poll.target, atMs: poll.endedMs, at: poll.at };
 }
 
 function about(
   lock: LockSnapshot,
-  look: Observation,
+  poll: Observation,
 ): Pick<LockChange, 'lock' | 'convention' | 'afterGap'> {
   return {
     lock: lock.ref.name,
     convention: lock.recognition.convention,
-    afterGap: look.gap !== undefined,
+    afterGap: poll.gap !== undefined,
   };
 }
 
-function gapOf(look: Observation): readonly GapChange[] {
-  if (look.gap === undefined) return [];
-  const lostMs = look.startedMs - look.gap.sinceMs;
-  return [{ ...envelope(look), kind: 'gap', lostMs, reason: look.gap.reason }];
+function gapOf(poll: Observation): readonly GapChange[] {
+  if (poll.gap === undefined) return [];
+  const lostMs = poll.startedMs - poll.gap.sinceMs;
+  return [{ ...envelope(poll), kind: 'gap', lostMs, reason: poll.gap.reason }];
 }
 
 interface Sight {
@@ -161,7 +161,7 @@ interface Sight {
 
 function firstSight(
   lock: LockSnapshot,
-  look: Observation,
+  poll: Observation,
   last: LastFence | undefined,
   begun: boolean,
 ): Sight {
@@ -171,45 +171,45 @@ function firstSight(
     begun && owners.length > 0
       ? owners.map((owner) => ({ kind: 'taken', owner, fence }))
       : [{ kind: 'seen', state: lock.state, owners, fence }];
-  const lease = leaseOf(lock, look, undefined);
+  const lease = leaseOf(lock, poll, undefined);
   const track: Track = {
     snapshot: lock,
-    startedMs: look.startedMs,
-    endedMs: look.endedMs,
-    heldSinceMs: look.endedMs,
+    startedMs: poll.startedMs,
+    endedMs: poll.endedMs,
+    heldSinceMs: poll.endedMs,
     sawGrant: begun,
     lease: lease.track,
-    fence: lastFence(last, lock, look),
+    fence: lastFence(last, lock, poll),
     handOvers: 0,
   };
   const news = [
     ...grant,
-    ...fenceAnomalies(last, lock, look),
+    ...fenceAnomalies(last, lock, poll),
     ...(lock.state === 'no-ttl' ? [{ kind: 'no-ttl', owners } as const] : []),
     ...lease.news,
   ];
   return { track, news };
 }
 
-function nextSight(before: Track, lock: LockSnapshot, look: Observation): Sight {
-  const grants = grantNews(before, lock, look);
+function nextSight(before: Track, lock: LockSnapshot, poll: Observation): Sight {
+  const grants = grantNews(before, lock, poll);
   const another = grants.some(({ kind }) => kind !== 'freed');
   const sameHold = grants.length === 0;
-  const past = look.gap === undefined ? before.lease : before.lease && acrossGap(before.lease);
-  const lease = leaseOf(lock, look, sameHold ? past : undefined);
+  const past = poll.gap === undefined ? before.lease : before.lease && acrossGap(before.lease);
+  const lease = leaseOf(lock, poll, sameHold ? past : undefined);
   const track: Track = {
     snapshot: lock,
-    startedMs: look.startedMs,
-    endedMs: look.endedMs,
-    heldSinceMs: another ? look.endedMs : before.heldSinceMs,
+    startedMs: poll.startedMs,
+    endedMs: poll.endedMs,
+    heldSinceMs: another ? poll.endedMs : before.heldSinceMs,
     sawGrant: before.sawGrant || another,
     lease: lease.track,
-    fence: lastFence(before.fence, lock, look),
+    fence: lastFence(before.fence, lock, poll),
     handOvers: before.handOvers + grants.filter(({ kind }) => kind === 'handed-over').length,
   };
   const news = [
     ...grants,
-    ...fenceAnomalies(before.fence, lock, look),
+    ...fenceAnomalies(before.fence, lock, poll),
     ...stateNews(before.snapshot, lock),
     ...queueNews(before.snapshot, lock),
     ...lease.news,
@@ -218,8 +218,8 @@ function nextSight(before: Track, lock: LockSnapshot, look: Observation): Sight 
 }
 
 /** The record is gone: whoever held it no longer does. */
-function goneNews(track: Track, look: Observation): readonly LockNews[] {
-  const ended = endOf(track, look);
+function goneNews(track: Track, poll: Observation): readonly LockNews[] {
+  const ended = endOf(track, poll);
   return holdersOf(track.snapshot).map((holder) => ({
     kind: 'freed',
     oldOwner: holder.owner,
@@ -228,19 +228,19 @@ function goneNews(track: Track, look: Observation): readonly LockNews[] {
   }));
 }
 
-function grantNews(before: Track, lock: LockSnapshot, look: Observation): readonly LockNews[] {
+function grantNews(before: Track, lock: LockSnapshot, poll: Observation): readonly LockNews[] {
   const [was, is] = [before.snapshot.holders, lock.holders];
   if (was.kind === 'unknown' || is.kind === 'unknown') return [];
   const [from, to] = [was.value[0], is.value[0]];
   if (isOnly(was.value, lock) && isOnly(is.value, lock) && from !== undefined && to !== undefined) {
-    return successor(before, lock, look, from, to);
+    return successor(before, lock, poll, from, to);
   }
   const [had, has] = [new Set(was.value.map(holderKey)), new Set(is.value.map(holderKey))];
   // Of holders that are known in part only, one that is missing may still be there.
   const left = is.kind === 'known' ? was.value.filter((one) => !has.has(holderKey(one))) : [];
   const came = was.kind === 'known' ? is.value.filter((one) => !had.has(holderKey(one))) : [];
   const oldFence = tokenOf(before.snapshot);
-  const ended = endOf(before, look);
+  const ended = endOf(before, poll);
   return [
     ...left.map((one) => ({ kind: 'freed', oldOwner: one.owner, oldFence, ended }) as const),
     ...came.map((one) => ({ kind: 'taken', owner: one.owner, fence: tokenOf(lock) }) as const),
@@ -250,14 +250,14 @@ function grantNews(before: Track, lock: LockSnapshot, look: Observation): readon
 function successor(
   before: Track,
   lock: LockSnapshot,
-  look: Observation,
+  poll: Observation,
   from: Holder,
   to: Holder,
 ): readonly LockNews[] {
   const { owner } = to;
   const [oldFence, fence] = [tokenOf(before.snapshot), tokenOf(lock)];
   if (from.owner !== owner) {
-    const ended = endOf(before, look);
+    const ended = endOf(before, poll);
     return [{ kind: 'handed-over', oldOwner: from.owner, oldFence, owner, fence, ended }];
   }
   const tokens = oldFence !== undefined && fence !== undefined;
@@ -281,17 +281,17 @@ function holdersOf(lock: LockSnapshot): readonly Holder[] {
 /** Longest time that a server may be ahead of what it told, besides the time between two looks. */
 const slackMs = 1000;
 
-function endOf(before: Track, look: Observation): Ended {
+function endOf(before: Track, poll: Observation): Ended {
   const { lease } = before.snapshot;
   if (lease.kind === 'never') return 'before-its-lease';
   if (lease.kind !== 'ttl') return 'unknown';
-  const passedMs = look.endedMs - before.startedMs;
+  const passedMs = poll.endedMs - before.startedMs;
   return lease.ttlMs > passedMs + slackMs ? 'before-its-lease' : 'lease-may-have-ended';
 }
 
 function leaseOf(
   lock: LockSnapshot,
-  look: Observation,
+  poll: Observation,
   before: Track['lease'],
 ): { readonly track: Track['lease']; readonly news: readonly LeaseNews[] } {
   // Not asked for in this look: what was seen before stands.
@@ -304,7 +304,7 @@ function leaseOf(
   // Only an etcd election raises a TTL above the granted length.
   if (lock.lease.epoch !== undefined && ttlMs > (grantedMs ?? ttlMs))
     return { track: undefined, news: [] };
-  const reading = { startedMs: look.startedMs, endedMs: look.endedMs, ttlMs, grantedMs, epoch };
+  const reading = { startedMs: poll.startedMs, endedMs: poll.endedMs, ttlMs, grantedMs, epoch };
   return before === undefined ? firstReading(reading) : nextReading(before, reading);
 }
 

@@ -4,7 +4,7 @@ import { changeSentence, ownerName } from './change-words.ts';
 import type { ChangeKind, LockChange } from './changes.ts';
 
 /** What tells of hands, fences and states; how a lease went between two far looks tells nothing. */
-const told: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
+const reported: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'taken',
   'retaken',
   'handed-over',
@@ -15,8 +15,8 @@ const told: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'fence-repeated',
 ]);
 
-export function isToldInDiff(change: { readonly kind: ChangeKind }): boolean {
-  return told.has(change.kind);
+export function isReportedInDiff(change: { readonly kind: ChangeKind }): boolean {
+  return reported.has(change.kind);
 }
 
 /** `pod-1 fence 12 → pod-2 fence 13`, without the name of the lock. */

@@ -38,7 +38,7 @@ export function tokenOf(lock: LockSnapshot): FencingToken | undefined {
 export function fenceAnomalies(
   last: LastFence | undefined,
   lock: LockSnapshot,
-  look: Observation,
+  poll: Observation,
 ): readonly FenceNews[] {
   if (lock.fence.kind !== 'token' || last === undefined || lock.mode !== 'exclusive') return [];
   const { token, source } = lock.fence;
@@ -49,7 +49,7 @@ export function fenceAnomalies(
     const another = owner !== undefined && last.owner !== undefined && owner !== last.owner;
     return another ? [{ kind: 'fence-repeated', ...news }] : [];
   }
-  const seconds = BigInt(Math.ceil((look.endedMs - last.seenMs) / 1000) + 1);
+  const seconds = BigInt(Math.ceil((poll.endedMs - last.seenMs) / 1000) + 1);
   const jumped = counts[source] && token - last.token > seconds * maxGrantsPerS;
   return jumped ? [{ kind: 'fence-jumped', ...news }] : [];
 }
@@ -61,12 +61,12 @@ export function fenceAnomalies(
 export function lastFence(
   before: LastFence | undefined,
   lock: LockSnapshot,
-  look: Observation,
+  poll: Observation,
 ): LastFence | undefined {
   const token = tokenOf(lock);
   if (token === undefined) return before;
   const owner = ownerOf(lock) ?? (token === before?.token ? before.owner : undefined);
-  return { token, owner, seenMs: look.endedMs };
+  return { token, owner, seenMs: poll.endedMs };
 }
 
 function ownerOf(lock: LockSnapshot): Text | undefined {

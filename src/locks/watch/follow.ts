@@ -49,11 +49,11 @@ export async function* follow(
   try {
     for (;;) {
       try {
-        const look = await pursuit.next();
+        const poll = await pursuit.next();
         const gap = reason === undefined ? {} : { gap: { sinceMs: seenMs, reason } };
         if (reason !== undefined) options.onTrouble?.(undefined);
-        [begun, failures, reason, seenMs] = [true, 0, undefined, look.endedMs];
-        yield { ...look, ...gap };
+        [begun, failures, reason, seenMs] = [true, 0, undefined, poll.endedMs];
+        yield { ...poll, ...gap };
       } catch (error) {
         if (!begun || !isOutage(error) || signal.aborted) throw error;
         if (reason === undefined) options.onTrouble?.(error.message);
@@ -101,8 +101,8 @@ class Pursuit {
     this.#signal = signal;
     this.#wake = new Wakeable(signal);
     const follower = backend.follow?.(options.query);
-    const most = Math.min(options.rereadsPerSecond ?? Infinity, follower?.mostPerSecond ?? 1);
-    this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: most });
+    const max = Math.min(options.rereadsPerSecond ?? Infinity, follower?.maxPerSecond ?? 1);
+    this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: max });
     this.#listener = new Listener(follower, {
       touched: (ref) => {
         // A name that finds no room is found by the next listing.
@@ -128,18 +128,18 @@ class Pursuit {
     for (;;) {
       const now = performance.now();
       if (this.#whole || now >= this.#listAtMs) {
-        const look = await this.#list();
-        if (look !== undefined) return look;
+        const poll = await this.#list();
+        if (poll !== undefined) return poll;
         continue;
       }
       if (now < this.#lookedMs + quietMs) {
         await sleep(this.#lookedMs + quietMs - now, this.#signal);
         continue;
       }
-      const { follower, told } = this.#listener;
-      const refs = follower === undefined ? [] : this.#locks.choose(told, now);
+      const { follower, told: reported } = this.#listener;
+      const refs = follower === undefined ? [] : this.#locks.choose(reported, now);
       if (follower !== undefined && refs.length > 0) return await this.#reread(follower, refs);
-      const readAtMs = follower === undefined ? Infinity : this.#locks.nextMs(told, now);
+      const readAtMs = follower === undefined ? Infinity : this.#locks.nextMs(reported, now);
       await this.#wake.sleep(Math.min(readAtMs, this.#listAtMs) - now);
     }
   }
@@ -184,8 +184,8 @@ class Pursuit {
     const now = performance.now();
     const { everyMs } = this.#options;
     const tookMs = listed instanceof FencepostError ? everyMs : listed.endedMs - listed.startedMs;
-    const leastMs = this.#listener.told === 'nothing' ? everyMs : auditMs;
-    this.#listAtMs = now + Math.max(leastMs, tookMs * listShare);
+    const minMs = this.#listener.told === 'nothing' ? everyMs : auditMs;
+    this.#listAtMs = now + Math.max(minMs, tookMs * listShare);
   }
 
   async #reread(follower: LockFollower, refs: readonly LockRef[]): Promise<Observation> {

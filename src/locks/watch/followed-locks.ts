@@ -1,5 +1,5 @@
 /** The locks that are followed, when each was read last, and which are read next. Bounded. */
-import type { ToldByServer } from '../backend.ts';
+import type { ReportedByServer } from '../backend.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import { lockKey } from './observation.ts';
@@ -15,7 +15,7 @@ interface Touched {
 }
 
 /** Read in one go: a page of every backend. */
-const mostAtOnce = 500;
+const maxAtOnce = 500;
 
 export class FollowedLocks {
   readonly #limit: number;
@@ -84,15 +84,15 @@ export class FollowedLocks {
   }
 
   /** What is read next, as far as the rate allows: looked at first, then touched, then the oldest. */
-  choose(told: ToldByServer, nowMs: number): readonly LockRef[] {
+  choose(reported: ReportedByServer, nowMs: number): readonly LockRef[] {
     this.#fill(nowMs);
-    const most = Math.min(mostAtOnce, Math.floor(this.#tokens));
-    if (most === 0) return [];
-    const dueMs = told === 'everything' ? -Infinity : nowMs - this.#everyMs;
+    const max = Math.min(maxAtOnce, Math.floor(this.#tokens));
+    if (max === 0) return [];
+    const dueMs = reported === 'everything' ? -Infinity : nowMs - this.#everyMs;
     const chosen = new Map<Text, LockRef>();
     for (const ref of this.#wanted(dueMs)) {
       chosen.set(ref.name, ref);
-      if (chosen.size >= most) break;
+      if (chosen.size >= max) break;
     }
     for (const name of chosen.keys()) this.#touched.delete(name);
     this.#tokens -= chosen.size;
@@ -117,12 +117,12 @@ export class FollowedLocks {
   }
 
   /** When `choose` has something again, if nothing is touched until then. */
-  nextMs(told: ToldByServer, nowMs: number): number {
+  nextMs(reported: ReportedByServer, nowMs: number): number {
     const [oldest] = this.#locks.values();
     const dueMs =
       this.#touched.size > 0
         ? nowMs
-        : told === 'everything' || oldest === undefined
+        : reported === 'everything' || oldest === undefined
           ? Infinity
           : oldest.readMs + this.#everyMs;
     const tokenMs = nowMs + ((1 - this.#tokens) / this.#perSecond) * 1000;

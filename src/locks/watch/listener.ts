@@ -1,5 +1,5 @@
 /** Keeps a backend's follower listening: opened before a whole look, and again after it was lost. */
-import type { LockFollower, ToldByServer } from '../backend.ts';
+import type { LockFollower, ReportedByServer } from '../backend.ts';
 import type { LockRef } from '../../domain/lock/lock.ts';
 
 /** A server that drops its listeners is not asked again at once. */
@@ -8,7 +8,7 @@ const againMs = 1000;
 export class Listener {
   readonly #follower: LockFollower | undefined;
   readonly #on: { readonly touched: (ref: LockRef) => void; readonly lost: () => void };
-  #told: ToldByServer = 'nothing';
+  #reported: ReportedByServer = 'nothing';
   #end: AbortController | undefined;
   #againAtMs = 0;
 
@@ -21,8 +21,8 @@ export class Listener {
   }
 
   /** What the server tells at present. */
-  get told(): ToldByServer {
-    return this.#told;
+  get told(): ReportedByServer {
+    return this.#reported;
   }
 
   get follower(): LockFollower | undefined {
@@ -37,7 +37,7 @@ export class Listener {
     const end = new AbortController();
     this.#end = end;
     try {
-      const told = await this.#follower.listen(
+      const reported = await this.#follower.listen(
         {
           touched: this.#on.touched,
           lost: () => {
@@ -49,7 +49,7 @@ export class Listener {
         AbortSignal.any([signal, end.signal]),
       );
       // It may have been lost by now.
-      if (this.#end === end) this.#told = told;
+      if (this.#end === end) this.#reported = reported;
     } catch (error) {
       this.stop();
       throw error;
@@ -59,6 +59,6 @@ export class Listener {
   stop(): void {
     this.#end?.abort();
     this.#end = undefined;
-    this.#told = 'nothing';
+    this.#reported = 'nothing';
   }
 }

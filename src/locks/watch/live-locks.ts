@@ -174,13 +174,13 @@ function byName(a: LiveLock, b: LiveLock): number {
 /** The few locks that most wait for, and that change hands most. */
 export function hottest(
   locks: readonly LiveLock[],
-  most: number,
+  max: number,
 ): { readonly byWaiters: readonly LiveLock[]; readonly byHandOvers: readonly LiveLock[] } {
   const top = (weight: (lock: LiveLock) => number): readonly LiveLock[] =>
     locks
       .filter((lock) => weight(lock) > 0)
       .sort((a, b) => weight(b) - weight(a) || byName(a, b))
-      .slice(0, most);
+      .slice(0, max);
   return { byWaiters: top(waitersOf), byHandOvers: top(({ track }) => track.handOvers) };
 }
 

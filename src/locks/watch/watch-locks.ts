@@ -1,6 +1,6 @@
 /** Follows several targets at once and tells what changes: what the screen, the lines and the recorder share. */
 import type { Backend } from '../backend.ts';
-import { compareLooks, type Change } from './changes.ts';
+import { comparePolls, type Change } from './changes.ts';
 import { follow, type FollowOptions } from './follow.ts';
 import { nothingSeen, type Memory, type Observation } from './observation.ts';
 
@@ -28,8 +28,8 @@ export async function* watchLocks(
   options: (backend: Backend) => WatchOneOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Watched> {
-  const looks = backends.map((backend) => watchOne(backend, options(backend), signal));
-  const next = new Map(looks.map((stream) => [stream, turnOf(stream)]));
+  const polls = backends.map((backend) => watchOne(backend, options(backend), signal));
+  const next = new Map(polls.map((stream) => [stream, turnOf(stream)]));
   try {
     while (next.size > 0) {
       const { stream, result } = await Promise.race(next.values());
@@ -42,7 +42,7 @@ export async function* watchLocks(
   } finally {
     for (const turn of next.values()) turn.catch(() => undefined);
     // Not awaited: a look under way ends with the signal, or when its target is closed.
-    for (const stream of looks) void stream.return(undefined);
+    for (const stream of polls) void stream.return(undefined);
   }
 }
 
@@ -61,9 +61,9 @@ async function* watchOne(
   signal: AbortSignal,
 ): AsyncGenerator<Watched> {
   let memory = options.remembered ?? nothingSeen;
-  for await (const look of follow(backend, options, signal)) {
-    const step = compareLooks(memory, look);
+  for await (const poll of follow(backend, options, signal)) {
+    const step = comparePolls(memory, poll);
     memory = step.memory;
-    yield { backend, look, changes: step.changes, memory };
+    yield { backend, look: poll, changes: step.changes, memory };
   }
 }

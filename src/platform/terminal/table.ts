@@ -83,7 +83,7 @@ export class ColumnLayout<Row> {
   #drop(page: readonly Row[]): void {
     if (this.#fitTo === undefined) return;
     const needed = new Map(
-      this.#columns.map((column) => [column, gap.length + leastWidth(column, page)]),
+      this.#columns.map((column) => [column, gap.length + minWidth(column, page)]),
     );
     let excess =
       [...needed.values()].reduce((sum, cells) => sum + cells, -gap.length) - this.#fitTo;
@@ -141,7 +141,7 @@ export class ColumnLayout<Row> {
   }
 }
 
-function leastWidth<Row>(column: Column<Row>, page: readonly Row[]): number {
+function minWidth<Row>(column: Column<Row>, page: readonly Row[]): number {
   const widest = page.reduce(
     (width, row) => Math.max(width, displayWidth(column.cell(row))),
     displayWidth(column.title),

@@ -97,7 +97,7 @@ function taken(parts: readonly string[], cells: number): string[] {
 export function hang(line: string, indent: number, columns: number | undefined): readonly string[] {
   if (columns === undefined || paintedWidth(line) <= columns) return [line];
   // A column too narrow to read is no help.
-  const start = ' '.repeat(columns - indent < leastHanging ? Math.min(indent, 4) : indent);
+  const start = ' '.repeat(columns - indent < minHanging ? Math.min(indent, 4) : indent);
   const rows: string[] = [];
   let row: string | undefined;
   for (const word of line.split(' ')) {
@@ -111,7 +111,7 @@ export function hang(line: string, indent: number, columns: number | undefined):
   return row === undefined ? rows : [...rows, row];
 }
 
-const leastHanging = 24;
+const minHanging = 24;
 
 /** As `hang`, for facts side by side: a row ends between two of them where it can. */
 export function hangFields(

@@ -223,7 +223,7 @@ export function hiddenWords({ hidden }: ListSummary): readonly string[] {
 export function tailLines({ limited, holes }: ListSummary): readonly string[] {
   return [
     ...(limited ? ['stopped at --limit: there may be more'] : []),
-    ...holes.map((hole) => `incomplete: ${hole}`),
+    ...holes.map((gap) => `incomplete: ${gap}`),
   ];
 }
 

@@ -54,7 +54,7 @@ export function planLines(plan: ShownPlan, paint: Paint): readonly string[] {
     const act = writes === undefined ? `${verb} ${record}` : `write ${writes} to ${record}`;
     return `Would ${act} if ${condition}.`;
   });
-  const told =
+  const reported =
     plan.wakes.length === 0
       ? 'Would send no message: waiters poll or watch by themselves, or none are known.'
       : `Would then send: ${plan.wakes.join('; ')}.`;
@@ -64,7 +64,7 @@ export function planLines(plan: ShownPlan, paint: Paint): readonly string[] {
   return [
     ...broken(`Plan for ${paint.heading(plan.lock)}, holder ${who}, on ${server}.${only}`),
     ...guardLines(plan, paint),
-    ...[...acts, told, `Atomic: ${plan.atomicity}`].flatMap(broken),
+    ...[...acts, reported, `Atomic: ${plan.atomicity}`].flatMap(broken),
     ...(afterwards === undefined ? [] : broken(paint.warn(`Then would ${afterwards}.`))),
     ...plan.warnings.flatMap((text) => hang(paint.warn(`warning  ${text}`), 9, plan.columns)),
     ...verdict(plan, paint),

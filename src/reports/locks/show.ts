@@ -230,8 +230,8 @@ function leaseLine(lock: LockDetail): string {
 function heldLine({ heldForMs, holders }: LockDetail): string {
   if (valueOf(holders)?.length === 0) return 'by nobody';
   if (heldForMs.kind === 'unknown') return unknownSentence(heldForMs);
-  const least = heldForMs.kind === 'partial' ? `at least, ${heldForMs.reason}` : '';
-  return `for ${formatDuration(heldForMs.value)} ${least}`.trimEnd();
+  const min = heldForMs.kind === 'partial' ? `at least, ${heldForMs.reason}` : '';
+  return `for ${formatDuration(heldForMs.value)} ${min}`.trimEnd();
 }
 
 function waiterLines({ waiters }: LockDetail, columns: number | undefined): readonly string[] {
@@ -267,10 +267,10 @@ const waiterColumns: readonly Column<Waiter>[] = [
 
 /** A question that does not arise for any waiter of this layout has no column. */
 function waiterTable(waiters: readonly Waiter[], columns: number | undefined): readonly string[] {
-  const asked = waiterColumns.filter((column) =>
+  const requested = waiterColumns.filter((column) =>
     waiters.some((waiter) => !['–', ''].includes(column.cell(waiter))),
   );
-  const layout = new ColumnLayout(asked, waiters, columns);
+  const layout = new ColumnLayout(requested, waiters, columns);
   return [layout.heading(), ...waiters.map((waiter) => layout.line(waiter))];
 }
 

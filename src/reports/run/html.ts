@@ -1,6 +1,6 @@
 /** A run as one HTML page. */
 import type {
-  ArmReport,
+  ExecutionReport,
   CellReport,
   ControlReport,
   FaultReport,
@@ -26,8 +26,8 @@ import {
   verdictText,
 } from './words.ts';
 
-/** The picture of an arm, by its folder; undefined where its history is gone. */
-export type PictureOf = (arm: ArmReport) => RunPicture | undefined;
+/** The picture of an execution, by its folder; undefined where its history is gone. */
+export type PictureOf = (execution: ExecutionReport) => RunPicture | undefined;
 
 export function renderHtml(report: RunReport, pictureOf: PictureOf): string {
   const title = `${[...byScenario(report).keys()].join(', ')}: ${report.outcome}`;
@@ -133,24 +133,24 @@ function cellHtml(cell: CellReport, report: RunReport, pictureOf: PictureOf): st
   return [
     element('h2', `${cellName(cell, report)}: ${cell.outcome}`),
     `<p>${element('strong', cell.title)}<br>${element('span', about, 'faint')}</p>`,
-    cell.main === undefined ? '' : armHtml(cell.main, pictureOf),
+    cell.main === undefined ? '' : executionHtml(cell.main, pictureOf),
     ...cell.controls.map((control) => controlHtml(control, pictureOf)),
   ].join('\n');
 }
 
 function controlHtml(control: ControlReport, pictureOf: PictureOf): string {
   const title = `control ${control.mutate}: ${controlText(control)}`;
-  const arm = control.arm === undefined ? '' : armHtml(control.arm, pictureOf);
-  return `<details>${element('summary', title)}${element('p', control.note)}${arm}</details>`;
+  const execution = control.arm === undefined ? '' : executionHtml(control.arm, pictureOf);
+  return `<details>${element('summary', title)}${element('p', control.note)}${execution}</details>`;
 }
 
-function armHtml(arm: ArmReport, pictureOf: PictureOf): string {
+function executionHtml(execution: ExecutionReport, pictureOf: PictureOf): string {
   return [
-    timeline(arm, pictureOf(arm)),
-    invariantTable(arm.invariants),
-    faultTable(arm.faults),
-    stepTable(arm),
-    ...arm.problems.map((problem) => element('p', problem, 'warn')),
+    timeline(execution, pictureOf(execution)),
+    invariantTable(execution.invariants),
+    faultTable(execution.faults),
+    stepTable(execution),
+    ...execution.problems.map((problem) => element('p', problem, 'warn')),
   ].join('\n');
 }
 
@@ -167,11 +167,11 @@ const legend = [
   'Ctrl and wheel zoom; drag to pan',
 ];
 
-function timeline(arm: ArmReport, picture: RunPicture | undefined): string {
+function timeline(execution: ExecutionReport, picture: RunPicture | undefined): string {
   if (picture === undefined) {
-    return element('p', `no timeline: ${arm.folder}/history.jsonl cannot be read`, 'warn');
+    return element('p', `no timeline: ${execution.folder}/history.jsonl cannot be read`, 'warn');
   }
-  return timelineHtml(picture, `timeline of ${arm.arm}`, legend);
+  return timelineHtml(picture, `timeline of ${execution.arm}`, legend);
 }
 
 function invariantTable(invariants: readonly InvariantReport[]): string {
@@ -207,7 +207,7 @@ function faultTable(faults: readonly FaultReport[]): string {
   return table('Faults and their evidence', ['fault', '', 'when', 'evidence'], rows);
 }
 
-function stepTable({ steps }: ArmReport): string {
+function stepTable({ steps }: ExecutionReport): string {
   const rows = steps.map(({ line, text, status, atMs, note }) => {
     const tone = status === 'done' ? undefined : 'warn';
     const cells = [

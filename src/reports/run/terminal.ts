@@ -54,11 +54,11 @@ function scenarioLines(
   const [first] = cells;
   if (first === undefined) return [];
   const title = clean(`${first.scenario}: ${first.title}`);
-  const told = cells.filter((cell) => cell === first || cell.outcome !== 'passed');
+  const reported = cells.filter((cell) => cell === first || cell.outcome !== 'passed');
   return [
     `${paint.heading(title)}   ${paint.faint(`seed ${clean(report.seed)}`)}`,
     '',
-    ...told.flatMap((cell) => withGap(timelineLines(cell, paint))),
+    ...reported.flatMap((cell) => withGap(timelineLines(cell, paint))),
     ...withGap(verdictTable(cells, paint)),
     ...withGap(reasonLines(first, paint)),
   ];

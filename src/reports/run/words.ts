@@ -161,7 +161,7 @@ export function byScenario(report: RunReport): ReadonlyMap<string, readonly Cell
 
 /** How often too few replicas confirmed, in the scenario and its controls; undefined: none need. */
 export function shortfallText({ main, controls }: CellReport): string | undefined {
-  const counts = [main, ...controls.map(({ arm }) => arm)].flatMap((arm) => arm?.shortfalls ?? []);
+  const counts = [main, ...controls.map(({ arm: execution }) => execution)].flatMap((execution) => execution?.shortfalls ?? []);
   if (counts.length === 0) return undefined;
   const total = counts.reduce((sum, one) => sum + one, 0);
   return total === 0 ? 'none' : `${total} operations`;
@@ -170,11 +170,11 @@ export function shortfallText({ main, controls }: CellReport): string | undefine
 /** One line for each execution that was retried. */
 export function retryLines(report: RunReport): readonly string[] {
   return report.cells.flatMap((cell) =>
-    [cell.main, ...cell.controls.map(({ arm }) => arm)].flatMap((arm) =>
-      arm?.firstAttempt === undefined
+    [cell.main, ...cell.controls.map(({ arm: execution }) => execution)].flatMap((execution) =>
+      execution?.firstAttempt === undefined
         ? []
         : [
-            `retried ${cellName(cell, report)} (${arm.arm}) once: ${arm.firstAttempt.reasons.join(', ')}`,
+            `retried ${cellName(cell, report)} (${execution.arm}) once: ${execution.firstAttempt.reasons.join(', ')}`,
           ],
     ),
   );

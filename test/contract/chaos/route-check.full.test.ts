@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseTarget } from '../../../src/domain/target.ts';
-import { askRedis } from '../../../src/lab/wire.ts';
+import { queryRedis } from '../../../src/lab/wire.ts';
 import { serverLink } from '../../../src/systems/redis/client/redis-link.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
@@ -23,7 +23,7 @@ const goneRound =
 /** Opens a connection to `port` named as those of worker A, which `seed` sees. */
 async function goRound(seed: number, port: number) {
   const clientName = await until('worker A is connected', async () => {
-    const list = await askRedis(seed, [['CLIENT', 'LIST']]);
+    const list = await queryRedis(seed, [['CLIENT', 'LIST']]);
     return /name=(fencepost-run-\w+-A)/.exec(list)?.[1];
   });
   const target = parseTarget(`redis://127.0.0.1:${port}`);
@@ -65,7 +65,7 @@ describe('a run in which a server does not list its clients', () => {
   test('is inconclusive, and names the server', async () => {
     const { port = 0 } = lab.lab.servers[0] ?? {};
     const rules = ['on', '>secret', '~*', '&*', '+@all', '-client|list'];
-    expect(await askRedis(port, [['ACL', 'SETUSER', 'blind', ...rules]])).toContain('+OK');
+    expect(await queryRedis(port, [['ACL', 'SETUSER', 'blind', ...rules]])).toContain('+OK');
     const cell = await runClassic(`redis://blind:secret@127.0.0.1:${port}`, folder);
     expect(cell.outcome).toBe('inconclusive');
     expect(cell.problems.join('\n')).toContain(

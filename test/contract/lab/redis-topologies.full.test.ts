@@ -1,7 +1,7 @@
 /** Redis labs beyond one server, in clear, over TLS, and with a password: every one serves as a whole. */
 import { describe, expect, test } from 'vitest';
 import type { LabTopology } from '../../../src/lab/lab.ts';
-import { askRedis } from '../../../src/lab/wire.ts';
+import { queryRedis } from '../../../src/lab/wire.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 
@@ -26,7 +26,7 @@ describe.each(cases)(
   ({ system, members, url, tls, options }) => {
     const handle = useLab({ system, members, tls, options });
     const ask = (port: number, ...commands: readonly (readonly string[])[]): Promise<string> =>
-      askRedis(port, [...('requirepass' in options ? [['AUTH', password]] : []), ...commands], tls);
+      queryRedis(port, [...('requirepass' in options ? [['AUTH', password]] : []), ...commands], tls);
     const portOf = (name: string): number =>
       handle.lab.servers.find((server) => server.name === name)?.port ?? 0;
 

@@ -6,7 +6,7 @@ import { isRunning } from '../../../src/lab/kill.ts';
 import type { LabSystem } from '../../../src/lab/lab.ts';
 import { listRecords } from '../../../src/lab/records.ts';
 import { startLab } from '../../../src/lab/start-lab.ts';
-import { askRedis, askSocket, askZooKeeper, postJson } from '../../../src/lab/wire.ts';
+import { queryRedis, querySocket, queryZooKeeper, postJson } from '../../../src/lab/wire.ts';
 import {
   openProcessReader,
   type ProcessIdentity,
@@ -26,9 +26,9 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const stores: Readonly<Record<Exclude<LabSystem, 'postgres'>, Store>> = {
   redis: {
     write: async (port) => {
-      expect(await askRedis(port, [['SET', 'kept', '1']])).toContain('+OK');
+      expect(await queryRedis(port, [['SET', 'kept', '1']])).toContain('+OK');
     },
-    holds: async (port) => (await askRedis(port, [['EXISTS', 'kept']])).includes(':1'),
+    holds: async (port) => (await queryRedis(port, [['EXISTS', 'kept']])).includes(':1'),
   },
   etcd: {
     write: async (port) => {
@@ -63,7 +63,7 @@ async function withZooKeeper<T>(
   port: number,
   call: (client: ZooKeeper.Client, done: (error: unknown, value: T) => void) => void,
 ): Promise<T> {
-  await askZooKeeper(port, 'srvr');
+  await queryZooKeeper(port, 'srvr');
   const client = ZooKeeper.createClient(`127.0.0.1:${port}`);
   try {
     return await new Promise<T>((resolve, reject) => {
@@ -167,7 +167,7 @@ describe('options of a lab', () => {
     );
     try {
       const port = lab.servers[0]?.port ?? 0;
-      const answer = await askSocket(port, 'CONFIG GET maxmemory-policy\r\n', (text) =>
+      const answer = await querySocket(port, 'CONFIG GET maxmemory-policy\r\n', (text) =>
         text.includes('allkeys-lru'),
       );
       expect(answer).toContain('allkeys-lru');
@@ -180,7 +180,7 @@ describe('options of a lab', () => {
     const lab = await startLab(labSpec({ system: 'zookeeper', options: { '4lw': 'off' } }));
     try {
       const port = lab.servers[0]?.port ?? 0;
-      expect(await askZooKeeper(port, 'cons')).toContain('not in the whitelist');
+      expect(await queryZooKeeper(port, 'cons')).toContain('not in the whitelist');
     } finally {
       await lab.stop();
     }

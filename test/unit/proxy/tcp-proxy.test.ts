@@ -162,15 +162,15 @@ describe('a worker proxy', () => {
   test.each([
     ['to-server', [], []],
     ['to-worker', ['write 1'], []],
-  ] as const)('cuts one way only: %s', async (way, atServer, atWorker) => {
+  ] as const)('cuts one way only: %s', async (direction, atServer, atWorker) => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, false);
     const worker = dial(proxy);
     worker.send('before');
     await until('the line works', () => worker.got.length === 1);
-    proxy.cut(way);
+    proxy.cut(direction);
     worker.send('write 1');
-    await until('a frame was dropped', () => proxy.counters(way).framesDropped === 1);
+    await until('a frame was dropped', () => proxy.counters(direction).framesDropped === 1);
     expect(server.got.slice(1)).toEqual(atServer);
     expect(worker.got.slice(1)).toEqual(atWorker);
     expect(proxy.evidence()).toMatchObject([{ holds: true }]);

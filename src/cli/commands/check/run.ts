@@ -57,7 +57,7 @@ export async function checkHistories(
     });
   }
   const invariants = options.invariant?.map((text) => ({
-    asked: text,
+    requested: text,
     specs: invariantsCalled(text),
   }));
   const judged: JudgedHistory[] = [];
@@ -69,13 +69,13 @@ export async function checkHistories(
 }
 
 /** What somebody asked for by one name: an invariant, or several levels of one. */
-interface Asked {
-  readonly asked: string;
+interface Requested {
+  readonly requested: string;
   readonly specs: readonly InvariantSpec[];
 }
 
 interface Judging {
-  readonly invariants: readonly Asked[] | undefined;
+  readonly invariants: readonly Requested[] | undefined;
   readonly leaseMs: number | undefined;
   readonly crew: Crew | undefined;
 }
@@ -105,10 +105,10 @@ async function judgeRun(
 ): Promise<JudgedHistory> {
   const history = mergeHistories(parts);
   const { name, header, table, notes } = history;
-  const asked = invariants ?? declaredInvariants(header);
+  const requested = invariants ?? declaredInvariants(header);
   const judged = await judgeHistory(
     history,
-    asked?.flatMap(({ specs }) => specs) ?? defaultInvariants(),
+    requested?.flatMap(({ specs }) => specs) ?? defaultInvariants(),
     leaseMs === undefined ? {} : { leaseMs },
     signal,
     crew,
@@ -116,7 +116,7 @@ async function judgeRun(
   const [cutShort] = parts.flatMap((part) => whyCutShort(part.table) ?? []);
   const timeUnit = findTimeUnitProblem(table);
   const results = judged
-    .map((result) => (asked === undefined ? skipWithoutEvidence(result) : result))
+    .map((result) => (requested === undefined ? skipWithoutEvidence(result) : result))
     .map((result) => withTimeUnit(result, timeUnit))
     .map((result) => (cutShort === undefined ? result : soFar(result, cutShort)));
   const describe = describer(table);
@@ -129,9 +129,9 @@ async function judgeRun(
     results: results.map((result) => ({
       ...result,
       witnessLines: result.witness.map(describe),
-      named: asked !== undefined,
+      named: requested !== undefined,
     })),
-    verdict: verdictOf(results, asked),
+    verdict: verdictOf(results, requested),
   };
 }
 
@@ -143,12 +143,12 @@ function skipWithoutEvidence(result: CheckResult): CheckResult {
 }
 
 /** What the history's author declared must hold; undefined where nothing was declared. */
-function declaredInvariants(header: HistoryHeader): readonly Asked[] | undefined {
+function declaredInvariants(header: HistoryHeader): readonly Requested[] | undefined {
   return header.invariants?.map((spec) => {
-    const asked = invariantName(spec);
+    const requested = invariantName(spec);
     return {
-      asked,
-      specs: invariantsCalled(asked).map(({ level }) => ({
+      requested,
+      specs: invariantsCalled(requested).map(({ level }) => ({
         ...spec,
         ...(level === undefined ? {} : { level }),
       })),
@@ -207,11 +207,11 @@ function readOnce(table: EventTable): {
  * What is not exercised on some locks only is no failure; a named invariant that no lock
  * exercises is, and so is a history that puts nothing to the test.
  */
-function verdictOf(results: readonly CheckResult[], asked: readonly Asked[] | undefined): Verdict {
+function verdictOf(results: readonly CheckResult[], requested: readonly Requested[] | undefined): Verdict {
   const [assumptions, ...judged] = results;
-  const named = asked !== undefined;
+  const named = requested !== undefined;
   const wordFor = new Map(
-    asked?.flatMap((one) => one.specs.map((spec) => [invariantName(spec), one.asked])),
+    requested?.flatMap((one) => one.specs.map((spec) => [invariantName(spec), one.requested])),
   );
   const byInvariant = new Map<string, Verdict[]>();
   for (const { invariant, verdict } of judged) {

@@ -32,7 +32,7 @@ export interface ChecklistInitOptions extends TargetOptions {
   readonly force?: true;
 }
 
-interface Look {
+interface Poll {
   readonly kind: ServerKind | undefined;
   readonly seen: readonly string[];
 }
@@ -51,8 +51,8 @@ export async function checklistInit(
   // Before anything is asked: nobody should answer ten questions for nothing.
   if (options.force !== true && existsSync(file)) throw unwritable(file, undefined);
   const service = await given(options.service, serviceQuestion, io);
-  const { kind, seen } = await look(options, io);
-  if (io.inIsTerminal) await askTexts(texts, io);
+  const { kind, seen } = await poll(options, io);
+  if (io.inIsTerminal) await queryTexts(texts, io);
   const answers = texts.size === 0 ? new Map<PointId, Answer>() : await sign(texts, options, io);
   const ids = checksOf(kind ?? 'redis').filter(
     ({ id }) => kind !== undefined || id.startsWith('X'),
@@ -83,7 +83,7 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
 }
 
 /** What only a person can answer, one question each; an empty line leaves it open. */
-async function askTexts(texts: Map<PointId, string>, io: Io): Promise<void> {
+async function queryTexts(texts: Map<PointId, string>, io: Io): Promise<void> {
   for (const { id, question, person } of points) {
     if (person === undefined || texts.has(id)) continue;
     const text = (await askLine(`${question}\n  (empty: leave it open) > `, io)).trim();
@@ -172,7 +172,7 @@ async function given(value: string | undefined, question: Question, io: Io): Pro
   }
 }
 
-async function look(options: ChecklistInitOptions, io: Io): Promise<Look> {
+async function poll(options: ChecklistInitOptions, io: Io): Promise<Poll> {
   const fromEnvironment = options.for === undefined ? (io.env['FENCEPOST_TARGET'] ?? '') : '';
   if ((options.target ?? options.context) === undefined && fromEnvironment === '') {
     return { kind: options.for, seen: [] };

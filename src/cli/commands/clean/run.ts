@@ -22,7 +22,7 @@ import { namedLock } from '../../lock-name.ts';
 import { cleanCommand } from '../../next-command.ts';
 import { paintFor, progressOn, ticking } from '../../output.ts';
 import {
-  askedAct,
+  requestedAction,
   contextRules,
   mustType,
   openAuditLog,
@@ -44,10 +44,10 @@ import { auditFlags, logWords, reasonFlags, serverWord } from '../release/output
 export async function runClean(word: string, given: ActOptions, io: Io): Promise<ExitCode> {
   refusePattern(word);
   const { name, options } = await namedLock(word, { ...given, account: 'release' }, io);
-  const asked = askedAct(name, options, io);
+  const requested = requestedAction(name, options, io);
   return withTarget(options, io, async (backend, chosen) => {
     await refuseTwoLocks(backend, name, options, io);
-    const request = { ...noRelease, ...asked, ...(await contextRules(chosen, options, io)) };
+    const request = { ...noRelease, ...requested, ...(await contextRules(chosen, options, io)) };
     const log = await openAuditLog(options, io);
     const plan = await ticking(
       progressOn(io),
@@ -170,8 +170,8 @@ function outcomeLines(plan: CleanPlan, { result, seen, log }: CleanReport): read
   const lines = [[cleanWord(result), plan.detail.ref.name, ...done, ...logWords(log)].join('   ')];
   if (result.outcome === 'released') {
     const { woken } = result;
-    const told = woken.kind === 'unknown' ? woken.reason : `${woken.value} told`;
-    lines.push(line('waiters', told));
+    const reported = woken.kind === 'unknown' ? woken.reason : `${woken.value} told`;
+    lines.push(line('waiters', reported));
   }
   if (result.outcome === 'changed-hands') lines.push(line('now', result.now));
   if (result.outcome === 'unknown' || result.outcome === 'refused') {

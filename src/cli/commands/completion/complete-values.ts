@@ -11,8 +11,8 @@ import type { Io } from '../../io.ts';
 import { openTarget } from '../../target-options.ts';
 
 /** Nobody waits longer for a Tab; what was found by then is offered. */
-const patienceMs = 1000;
-const mostNames = 200;
+const timeoutMs = 1000;
+const maxNames = 200;
 /** A Tab must not cost a busy server more than a listing at leisure would. */
 const recordsPerSecond = 20_000;
 
@@ -103,13 +103,13 @@ async function gatherLocks(words: readonly string[], io: Io, found: string[]): P
       ...(context.length === 0 ? {} : { context }),
       ...(config === undefined ? {} : { config }),
       ...(passwordFile === undefined ? {} : { passwordFile }),
-      connectTimeout: patienceMs,
-      timeout: patienceMs,
+      connectTimeout: timeoutMs,
+      timeout: timeoutMs,
     },
     io,
   );
   // Counted from here: what a busy machine needs to load the client is not the server's fault.
-  const signal = AbortSignal.any([io.signal, AbortSignal.timeout(patienceMs)]);
+  const signal = AbortSignal.any([io.signal, AbortSignal.timeout(timeoutMs)]);
   const query = {
     pattern: parseText(`${typed.slice(head.length)}*`),
     all: false,
@@ -140,7 +140,7 @@ async function contextIn(
 async function gather({ locks }: Listing, head: string, found: string[]): Promise<void> {
   for await (const { ref } of locks) {
     found.push(head + ref.name);
-    if (found.length >= mostNames) return;
+    if (found.length >= maxNames) return;
   }
 }
 

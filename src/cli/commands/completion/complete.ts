@@ -79,7 +79,7 @@ function argumentAt(command: Command, index: number): Argument | undefined {
 }
 
 /** By the name of an argument, or the long form of an option. */
-const asked: Readonly<Record<string, Wanted>> = {
+const requested: Readonly<Record<string, Wanted>> = {
   name: 'lock',
   id: 'lab',
   target: 'target',
@@ -97,7 +97,7 @@ const asked: Readonly<Record<string, Wanted>> = {
 
 function valuesOf(taker: Option | Argument): readonly string[] | Wanted {
   if (taker.argChoices !== undefined) return taker.argChoices;
-  const wanted = new Map(Object.entries(asked)).get(taker.name());
+  const wanted = new Map(Object.entries(requested)).get(taker.name());
   if (wanted !== undefined) return wanted;
   const label = 'flags' in taker ? taker.flags : taker.name();
   return /\b(?:file|folder|dir|history|scenario)s?\b/i.test(label) ? filesWanted : [];

@@ -3,7 +3,7 @@ import type { Backend } from '../../../locks/backend.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import { contextNamed } from '../../config/contexts-file.ts';
 import { exitCodes, FencepostError, UsageError, type ExitCode } from '../../../domain/errors.ts';
-import type { Ability, Capabilities, Probe } from '../../../domain/lock/server-info.ts';
+import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { knownWord } from '../../../reports/locks/words.ts';
 import { contextsOf, type ConfigOption } from '../../contexts.ts';
@@ -24,7 +24,7 @@ interface Tested {
   readonly context: string;
   readonly target: string;
   readonly production: boolean;
-  readonly probe: Probe;
+  readonly probe: ServerInfo;
   /** Of a bounded look at its locks. */
   readonly locks: number;
   readonly hidden: number;
@@ -34,7 +34,7 @@ interface Tested {
 }
 
 /** So many locks tell whether the account may read some. */
-const mostLocks = 100;
+const maxLocks = 100;
 
 /**
  * Tests the contexts that are named, or all. One that fails is told on stderr and hides no other.
@@ -46,15 +46,15 @@ export async function testContexts(
   io: Io,
 ): Promise<ExitCode> {
   const all = await contextsOf(options, io);
-  const asked = names.length === 0 ? [...all.byName.keys()] : names;
-  if (asked.length === 0) {
+  const requested = names.length === 0 ? [...all.byName.keys()] : names;
+  if (requested.length === 0) {
     throw new UsageError(`there are no contexts in ${all.file}`, {
       code: 'no-contexts',
       hint: '`fencepost context add NAME URL` writes one',
       definite: true,
     });
   }
-  const contexts = asked.map((name) => contextNamed(name, all));
+  const contexts = requested.map((name) => contextNamed(name, all));
   const results: Tested[] = [];
   let code: ExitCode = exitCodes.ok;
   for (const context of contexts) {
@@ -80,7 +80,7 @@ async function testOne(context: Context, options: TestContextsOptions, io: Io): 
     telling(`asking ${context.name}`, io, async () => ({
       target: backend.display,
       probe: await backend.probe(io.signal),
-      ...(await look(backend, io)),
+      ...(await poll(backend, io)),
     })),
   );
   const { release } = context;
@@ -94,7 +94,7 @@ async function testOne(context: Context, options: TestContextsOptions, io: Io): 
   return { context: context.name, production: context.production, ...seen, releaser };
 }
 
-async function look(backend: Backend, io: Io): Promise<Pick<Tested, 'locks' | 'hidden' | 'holes'>> {
+async function poll(backend: Backend, io: Io): Promise<Pick<Tested, 'locks' | 'hidden' | 'holes'>> {
   const listing = backend.list(
     {
       pattern: undefined,
@@ -107,7 +107,7 @@ async function look(backend: Backend, io: Io): Promise<Pick<Tested, 'locks' | 'h
   );
   let locks = 0;
   const stream = listing.locks[Symbol.asyncIterator]();
-  while (locks < mostLocks && (await stream.next()).done !== true) locks += 1;
+  while (locks < maxLocks && (await stream.next()).done !== true) locks += 1;
   await stream.return?.();
   return { locks, hidden: listing.tally.hidden, holes: listing.tally.holes };
 }
@@ -128,12 +128,12 @@ function linesOf(tested: Tested): readonly string[] {
     line('clients', abilityWords(probe.capabilities.clients)),
     line('waiters', abilityWords(probe.capabilities.waiters)),
     line('history', abilityWords(probe.capabilities.history)),
-    ...tested.holes.map((hole) => line('incomplete', hole)),
+    ...tested.holes.map((gap) => line('incomplete', gap)),
   ];
 }
 
 function readWords({ locks, hidden }: Tested): string {
-  const many = locks >= mostLocks ? `${mostLocks} or more` : String(locks);
+  const many = locks >= maxLocks ? `${maxLocks} or more` : String(locks);
   const kept = hidden === 0 ? '' : `, ${hidden} records hidden from this account`;
   return `${many} readable${kept}`;
 }

@@ -14,9 +14,9 @@ export interface ConventionsOptions {
 
 /** @throws {UsageError} an unreadable file of own ones @throws {InputFileError} one with errors */
 export async function listConventions(options: ConventionsOptions, io: Io): Promise<void> {
-  const own = await loadConventions(options.conventions, io.env);
-  const mine = new Set<unknown>([...own.redis, ...own.etcd, ...own.zookeeper]);
-  const listed = allConventions(own)
+  const custom = await loadConventions(options.conventions, io.env);
+  const mine = new Set<unknown>([...custom.redis, ...custom.etcd, ...custom.zookeeper]);
+  const listed = allConventions(custom)
     .filter(({ system }) => options.system === undefined || system === options.system)
     .map((one): ListedConvention => ({
       convention: one.id,

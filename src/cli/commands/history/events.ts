@@ -104,7 +104,7 @@ function seenBy(
   }));
 }
 
-interface Told {
+interface Reported {
   readonly name: string;
   readonly timeline: LockTimeline;
   readonly index: HistoryIndex;
@@ -112,8 +112,8 @@ interface Told {
   readonly recorded: Recorded | undefined;
 }
 
-async function write(told: Told, { output, limit }: HistoryOptions, io: Io): Promise<void> {
-  const { name, timeline, index, wallMs } = told;
+async function write(reported: Reported, { output, limit }: HistoryOptions, io: Io): Promise<void> {
+  const { name, timeline, index, wallMs } = reported;
   const { overlaps } = timeline;
   const entries = limit === undefined ? timeline.entries : timeline.entries.slice(-limit);
   const writer = lineWriter(io);

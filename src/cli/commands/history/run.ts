@@ -153,6 +153,6 @@ function grantWords({ name, total, waiting }: ShownHistory): string {
 
 function completeWords(complete: Known<string>): string {
   if (complete.kind === 'unknown') return `completeness ${unknownSentence(complete)}`;
-  const hole = complete.kind === 'partial' ? ` (${complete.reason})` : '';
-  return `complete ${complete.value}${hole}`;
+  const gap = complete.kind === 'partial' ? ` (${complete.reason})` : '';
+  return `complete ${complete.value}${gap}`;
 }

@@ -13,8 +13,8 @@ import { parseText } from '../../../domain/text.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
 import { captureOrigin, captureSentence } from '../../../reports/locks/capture.ts';
 import { ColumnLayout, type Column } from '../../../platform/terminal/table.ts';
-import { compareLooks, type LockChange } from '../../../locks/watch/changes.ts';
-import { diffSentence, isToldInDiff } from '../../../locks/watch/diff-words.ts';
+import { comparePolls, type LockChange } from '../../../locks/watch/changes.ts';
+import { diffSentence, isReportedInDiff } from '../../../locks/watch/diff-words.ts';
 import { nothingSeen, type Observation } from '../../../locks/watch/observation.ts';
 import type { Io } from '../../io.ts';
 import { lineWriter } from '../../output.ts';
@@ -56,8 +56,8 @@ export async function diffLocks(
   const changes = pairs.flatMap(([old, now]) => changesBetween(old, now));
   await print(changes, options, io);
   const compared = pairs.reduce((sum, [, { locks }]) => sum + locks.length, 0);
-  for (const hole of pairs.flatMap((pair) => pair.flatMap(({ holes }) => holes))) {
-    io.err(`incomplete: ${hole}\n`);
+  for (const gap of pairs.flatMap((pair) => pair.flatMap(({ holes }) => holes))) {
+    io.err(`incomplete: ${gap}\n`);
   }
   const locks = new Set(changes.map(({ target, lock }) => `${target}\t${lock}`)).size;
   io.err(`${locks} changed · ${compared} there\n`);
@@ -135,7 +135,7 @@ async function liveSides(
   io: Io,
 ): Promise<readonly Side[]> {
   const backends = await openTargets(options, io);
-  const asked: LockQuery = {
+  const requested: LockQuery = {
     pattern: pattern === undefined ? query.pattern : parseText(pattern),
     lockPatterns: query.lockPatterns,
     all: query.all,
@@ -147,7 +147,7 @@ async function liveSides(
   try {
     for (const backend of backends) {
       const { clusterId } = await backend.probe(io.signal);
-      const listing = backend.list(asked, io.signal);
+      const listing = backend.list(requested, io.signal);
       const locks: LockSnapshot[] = [];
       for await (const lock of listing.locks) if (fits(lock)) locks.push(lock);
       for await (const lock of unlistedButPresent(backend, before, locks, io.signal))
@@ -198,14 +198,14 @@ function requireSameKind(old: Side, now: Side): void {
 }
 
 function changesBetween(old: Side, now: Side): readonly LockChange[] {
-  const { memory } = compareLooks(nothingSeen, lookOf(old));
-  const { changes } = compareLooks(memory, lookOf(now));
+  const { memory } = comparePolls(nothingSeen, observationOf(old));
+  const { changes } = comparePolls(memory, observationOf(now));
   return changes.flatMap((change) =>
-    change.kind !== 'gap' && isToldInDiff(change) ? [change] : [],
+    change.kind !== 'gap' && isReportedInDiff(change) ? [change] : [],
   );
 }
 
-function lookOf({ target, atMs, locks, holes }: Side): Observation {
+function observationOf({ target, atMs, locks, holes }: Side): Observation {
   const at = new Date(atMs).toISOString();
   return { target, startedMs: atMs, endedMs: atMs, at, locks, complete: holes.length === 0 };
 }

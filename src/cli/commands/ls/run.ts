@@ -182,7 +182,7 @@ async function listOne(target: AnyTarget, index: number, around: ListContext): P
     if (found > 0 || pattern === undefined || below === undefined) return;
     // A capture keeps the one question that was asked.
     if (save === undefined) {
-      totals.lookBelow(below);
+      totals.listBelow(below);
       if ((await listMatching(target, index, below, around)) > 0) return;
     }
     totals.suggest([containing(pattern), ...targetFlag(around.options)].join(' '));

@@ -98,8 +98,8 @@ export class SavedListing {
   miss(target: number): void {
     this.#missed += 1;
     const tally = this.#tallies.get(target) ?? { target, read: 0, others: 0, hidden: 0, holes: [] };
-    const hole = missed(this.#backends[target]?.display ?? '');
-    this.#tallies.set(target, { ...tally, holes: [...tally.holes, hole] });
+    const gap = missed(this.#backends[target]?.display ?? '');
+    this.#tallies.set(target, { ...tally, holes: [...tally.holes, gap] });
   }
 
   /** No target could be read: read later, the file would say that there were no locks. */
@@ -131,7 +131,7 @@ async function capturedTarget(backend: Backend, io: Io): Promise<CapturedTarget>
     return { ...about, version: server, topology, clusterId };
   } catch (error) {
     if (!(error instanceof FencepostError) || io.signal.aborted) throw error;
-    const hole = unknown(error.message);
-    return { ...about, version: hole, topology: hole, clusterId: hole };
+    const gap = unknown(error.message);
+    return { ...about, version: gap, topology: gap, clusterId: gap };
   }
 }

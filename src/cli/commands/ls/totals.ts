@@ -66,7 +66,7 @@ export class Totals {
   }
 
   /** The name that was typed is no lock's: what follows matches this pattern. */
-  lookBelow(pattern: string): void {
+  listBelow(pattern: string): void {
     this.#below = pattern;
   }
 

@@ -206,9 +206,9 @@ function noteOf({ outcome, session }: ReleaseResult): string {
   switch (outcome) {
     case 'released':
     case 'foreign-removed':
-      return `${toldWords(session)}; a paused process may still write`;
+      return `${reportedWords(session)}; a paused process may still write`;
     case 'unknown':
-      if (session !== undefined) return `the lock was released; ${toldWords(session)}`;
+      if (session !== undefined) return `the lock was released; ${reportedWords(session)}`;
       return 'whether it was deleted is not known: look again with `fencepost show`';
     case 'changed-hands':
     case 'already-gone':
@@ -218,7 +218,7 @@ function noteOf({ outcome, session }: ReleaseResult): string {
 }
 
 /** Only the end of its session tells an owner, and only an owner that listens. */
-function toldWords(session: EndedSession | undefined): string {
+function reportedWords(session: EndedSession | undefined): string {
   if (session?.ended.kind === 'unknown') return 'whether its owner was told is not known';
   return session?.ended.value === true
     ? 'its owner is told by the end of its session'

@@ -20,7 +20,7 @@ import { leaseWatch } from '../../lease-watch.ts';
 import { namedLock } from '../../lock-name.ts';
 import { telling } from '../../output.ts';
 import {
-  askedAct,
+  requestedAction,
   contextRules,
   givenReason,
   mustType,
@@ -51,10 +51,10 @@ export async function runRelease(
 ): Promise<ExitCode> {
   refusePattern(word);
   const { name, options } = await namedLock(word, { ...given, account: 'release' }, io);
-  const asked = toRequest(name, options, io);
+  const requested = toRequest(name, options, io);
   return withTarget(options, io, async (backend, chosen) => {
     await refuseTwoLocks(backend, name, options, io);
-    const request = await underContext(asked, chosen, options, io);
+    const request = await underContext(requested, chosen, options, io);
     if (options.waitExpiry === true) return wait(backend, request, options, io);
     const log = await openAuditLog(options, io);
     const plan = await makePlan(backend, request, log, io).catch(async (error: unknown) => {
@@ -69,20 +69,20 @@ export async function runRelease(
 }
 
 /** What the command line alone asks for. */
-type AskedRelease = Omit<PlanRequest, 'context' | 'production'>;
+type RequestedRelease = Omit<PlanRequest, 'context' | 'production'>;
 
 /** With what the context of the target adds: its rules, and the key of a fence floor. */
 async function underContext(
-  asked: AskedRelease,
+  requested: RequestedRelease,
   chosen: ChosenTarget,
   options: ReleaseCommandOptions,
   io: Io,
 ): Promise<PlanRequest> {
   const keys = chosen.context?.fenceKeys ?? [];
   return {
-    ...asked,
+    ...requested,
     ...(await contextRules(chosen, options, io)),
-    fenceFloor: asked.fenceFloor ?? fenceKeyOf(asked.ref.name, keys),
+    fenceFloor: requested.fenceFloor ?? fenceKeyOf(requested.ref.name, keys),
   };
 }
 
@@ -92,9 +92,9 @@ function fenceKeyOf(name: Text, keys: readonly FenceKey[]): Text | undefined {
   return found === undefined ? undefined : parseText(found.key.replaceAll('{name}', () => name));
 }
 
-function toRequest(name: string, options: ReleaseCommandOptions, io: Io): AskedRelease {
+function toRequest(name: string, options: ReleaseCommandOptions, io: Io): RequestedRelease {
   return {
-    ...askedAct(name, options, io),
+    ...requestedAction(name, options, io),
     holdMs: options.hold,
     endSession: options.endSession === true,
     fenceFloor: options.fenceFloor === undefined ? undefined : parseText(options.fenceFloor),
@@ -165,10 +165,10 @@ async function execute(
     notifyMs,
   };
   const report = await telling('releasing', io, (say) => {
-    const onLook = (seen: string, elapsedMs: number, totalMs: number): void => {
+    const onPoll = (seen: string, elapsedMs: number, totalMs: number): void => {
       say(`now ${seen}; looking on, ${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}…`);
     };
-    return executeRelease(backend, plan, log, { ...how, onLook }, io.signal);
+    return executeRelease(backend, plan, log, { ...how, onPoll }, io.signal);
   });
   await showOutcome(plan, report, options, io);
   return report.exitCode;

@@ -23,7 +23,7 @@ import { meansOf } from './permission.ts';
 import { requirePlaces } from './places.ts';
 import { readScenarios, toScenario } from './scenario-files.ts';
 
-interface ChosenSite {
+interface ChosenDeployment {
   readonly driver: Driver;
   readonly password: Secret | undefined;
   /** Undefined: the lab's servers are not there yet. */
@@ -46,7 +46,7 @@ interface ChosenRun {
 export function chooseRun(
   files: readonly string[],
   options: RunOptions,
-  { target }: ChosenSite,
+  { target }: ChosenDeployment,
 ): ChosenRun {
   if (options.plan !== undefined) return planned(options.plan, files, options, target);
   if (files.length === 0) {
@@ -92,7 +92,7 @@ function usage(code: string, message: string, hint: string): UsageError {
 }
 
 /** @throws {UsageError} no servers, or such as may not be used; no place for a report */
-export async function chooseSite(options: RunOptions, io: Io): Promise<ChosenSite> {
+export async function chooseDeployment(options: RunOptions, io: Io): Promise<ChosenDeployment> {
   requirePlaces(options);
   const named = options.target !== undefined || options.context !== undefined;
   if (options.lab === true) {

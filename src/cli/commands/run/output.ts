@@ -1,5 +1,5 @@
 /** Renders a run in the form asked for: the same for `run` and `report`. */
-import { pictureOfArm } from '../../../chaos/store/run-pictures.ts';
+import { pictureOfExecution } from '../../../chaos/store/run-pictures.ts';
 import type { FinishedRun } from '../../../chaos/store/run-folder.ts';
 import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
 import type { RunReport } from '../../../domain/run/run-report.ts';
@@ -35,5 +35,5 @@ export function runJson(report: RunReport): string {
 
 /** One page, with the timelines of the histories in the run's folder. */
 export function runHtml({ folder, report }: FinishedRun): string {
-  return renderHtml(report, (arm) => pictureOfArm(folder, arm));
+  return renderHtml(report, (execution) => pictureOfExecution(folder, execution));
 }

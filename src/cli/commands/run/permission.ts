@@ -18,7 +18,7 @@ import { openProtocol } from '../../../chaos/protocol/registry.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
 import type { ChosenTarget } from '../../chosen-targets.ts';
-import { contextsOf, requireOwnCommands } from '../../contexts.ts';
+import { contextsOf, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';
 
@@ -36,7 +36,7 @@ export async function meansOf(
   if (context?.chaosAllowed !== true) {
     return { allowed, context: undefined, servers: [] };
   }
-  if (allowed.length > 0) requireOwnCommands(context, await contextsOf(options, io));
+  if (allowed.length > 0) requireCustomCommands(context, await contextsOf(options, io));
   return { allowed, context: context.name, servers: context.servers };
 }
 
@@ -88,7 +88,7 @@ export interface Permitted {
  * @throws {TargetError | PermissionError} it does not answer, or refuses us
  * @throws {GuardRefused} `chaos-refused` when something stands in the way
  */
-export async function askTarget(
+export async function queryTarget(
   { target, means }: { readonly target: Target | undefined; readonly means: LiveMeans | undefined },
   scenarios: readonly Scenario[],
   plan: RunPlan,

@@ -21,8 +21,8 @@ import { progressOn } from '../../output.ts';
 import { exitOf, keepReport, tellFiles, writeReports } from './places.ts';
 import { printRun } from './output.ts';
 import type { RunOptions } from './options.ts';
-import { askTarget, type Permitted } from './permission.ts';
-import { chooseRun, chooseSite } from './deployment.ts';
+import { queryTarget, type Permitted } from './permission.ts';
+import { chooseRun, chooseDeployment } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
 
 /** Runs the scenarios of `files` and renders what came out. */
@@ -31,9 +31,9 @@ export async function run(
   options: RunOptions,
   io: Io,
 ): Promise<ExitCode> {
-  const site = await chooseSite(options, io);
-  const { driver, password, target } = site;
-  const { scenarios: sources, ...chosen } = chooseRun(files, options, site);
+  const deployment = await chooseDeployment(options, io);
+  const { driver, password, target } = deployment;
+  const { scenarios: sources, ...chosen } = chooseRun(files, options, deployment);
   const resourceUrl = resourceOf(options, io);
   const request = {
     ...chosen,
@@ -41,12 +41,12 @@ export async function run(
     controls: options.controls,
     failFast: options.failFast === true,
     resourceUrl,
-    live: site.means,
+    live: deployment.means,
     tool: version(),
   };
   const plan = await planScenarios(request);
   if (chosen.played !== undefined) requireSamePlan(options.plan ?? '', chosen.played, plan);
-  const permitted = await askTarget(site, request.scenarios, plan, options, io);
+  const permitted = await queryTarget(deployment, request.scenarios, plan, options, io);
   if (options.dryRun === true) return dryRun(plan, request, target, options, io);
   await requireCleanJournals(io.env);
   const runId = newRunId(new Date());
@@ -166,9 +166,9 @@ function tellBegin(runId: string, { seed, notApplicable }: RunPlan, io: Io): voi
 }
 
 /** Of several scenarios each line says which. */
-function nameOf({ scenario, column, arm }: Progress, several: boolean): string {
+function nameOf({ scenario, column, arm: execution }: Progress, several: boolean): string {
   const cell = several ? `${scenario} on ${column}` : column;
-  return arm === 'main' ? cell : `${cell}, control ${arm}`;
+  return execution === 'main' ? cell : `${cell}, control ${execution}`;
 }
 
 function tell(

@@ -64,7 +64,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const now = lockNow(lock, sample, readAtMs, performance.now());
     const shown = { lock: withHeldFor(now, recorded), sample, history, recorded, links };
-    const other = context?.release === undefined ? {} : ({ passwordOnlyLooks: true } as const);
+    const other = context?.release === undefined ? {} : ({ passwordIsReadOnly: true } as const);
     await render(shown, backend, { ...options, ...other }, io);
     return exitCodes.ok;
   });

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { systemReason, UsageError } from '../../../domain/errors.ts';
 import { LineSplitter } from '../../../domain/line-splitter.ts';
 
-const lookEveryMs = 500;
+const pollIntervalMs = 500;
 
 /**
  * Hands every line to `take`, also those to come, until `signal` is aborted or stdin (`-`) ends. A file
@@ -32,7 +32,7 @@ export async function followEvents(
       await takeAll(stream, splitter, take, signal);
       at = { ino, size };
     }
-    await delay(lookEveryMs, undefined, { signal, ref: false }).catch(() => undefined);
+    await delay(pollIntervalMs, undefined, { signal, ref: false }).catch(() => undefined);
   }
 }
 

@@ -50,8 +50,8 @@ export async function openMetrics(
   }
   return {
     url: `http://${place.host ?? 'localhost'}:${server.port}/metrics`,
-    take: ({ look, changes, memory }) => {
-      metrics.take(look, changes, memory);
+    take: ({ look: poll, changes, memory }) => {
+      metrics.take(poll, changes, memory);
     },
     trouble: (backend, reason) => {
       metrics.reachable(backend.display, reason === undefined);

@@ -30,8 +30,8 @@ export async function openRecording(
     },
   });
   return {
-    take: ({ look, changes }) => {
-      recorder.add(changes, look.at);
+    take: ({ look: poll, changes }) => {
+      recorder.add(changes, poll.at);
     },
     end: () => recorder.close(),
   };

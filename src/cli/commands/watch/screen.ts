@@ -19,7 +19,7 @@ import { releaseOne, showOne } from './one.ts';
 import type { ViewPlace, WatchView } from './view.ts';
 
 /** Frames are at least this far apart, and never further than that. */
-const framesMs = { least: 250, most: 1000 } as const;
+const framesMs = { min: 250, max: 1000 } as const;
 
 export async function screenView(place: ViewPlace): Promise<WatchView> {
   return new ScreenView(place, await paintFor(place.io));
@@ -60,12 +60,12 @@ class ScreenView implements WatchView {
     });
     this.#ticker = setInterval(() => {
       this.#draw();
-    }, framesMs.most);
+    }, framesMs.max);
   }
 
   take({ backend, changes, memory }: Watched): Promise<void> {
     this.#live.take(this.#place.backends.indexOf(backend), memory, changes);
-    const waitMs = this.#drawnMs + framesMs.least - performance.now();
+    const waitMs = this.#drawnMs + framesMs.min - performance.now();
     this.#soon ??= setTimeout(
       () => {
         this.#draw();

@@ -16,16 +16,16 @@ class Desk {
   cells: usize;
   /** How many cells are taken, and how many there may be. */
   end: i32;
-  mostCells: i32;
+  maxCells: i32;
   starts: usize;
   length: i32;
-  mostRows: i32;
+  maxRows: i32;
   texts: usize;
   usedBytes: i32;
-  mostBytes: i32;
+  maxBytes: i32;
   /** How many ids of texts there are, and may be. */
   ids: i32;
-  mostIds: i32;
+  maxIds: i32;
   textStarts: usize;
   hashes: usize;
   slots: usize;
@@ -129,7 +129,7 @@ function isSame(one: usize, other: usize, size: i32): bool {
 
 function commit(desk: Desk, step: Step): bool {
   const count = step.sourceCount;
-  if (desk.end + count >= desk.mostCells || desk.length >= desk.mostRows) return false;
+  if (desk.end + count >= desk.maxCells || desk.length >= desk.maxRows) return false;
   const row = desk.cells + ((<usize>desk.end) << 2);
   store<i32>(row, step.target);
   for (let at = 0; at < count; at += 1) {
@@ -170,7 +170,7 @@ function digitAt(at: usize): u32 {
 }
 
 /** A whole number of up to nine digits. What comes after it tells whether that was all of it. */
-function count(target: usize, from: usize, least: i32): usize {
+function count(target: usize, from: usize, min: i32): usize {
   let at = from;
   let sum: i32 = 0;
   for (let digit = digitAt(at); digit <= 9 && at - from < 9; digit = digitAt(at)) {
@@ -178,7 +178,7 @@ function count(target: usize, from: usize, least: i32): usize {
     at += 1;
   }
   const padded = digitAt(from) == 0 && at - from > 1;
-  if (at == from || padded || sum < least) return strange;
+  if (at == from || padded || sum < min) return strange;
   store<i32>(target, sum);
   return at;
 }
@@ -195,7 +195,7 @@ function operation(desk: Desk, target: usize, at: usize): usize {
 
 /** Digits between quotes, at most `most` of them, into `digits`. */
 let digits: u64 = 0;
-function quoted(from: usize, most: usize): usize {
+function quoted(from: usize, max: usize): usize {
   if (load<u8>(from) != quote) return strange;
   let at = from + 1;
   let sum: u64 = 0;
@@ -203,7 +203,7 @@ function quoted(from: usize, most: usize): usize {
     sum = sum * 10 + digit;
     at += 1;
   }
-  if (at == from + 1 || at - from - 1 > most || load<u8>(at) != quote) return strange;
+  if (at == from + 1 || at - from - 1 > max || load<u8>(at) != quote) return strange;
   digits = sum;
   return at + 1;
 }
@@ -268,8 +268,8 @@ function idOf(desk: Desk, from: usize, size: i32, hash: u32): i32 {
     slot = (slot + 1) & mask;
   }
   const id = desk.ids;
-  if (2 * id >= desk.slotCount || id + 1 >= desk.mostIds) return 0;
-  if (desk.usedBytes + size > desk.mostBytes) return 0;
+  if (2 * id >= desk.slotCount || id + 1 >= desk.maxIds) return 0;
+  if (desk.usedBytes + size > desk.maxBytes) return 0;
   memory.copy(desk.texts + desk.usedBytes, from, size);
   desk.usedBytes += size;
   store<i32>(desk.textStarts + ((<usize>(id + 1)) << 2), desk.usedBytes);

@@ -29,7 +29,7 @@ export interface OwnerSource {
   readonly pattern: Template | undefined;
 }
 
-export interface OwnRedis extends Common {
+export interface CustomRedis extends Common {
   readonly system: 'redis';
   readonly type: 'string' | 'hash';
   /** Hash fields that name the grant, where renewals change others. */
@@ -44,13 +44,13 @@ export type Wake =
   | { readonly publish: Template; readonly message: Template; readonly sharded: boolean }
   | { readonly push: Template; readonly value: Template; readonly ttlMs: number };
 
-export interface OwnEtcd extends Common {
+export interface CustomEtcd extends Common {
   readonly system: 'etcd';
   /** `key`: one key. `queue`: contenders `<name>/<lease id in hex>`. */
   readonly type: 'key' | 'queue';
 }
 
-export interface OwnZooKeeper extends Common {
+export interface CustomZooKeeper extends Common {
   readonly system: 'zookeeper';
   /** `node`: one node. `queue`: sequential children of it. */
   readonly type: 'node' | 'queue';
@@ -58,4 +58,4 @@ export interface OwnZooKeeper extends Common {
   readonly contender: Template | undefined;
 }
 
-export type OwnDescription = OwnRedis | OwnEtcd | OwnZooKeeper;
+export type CustomDescription = CustomRedis | CustomEtcd | CustomZooKeeper;

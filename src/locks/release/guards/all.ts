@@ -14,9 +14,9 @@ import {
   nameConfirmed,
   notAgain,
   notMany,
-  ownerAsked,
+  ownerRequested,
   reasonGiven,
-  resourceTold,
+  resourceReported,
   sessionEnds,
 } from './operator.ts';
 import { expiresSoon, noRenewal, ownerGone, stuckThread } from './owner.ts';
@@ -46,8 +46,8 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   singleHold,
   nextInLine,
   fenceRaised,
-  resourceTold,
-  ownerAsked,
+  resourceReported,
+  ownerRequested,
   notAgain,
   notMany,
   reasonGiven,

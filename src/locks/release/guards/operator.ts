@@ -38,7 +38,7 @@ function nothingRaised({ fence }: LockDetail, { notify }: ReleaseRequest): strin
 }
 
 /** G14, where the resource has an ear of its own. */
-export function resourceTold({ detail, preview, request }: GuardInput): Guard | undefined {
+export function resourceReported({ detail, preview, request }: GuardInput): Guard | undefined {
   if (request.notify === undefined) return undefined;
   const base = { name: 'notify', level: 'hard' } as const;
   const floor = floorAfter(detail, preview);
@@ -99,7 +99,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
 }
 
 /** G15. */
-export function ownerAsked({ request }: GuardInput): Guard {
+export function ownerRequested({ request }: GuardInput): Guard {
   const base = { name: 'owner-asked', level: 'info' } as const;
   if (request.endSession) {
     return { ...base, state: 'ok', text: 'the end of its session tells the owner afterwards' };

@@ -129,12 +129,12 @@ export function ownerGone({ detail, liveness }: GuardInput): Guard {
   }
   const dead = relevant.find((item) => item.points === 'dead' || item.points === 'likely-dead');
   if (dead !== undefined) return { ...base, state: 'ok', text: sentence(dead) };
-  const hole = relevant.find((item) => item.finding.kind === 'unknown');
-  const remedy = hole?.finding.kind === 'unknown' ? hole.finding.remedy : undefined;
+  const gap = relevant.find((item) => item.finding.kind === 'unknown');
+  const remedy = gap?.finding.kind === 'unknown' ? gap.finding.remedy : undefined;
   return {
     ...base,
     state: 'unknown',
-    text: hole === undefined ? 'nothing tells whether the owner is connected' : sentence(hole),
+    text: gap === undefined ? 'nothing tells whether the owner is connected' : sentence(gap),
     remedy: remedy ?? 'check the owner by hand, then override with what you saw',
   };
 }

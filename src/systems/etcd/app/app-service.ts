@@ -7,10 +7,10 @@ import {
 } from '../../../chaos/app/services.ts';
 import { startHttp2Relay } from '../../../proxy/http2-relay.ts';
 import { leaseCall, rangeCall, type StoredKey } from '../client/calls.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';
-import { dropLease, openEtcdLink, prefixEnd, transact } from '../protocols/client.ts';
+import { dropLease, openEtcdConnection, prefixEnd, transact } from '../protocols/client.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import { startHttpProxy } from '../../../proxy/http-proxy.ts';
 import { startHttpVersionSwitch } from '../../../proxy/http-version-switch.ts';
@@ -24,7 +24,7 @@ const maxKeys = 200;
 export async function openEtcd(target: Target): Promise<LockService> {
   const [endpoint] = target.endpoints;
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
-  const link = await openEtcdLink({
+  const connection = await openEtcdConnection({
     target,
     requestTimeoutMs: serviceTimeoutMs,
     clientName: 'fencepost-test',
@@ -50,13 +50,13 @@ export async function openEtcd(target: Target): Promise<LockService> {
           describe: describeGatewayRequest,
         }),
       ),
-    store: new EtcdLockStore(link),
+    store: new EtcdLockStore(connection),
     async erase() {
       const everyKey = { key: Buffer.of(0), range_end: Buffer.of(0) };
-      await link.write((api, options) => api.kv.deleteRange(everyKey, options), uninterrupted);
+      await connection.write((api, options) => api.kv.deleteRange(everyKey, options), uninterrupted);
     },
     close() {
-      link.close();
+      connection.close();
       return Promise.resolve();
     },
   };
@@ -64,10 +64,10 @@ export async function openEtcd(target: Target): Promise<LockService> {
 
 /** The ID of an entry is `CREATE_REVISION:KEY`. */
 class EtcdLockStore implements LockStore {
-  readonly #link: EtcdLink;
+  readonly #connection: EtcdConnection;
 
-  constructor(link: EtcdLink) {
-    this.#link = link;
+  constructor(connection: EtcdConnection) {
+    this.#connection = connection;
   }
 
   nameOf(record: string): string {
@@ -88,7 +88,7 @@ class EtcdLockStore implements LockStore {
       const entry = { id: `${createRevision}:${key}`, waiting: entries.length > 0 };
       if (lease === 0n) entries.push({ ...entry, expiry: 'never' });
       else {
-        const { ttlS } = await this.#link.ask(leaseCall, { id: lease, keys: false }, uninterrupted);
+        const { ttlS } = await this.#connection.request(leaseCall, { id: lease, keys: false }, uninterrupted);
         entries.push({ ...entry, expiry: 'server', sessionId: lease, ttlMs: ttlS * 1000 });
       }
     }
@@ -98,12 +98,12 @@ class EtcdLockStore implements LockStore {
   async end(_record: string, entries: readonly LockEntry[]): Promise<void> {
     for (const { id, sessionId } of entries) {
       if (sessionId !== undefined) {
-        await dropLease(this.#link, sessionId);
+        await dropLease(this.#connection, sessionId);
         continue;
       }
       const revision = id.slice(0, id.indexOf(':'));
       const key = Buffer.from(textToBytes(id.slice(revision.length + 1)));
-      await transact(this.#link, {
+      await transact(this.#connection, {
         compare: [{ key, target: 'Create', result: 'Equal', create_revision: revision }],
         success: [{ request_delete_range: { key } }],
       });
@@ -119,6 +119,6 @@ class EtcdLockStore implements LockStore {
       limit: maxKeys,
       revision: undefined,
     };
-    return (await this.#link.ask(rangeCall, range, uninterrupted)).keys;
+    return (await this.#connection.request(rangeCall, range, uninterrupted)).keys;
   }
 }

@@ -64,8 +64,8 @@ export const leaderChanges: EtcdCheck = {
   fix: 'look for a slow disk (E04) or network between the members, and raise --election-timeout',
   thresholds: [maxChanges],
   judge: ({ server }, limits) => {
-    const mostChangesPerHour = limit(limits, maxChanges);
-    const wanted = `at most ${mostChangesPerHour} an hour`;
+    const maxChangesPerHour = limit(limits, maxChanges);
+    const wanted = `at most ${maxChangesPerHour} an hour`;
     const name = 'etcd_server_leader_changes_seen_total';
     const readings = metrics(server, name, (values) => {
       const changes = values.get(name);
@@ -79,7 +79,7 @@ export const leaderChanges: EtcdCheck = {
         const [changes = 0, seconds = 0] = text.split(' in ').map(parseFloat);
         // Of less than an hour nothing is made an hour's rate: an election at the start is none.
         const perHour = changes / Math.max(1, seconds / 3600);
-        return perHour > mostChangesPerHour
+        return perHour > maxChangesPerHour
           ? `${changes} in the ${formatDuration(seconds * 1000)} since its start`
           : undefined;
       },
@@ -104,19 +104,19 @@ export const supportedVersions: EtcdCheck = {
   fix: 'upgrade all members to 3.5 or later (or allow it knowingly, where a distribution carries fixes over)',
   thresholds: [oldest],
   judge: ({ server }, limits) => {
-    const least = limit(limits, oldest);
+    const min = limit(limits, oldest);
     const versions = statuses(server, ({ version }) => version).map((one) =>
       inForm(one, /^\d+\.\d+/),
     );
     return judgeTogether(versions, everyMember(server), {
-      fault: (told) => {
-        const distinct = [...new Set(told)];
+      fault: (reported) => {
+        const distinct = [...new Set(reported)];
         const sound =
-          distinct.length <= 1 && !distinct.some((version) => versionNumber(version) < least);
+          distinct.length <= 1 && !distinct.some((version) => versionNumber(version) < min);
         return sound ? undefined : distinct.join(' and ');
       },
       sound: ([version = '']) => version,
-      wanted: `one version, ${versionWord(least)} or later`,
+      wanted: `one version, ${versionWord(min)} or later`,
     });
   },
 };
@@ -134,10 +134,10 @@ export const leaseLists: EtcdCheck = {
     if (alone && server.members.length === 1) {
       return notApplicable('there is one member');
     }
-    const looks = server.members.flatMap(({ leases }) =>
+    const polls = server.members.flatMap(({ leases }) =>
       leases.kind === 'unknown' ? [] : [leases.value],
     );
-    const odd = ghosts(looks);
+    const odd = ghosts(polls);
     const readings = server.members.map(({ member, leases }) =>
       reading(`lease list of ${member}`, leases, ([list = []]) => `${list.length} leases`),
     );
@@ -154,11 +154,11 @@ export const leaseLists: EtcdCheck = {
 
 /** Ids that some member had in both looks and some other in neither: leases come and go meanwhile. */
 function ghosts(members: readonly (readonly (readonly string[])[])[]): readonly string[] {
-  const lasting = members.map((looks) => looks.map((look) => new Set(look)));
+  const lasting = members.map((polls) => polls.map((poll) => new Set(poll)));
   const all = new Set(members.flat(2));
   return [...all].filter(
     (id) =>
-      lasting.some((looks) => looks.every((look) => look.has(id))) &&
-      lasting.some((looks) => looks.every((look) => !look.has(id))),
+      lasting.some((polls) => polls.every((poll) => poll.has(id))) &&
+      lasting.some((polls) => polls.every((poll) => !poll.has(id))),
   );
 }

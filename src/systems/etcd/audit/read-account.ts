@@ -1,5 +1,5 @@
 /** Reads whether etcd has authentication enabled, and what the auditing account may do. */
-import { EtcdLink } from '../client/connection.ts';
+import { EtcdConnection } from '../client/connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { EtcdFacts } from './facts.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -12,13 +12,13 @@ import { permissionsOf, writes } from './read-application.ts';
 const probeName = 'fencepost:audit';
 
 export async function readAccount(
-  link: EtcdLink,
+  connection: EtcdConnection,
   target: Target,
   options: BackendOptions,
   signal: AbortSignal,
 ): Promise<Pick<EtcdFacts, 'openToAll' | 'account' | 'mayWrite'>> {
   const readsAs = (username: string | undefined): Promise<Known<boolean>> =>
-    mayRead(new EtcdLink({ ...target, username, password: undefined }, options), signal);
+    mayRead(new EtcdConnection({ ...target, username, password: undefined }, options), signal);
   let openToAll = await readsAs(undefined);
   // A client certificate authenticates even a request without a user name. A login as an unknown
   // user is ignored only if authentication is disabled. (etcd 3.4 has no AuthStatus call.)
@@ -26,34 +26,34 @@ export async function readAccount(
     openToAll = await readsAs(probeName);
   return {
     openToAll,
-    account: known(stringToText(shownUser(target) ?? link.username ?? 'no user')),
-    mayWrite: valueOf(openToAll) === false ? await rolesMayWrite(link, signal) : openToAll,
+    account: known(stringToText(shownUser(target) ?? connection.username ?? 'no user')),
+    mayWrite: valueOf(openToAll) === false ? await rolesMayWrite(connection, signal) : openToAll,
   };
 }
 
 /** Closes the link afterwards. */
-async function mayRead(link: EtcdLink, signal: AbortSignal): Promise<Known<boolean>> {
+async function mayRead(connection: EtcdConnection, signal: AbortSignal): Promise<Known<boolean>> {
   const key = Buffer.from(probeName);
   try {
-    await link.read((api, how) => api.kv.range({ key, count_only: true }, how), { signal });
+    await connection.read((api, how) => api.kv.range({ key, count_only: true }, how), { signal });
     return known(true);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     const refused = ['password-needed', 'permission-denied', 'wrong-password'].includes(error.code);
     return refused ? known(false) : unknown(error.message, error.hint);
   } finally {
-    link.close();
+    connection.close();
   }
 }
 
 /** Every user may read its own roles. */
-async function rolesMayWrite(link: EtcdLink, signal: AbortSignal): Promise<Known<boolean>> {
-  const name = link.username;
+async function rolesMayWrite(connection: EtcdConnection, signal: AbortSignal): Promise<Known<boolean>> {
+  const name = connection.username;
   if (name === undefined) return known(false);
   try {
-    const { roles } = await link.read((api, how) => api.auth.userGet({ name }, how), { signal });
+    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), { signal });
     for (const role of roles) {
-      if (role === 'root' || (await permissionsOf(link, role, signal)).some(writes))
+      if (role === 'root' || (await permissionsOf(connection, role, signal)).some(writes))
         return known(true);
     }
     return known(false);

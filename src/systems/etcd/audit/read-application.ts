@@ -1,6 +1,6 @@
 /** What an application's account may do with its locks, by the roles that it has: nothing is run. */
 import type { IPermission } from 'etcd3';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import {
   onOwnLocks,
   type ApplicationRights,
@@ -22,7 +22,7 @@ interface Rights {
 
 /** Tried on the sampled locks. Refused, or without such a user, it is unknown. */
 export async function readApplication(
-  link: EtcdLink,
+  connection: EtcdConnection,
   user: Text,
   {
     locks,
@@ -36,7 +36,7 @@ export async function readApplication(
     const harm = ['users are off, so whoever connects may delete every lock'];
     return known({ user, locks: tried.length, denied: [], harm });
   }
-  const rights = await readRights(link, user, signal);
+  const rights = await readRights(connection, user, signal);
   if (rights.kind === 'unknown') return rights;
   const { root, permissions } = rights.value;
   const trials = root ? [] : tried.flatMap((lock) => tryLock(lock, permissions));
@@ -44,12 +44,12 @@ export async function readApplication(
   return known({ user, ...found, harm: harmOf(user, rights.value) });
 }
 
-async function readRights(link: EtcdLink, user: Text, signal: AbortSignal): Promise<Known<Rights>> {
+async function readRights(connection: EtcdConnection, user: Text, signal: AbortSignal): Promise<Known<Rights>> {
   try {
     const name = Buffer.from(textToBytes(user)).toString();
-    const { roles } = await link.read((api, how) => api.auth.userGet({ name }, how), { signal });
+    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), { signal });
     const permissions: IPermission[] = [];
-    for (const role of roles) permissions.push(...(await permissionsOf(link, role, signal)));
+    for (const role of roles) permissions.push(...(await permissionsOf(connection, role, signal)));
     return known({ root: roles.includes('root'), permissions });
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
@@ -66,11 +66,11 @@ async function readRights(link: EtcdLink, user: Text, signal: AbortSignal): Prom
 }
 
 export async function permissionsOf(
-  link: EtcdLink,
+  connection: EtcdConnection,
   role: string,
   signal: AbortSignal,
 ): Promise<readonly IPermission[]> {
-  return (await link.read((api, how) => api.auth.roleGet({ role }, how), { signal })).perm;
+  return (await connection.read((api, how) => api.auth.roleGet({ role }, how), { signal })).perm;
 }
 
 export function writes({ permType }: IPermission): boolean {

@@ -1,5 +1,5 @@
 /** Reads what an audit judges of an etcd cluster: cheap reads of every member named, and nothing else. */
-import type { Call, EtcdLink, MemberAnswer } from '../client/connection.ts';
+import type { Call, EtcdConnection, MemberAnswer } from '../client/connection.ts';
 import { readMetrics } from '../client/metrics.ts';
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
 import { FencepostError } from '../../../domain/errors.ts';
@@ -15,31 +15,31 @@ import { pause } from '../backend/pause.ts';
 import { orUnknown, readAlarms, readMembers } from '../backend/probe.ts';
 
 /** Leases whose keys are asked for. */
-const mostLeases = 100;
+const maxLeases = 100;
 /** Between two looks at the lease lists, which follow the leader with a delay. */
-const secondLookMs = 500;
+const secondPollMs = 500;
 
 /** How the cluster is reached. */
-interface Way {
-  readonly link: EtcdLink;
+interface Route {
+  readonly connection: EtcdConnection;
   readonly target: Target;
   readonly options: BackendOptions;
 }
 
 /** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
 export async function readAuditFacts(
-  way: Way,
+  route: Route,
   locks: readonly LockSnapshot[],
   signal: AbortSignal,
   user?: Text,
 ): Promise<EtcdFacts> {
-  const { link, target } = way;
+  const { connection, target } = route;
   const at = new Date().toISOString();
-  const peers = await orUnknown(readMembers(link, signal));
-  const { openToAll, account, mayWrite } = await readAccount(link, target, way.options, signal);
+  const peers = await orUnknown(readMembers(connection, signal));
+  const { openToAll, account, mayWrite } = await readAccount(connection, target, route.options, signal);
   return {
     kind: 'etcd',
-    server: link.member,
+    server: connection.member,
     at,
     encrypted: target.tls !== undefined,
     certificate: target.tls?.certFile !== undefined,
@@ -53,35 +53,35 @@ export async function readAuditFacts(
               learner: isLearner,
             })),
           ),
-    members: await readEach(way, signal),
-    alarms: await orUnknown(readAlarms(link, signal)),
+    members: await readEach(route, signal),
+    alarms: await orUnknown(readAlarms(connection, signal)),
     openToAll,
-    leaseKeys: await readLeaseKeys(link, locks, signal),
-    wideRoles: await readWideRoles(link, signal),
+    leaseKeys: await readLeaseKeys(connection, locks, signal),
+    wideRoles: await readWideRoles(connection, signal),
     ...(user === undefined
       ? {}
-      : { application: await readApplication(link, user, { locks, openToAll }, signal) }),
+      : { application: await readApplication(connection, user, { locks, openToAll }, signal) }),
     account,
     mayWrite,
   };
 }
 
-async function readEach(way: Way, signal: AbortSignal): Promise<readonly EtcdMemberFacts[]> {
-  const { link, target, options } = way;
-  const answers = await link.askAll(signal);
+async function readEach(route: Route, signal: AbortSignal): Promise<readonly EtcdMemberFacts[]> {
+  const { connection, target, options } = route;
+  const answers = await connection.queryAll(signal);
   const metrics = await Promise.all(
     target.endpoints.map((one) => readMetrics(one, target.tls, options.connectTimeoutMs)),
   );
-  const looks = [await leaseLists(link, signal)];
+  const polls = [await leaseLists(connection, signal)];
   if (answers.length > 1) {
-    await pause(secondLookMs, signal);
-    looks.push(await leaseLists(link, signal));
+    await pause(secondPollMs, signal);
+    polls.push(await leaseLists(connection, signal));
   }
   return target.endpoints.map((endpoint, index) => ({
     member: displayEndpoint(endpoint),
     status: statusOf(answers[index]),
     metrics: metrics[index] ?? unknown('not asked'),
-    leases: bothLooks(looks.map((look) => look[index] ?? unknown('not asked'))),
+    leases: bothPolls(polls.map((poll) => poll[index] ?? unknown('not asked'))),
   }));
 }
 
@@ -102,45 +102,45 @@ function statusOf(answer: MemberAnswer | undefined): Known<EtcdStatus> {
 type LeaseList = Known<readonly string[]>;
 
 /** Of every member, from its own memory. */
-async function leaseLists(link: EtcdLink, signal: AbortSignal): Promise<readonly LeaseList[]> {
-  const ask: Call<readonly string[]> = async (api, how) =>
+async function leaseLists(connection: EtcdConnection, signal: AbortSignal): Promise<readonly LeaseList[]> {
+  const request: Call<readonly string[]> = async (api, how) =>
     (await api.leaseClient.leaseLeases(how)).leases.map(({ ID }) =>
       BigInt.asUintN(64, BigInt(ID)).toString(16),
     );
-  const answers = await link.each(ask, { signal });
+  const answers = await connection.each(request, { signal });
   return answers.map((answer) =>
     answer instanceof FencepostError ? unknown(answer.message, answer.hint) : known(answer),
   );
 }
 
-function bothLooks(looks: readonly LeaseList[]): Known<readonly (readonly string[])[]> {
-  const hole = looks.find((look) => look.kind === 'unknown');
-  return hole ?? known(looks.flatMap((look) => (look.kind === 'unknown' ? [] : [look.value])));
+function bothPolls(polls: readonly LeaseList[]): Known<readonly (readonly string[])[]> {
+  const gap = polls.find((poll) => poll.kind === 'unknown');
+  return gap ?? known(polls.flatMap((poll) => (poll.kind === 'unknown' ? [] : [poll.value])));
 }
 
 async function readLeaseKeys(
-  link: EtcdLink,
+  connection: EtcdConnection,
   locks: readonly LockSnapshot[],
   signal: AbortSignal,
 ): Promise<EtcdFacts['leaseKeys']> {
   const ids = [
     ...new Set(locks.flatMap(({ lease }) => (lease.kind === 'ttl' ? (lease.id ?? []) : []))),
   ];
-  const asked = ids.slice(0, mostLeases);
+  const requested = ids.slice(0, maxLeases);
   const states = await readLeases(
-    link,
-    asked.map((id) => BigInt(`0x${id}`)),
+    connection,
+    requested.map((id) => BigInt(`0x${id}`)),
     { keys: true, signal },
   );
   const keys = new Map<Text, readonly Text[]>();
   let untold = 0;
-  for (const id of asked) {
+  for (const id of requested) {
     const state = states.get(BigInt(`0x${id}`));
     if (state?.kind === 'living' && state.keys !== undefined) keys.set(id, state.keys);
     // One that has ended meanwhile has no keys any more.
     else if (state?.kind !== 'gone') untold += 1;
   }
-  const holes = untold + ids.length - asked.length;
+  const holes = untold + ids.length - requested.length;
   if (holes === 0) return known(keys);
   return partial(
     keys,
@@ -154,14 +154,14 @@ const rootNeeded = {
   remedy: 'needs the role root: audit with such a user once, or look at `etcdctl role get ROLE`',
 } as const;
 
-async function readWideRoles(link: EtcdLink, signal: AbortSignal): Promise<EtcdFacts['wideRoles']> {
+async function readWideRoles(connection: EtcdConnection, signal: AbortSignal): Promise<EtcdFacts['wideRoles']> {
   const names = await orUnknown(
-    link.read((api, how) => api.auth.roleList(how), { signal }).then(({ roles }) => roles),
+    connection.read((api, how) => api.auth.roleList(how), { signal }).then(({ roles }) => roles),
   );
   if (names.kind === 'unknown') return unknown(rootNeeded.reason, rootNeeded.remedy);
   const wide: Text[] = [];
   for (const name of names.value.filter((one) => one !== 'root')) {
-    if (writesAll(await permissionsOf(link, name, signal))) wide.push(stringToText(name));
+    if (writesAll(await permissionsOf(connection, name, signal))) wide.push(stringToText(name));
   }
   return known(wide);
 }

@@ -22,11 +22,11 @@ export function metrics(
 ): readonly Reading[] {
   return members.map((one) => ({
     command: `/metrics ${name} of ${one.member}`,
-    answer: told(one.metrics, name, (values) => words(values, one)),
+    answer: reported(one.metrics, name, (values) => words(values, one)),
   }));
 }
 
-function told(
+function reported(
   values: EtcdMemberFacts['metrics'],
   name: string,
   words: (metrics: ReadonlyMap<string, number>) => string | undefined,
@@ -40,10 +40,10 @@ function told(
 export function everyMember({ peers, members }: EtcdFacts): readonly Reading[] {
   const command = 'member list';
   if (peers.kind === 'unknown') return [{ command, answer: peers }];
-  const [all, asked] = [peers.value.length, members.length];
-  if (asked >= all) return [];
+  const [all, requested] = [peers.value.length, members.length];
+  if (requested >= all) return [];
   const answer = unknown(
-    `the target names ${asked} of ${all} members`,
+    `the target names ${requested} of ${all} members`,
     'name them all: --target etcd://HOST1:2379,HOST2:2379,HOST3:2379',
   );
   return [{ command, answer }];

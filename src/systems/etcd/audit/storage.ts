@@ -8,14 +8,14 @@ const disks = [
   {
     name: 'etcd_disk_wal_fsync_duration_seconds',
     words: 'wal fsync',
-    most: { name: 'maxFsync', unit: 'duration', value: 10, about: 'p99 of wal fsync' },
+    max: { name: 'maxFsync', unit: 'duration', value: 10, about: 'p99 of wal fsync' },
   },
   {
     name: 'etcd_disk_backend_commit_duration_seconds',
     words: 'backend commit',
-    most: { name: 'maxCommit', unit: 'duration', value: 25, about: 'p99 of backend commit' },
+    max: { name: 'maxCommit', unit: 'duration', value: 25, about: 'p99 of backend commit' },
   },
-] as const satisfies readonly { name: string; words: string; most: Threshold }[];
+] as const satisfies readonly { name: string; words: string; max: Threshold }[];
 
 export const diskLatency: EtcdCheck = {
   id: 'E04',
@@ -24,9 +24,9 @@ export const diskLatency: EtcdCheck = {
   reads: disks.map(({ name }) => `/metrics ${name}`),
   why: 'every grant and every new leader waits for the disk; behind a slow one keepalives come late',
   fix: 'a disk of its own, of SSD class; `etcdctl check perf` measures, on a quiet cluster only',
-  thresholds: disks.map(({ most }) => most),
+  thresholds: disks.map(({ max }) => max),
   judge: ({ server }, limits) => {
-    const [fsyncMs, commitMs] = disks.map(({ most }) => limit(limits, most));
+    const [fsyncMs, commitMs] = disks.map(({ max }) => limit(limits, max));
     const wanted = `p99 of wal fsync at most ${fsyncMs} ms, of backend commit ${commitMs} ms`;
     const readings = disks.flatMap(({ name, words }) =>
       metrics(server, name, (values) => {
@@ -39,7 +39,7 @@ export const diskLatency: EtcdCheck = {
       (text) => {
         const ms = parseFloat(/[\d.]+ ms$/.exec(text)?.[0] ?? '');
         const disk = disks.find(({ words }) => text.startsWith(words));
-        return disk !== undefined && ms > limit(limits, disk.most)
+        return disk !== undefined && ms > limit(limits, disk.max)
           ? `p99 of ${text} since the start of the member`
           : undefined;
       },

@@ -1,8 +1,8 @@
 /** What every operation on etcd locks works with. */
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdConventions } from './recognise.ts';
 
-export interface EtcdWorld {
-  readonly link: EtcdLink;
+export interface EtcdContext {
+  readonly connection: EtcdConnection;
   readonly conventions: EtcdConventions;
 }

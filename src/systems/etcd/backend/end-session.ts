@@ -7,7 +7,7 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { EndedSession, ReleaseResult } from '../../../domain/lock/release.ts';
 import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, readUntil, type KeyEvent, type Watch } from '../client/watch.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';
@@ -37,18 +37,18 @@ function unabortable(): AbortSignal {
  * @returns `released`, `foreign-removed`, or `unknown` when the lock was released and what fell with
  *   the session could not be seen in full; each with what became of the session
  */
-export async function endSession(link: EtcdLink, of: ReleasedGrant): Promise<ReleaseResult> {
+export async function endSession(connection: EtcdConnection, of: ReleasedGrant): Promise<ReleaseResult> {
   const { released } = of;
-  const watching = await watchAfter(link, of);
+  const watching = await watchAfter(connection, of);
   if (watching === undefined) {
     const text = 'left alone: this account may not watch what would fall with it';
     return { ...released, session: { ended: known(false), text } };
   }
-  const { watch, hole } = watching;
-  const revoked = await revoke(link, of);
+  const { watch, gap } = watching;
+  const revoked = await revoke(connection, of);
   const { ended } = revoked;
   try {
-    const fallen = await readFallen(link, watch, of);
+    const fallen = await readFallen(connection, watch, of);
     const fell = fallen.length === 0 ? 'nothing else' : fallen.map(({ key }) => key).join(', ');
     const session = { ended, text: `${revoked.words}; with it fell ${fell}` };
     const removed = fallen.filter((one) => one.newer === true).map(({ key }) => key);
@@ -56,7 +56,7 @@ export async function endSession(link: EtcdLink, of: ReleasedGrant): Promise<Rel
       return { ...base(released), outcome: 'foreign-removed', removed, session };
     const untold = fallen.filter((one) => one.newer === undefined).map(({ key }) => key);
     const holes = [
-      ...(hole === undefined ? [] : [hole]),
+      ...(gap === undefined ? [] : [gap]),
       ...(untold.length === 0 ? [] : [`of ${untold.join(', ')} it is not known whose it was`]),
     ];
     return holes.length === 0
@@ -82,17 +82,17 @@ function base({
   return { reply, fenceRaisedTo };
 }
 
-function unsure(released: ReleaseResult, session: EndedSession, hole: string): ReleaseResult {
-  const reason = `the lock was released, but ${hole}`;
+function unsure(released: ReleaseResult, session: EndedSession, gap: string): ReleaseResult {
+  const reason = `the lock was released, but ${gap}`;
   return { ...base(released), outcome: 'unknown', reason, session };
 }
 
 async function readFallen(
-  link: EtcdLink,
+  connection: EtcdConnection,
   watch: Watch,
   of: ReleasedGrant,
 ): Promise<readonly Fallen[]> {
-  const { revision } = await readKey(link, of.grant.key, unabortable());
+  const { revision } = await readKey(connection, of.grant.key, unabortable());
   const fallen: Fallen[] = [];
   await readUntil(watch, revision, (events) => {
     fallen.push(...events.flatMap((event) => toFallen(event, of)));
@@ -102,23 +102,23 @@ async function readFallen(
 
 /** Every key where the account may; else those beside the lock, which the answer then says. */
 async function watchAfter(
-  link: EtcdLink,
+  connection: EtcdConnection,
   of: ReleasedGrant,
-): Promise<{ readonly watch: Watch; readonly hole: string | undefined } | undefined> {
-  const all = await tryWatch(link, everyKey, of);
-  if (all !== undefined) return { watch: all, hole: undefined };
+): Promise<{ readonly watch: Watch; readonly gap: string | undefined } | undefined> {
+  const all = await tryWatch(connection, everyKey, of);
+  if (all !== undefined) return { watch: all, gap: undefined };
   const beside = prefixRange(textToBytes(`${of.grant.name}/`));
-  const some = await tryWatch(link, beside, of);
-  return some && { watch: some, hole: `only keys under ${of.grant.name}/ could be watched` };
+  const some = await tryWatch(connection, beside, of);
+  return some && { watch: some, gap: `only keys under ${of.grant.name}/ could be watched` };
 }
 
 async function tryWatch(
-  link: EtcdLink,
+  connection: EtcdConnection,
   range: KeyRange,
   { revision, timeoutMs }: ReleasedGrant,
 ): Promise<Watch | undefined> {
   const request = { ...range, startRevision: revision + 1n, previous: true };
-  const watch = await openWatch(link, request, unabortable());
+  const watch = await openWatch(connection, request, unabortable());
   try {
     // The first message says that it stands: only then may anything be revoked.
     if ((await watch.next(timeoutMs))?.kind === 'created') return watch;
@@ -131,13 +131,13 @@ async function tryWatch(
 }
 
 async function revoke(
-  link: EtcdLink,
+  connection: EtcdConnection,
   { grant, timeoutMs }: ReleasedGrant,
 ): Promise<{ readonly ended: Known<boolean>; readonly words: string }> {
   const name = `lease ${leaseHex(grant.lease)}`;
   const request = { ID: String(grant.lease) };
   try {
-    await link.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
+    await connection.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
       signal: unabortable(),
       timeoutMs,
     });

@@ -1,7 +1,7 @@
 /** The etcd adapter: one cluster, any of its members. Wires the parts of this folder. */
 import { UsageError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
-import { EtcdLink } from '../client/connection.ts';
+import { EtcdConnection } from '../client/connection.ts';
 import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { etcdConventions } from '../conventions/built-in.ts';
 import { etcdColumns } from './columns.ts';
@@ -16,7 +16,7 @@ import { previewRelease } from './preview.ts';
 import { probeCluster } from './probe.ts';
 import { releaseLock } from './release.ts';
 import { sampleLease } from './sample.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 import { preflightRelease } from './preflight.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a path or a bad TLS file */
@@ -34,21 +34,21 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
     options.onlyConventions,
     options.lockPatterns,
   );
-  const link = new EtcdLink(target, options);
+  const connection = new EtcdConnection(target, options);
   return Promise.resolve({
-    ...etcdBackend({ link, conventions }),
+    ...etcdBackend({ connection, conventions }),
     // If a client without a user or a certificate can read, authentication is disabled.
     preflight: (...args: Parameters<Backend['preflight']>) =>
       target.username === undefined && target.tls === undefined
         ? Promise.resolve({ result: 'ok' } as const)
-        : preflightRelease({ link, conventions }, ...args),
-    auditFacts: (...asked: Parameters<NonNullable<Backend['auditFacts']>>) =>
-      readAuditFacts({ link, target, options }, ...asked),
+        : preflightRelease({ connection, conventions }, ...args),
+    auditFacts: (...requested: Parameters<NonNullable<Backend['auditFacts']>>) =>
+      readAuditFacts({ connection, target, options }, ...requested),
   });
 }
 
-function etcdBackend(world: EtcdWorld): Omit<Backend, 'preflight'> {
-  const { link, conventions } = world;
+function etcdBackend(context: EtcdContext): Omit<Backend, 'preflight'> {
+  const { connection, conventions } = context;
   return {
     kind: 'etcd',
     columns: etcdColumns,
@@ -58,21 +58,21 @@ function etcdBackend(world: EtcdWorld): Omit<Backend, 'preflight'> {
         'etcd keeps no queue beside the keys of those who wait, and each of them ends with the lease of its waiter',
       remedy: 'a key without a lease is a grant of its own: `fencepost show` names its release',
     },
-    display: link.display,
+    display: connection.display,
     list(query, signal) {
       const tally = { read: 0, others: 0, hidden: 0, holes: [] };
-      return { locks: flatten(listLocks(world, query, tally, signal)), tally };
+      return { locks: flatten(listLocks(context, query, tally, signal)), tally };
     },
-    follow: (query) => followLocks(world, query),
-    inspect: (ref, signal) => inspectLock(world, ref, signal),
-    probe: (signal) => probeCluster(link, signal),
-    history: (ref, signal) => lockHistory(world, ref, signal),
+    follow: (query) => followLocks(context, query),
+    inspect: (ref, signal) => inspectLock(context, ref, signal),
+    probe: (signal) => probeCluster(connection, signal),
+    history: (ref, signal) => lockHistory(context, ref, signal),
     sample: (seen, forMs, signal, onProgress) =>
-      sampleLease(world, seen, forMs, signal, onProgress),
+      sampleLease(context, seen, forMs, signal, onProgress),
     preview: (seen, how) => previewRelease(conventions, seen, how),
-    release: (seen, how, signal) => releaseLock(world, seen, how, signal),
+    release: (seen, how, signal) => releaseLock(context, seen, how, signal),
     close() {
-      link.close();
+      connection.close();
       return Promise.resolve();
     },
   };

@@ -7,7 +7,7 @@ import type { ITxnRequest } from 'etcd3';
 import type { FencingToken } from '../../../domain/lock/fence.ts';
 import type { FloorPreview } from '../../../domain/lock/release.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';
 import { readKey } from './range.ts';
@@ -52,7 +52,7 @@ function misplaced({ name, key }: StoredGrant, record: Text): NoFloor | undefine
 
 /** Looks at the floor as it is. @throws {FencepostError} when it cannot be read: nothing was sent */
 export async function planFloor(
-  link: EtcdLink,
+  connection: EtcdConnection,
   grant: StoredGrant,
   record: Text,
   signal: AbortSignal,
@@ -60,7 +60,7 @@ export async function planFloor(
   const wrong = misplaced(grant, record);
   if (wrong !== undefined) return wrong;
   const atLeast = floorOver(grant);
-  const { key: now } = await readKey(link, record, signal);
+  const { key: now } = await readKey(connection, record, signal);
   if (now !== undefined && (now.lease !== 0n || !/^\d{1,19}$/.test(now.value))) {
     return no(
       now.lease === 0n

@@ -3,14 +3,14 @@ import { FencepostError, UsageError } from '../../../domain/errors.ts';
 import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { statusCall, type Answer } from '../client/calls.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
 import { prefixRange } from './key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { confidenceRank, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
 import { explainRefusal } from './refusal.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 
 /** A record and the layout it is read in; `recognised` undefined: nobody's lock. */
 export interface Found extends Answer {
@@ -21,16 +21,16 @@ export interface Found extends Answer {
 
 /** @throws {UsageError} `wrong-type`, `unknown-convention` */
 export async function findLock(
-  world: EtcdWorld,
+  context: EtcdContext,
   ref: LockRef,
   signal: AbortSignal,
 ): Promise<Found | undefined> {
-  const { link, conventions } = world;
+  const { connection, conventions } = context;
   const forced = ref.convention === undefined ? undefined : conventions.byId(ref.convention);
-  const seen = await look(link, ref.name, signal);
+  const seen = await poll(connection, ref.name, signal);
   const parent = queueOfContender(seen, forced);
   if (parent !== undefined) {
-    const lock = await findLock(world, { ...ref, name: parent }, signal);
+    const lock = await findLock(context, { ...ref, name: parent }, signal);
     return lock && { ...lock, notes: [...lock.notes, contenderNote(ref.name)] };
   }
   const { key, queue } = seen;
@@ -69,22 +69,22 @@ interface Seen {
 }
 
 /** Both places where a lock of this name can be, at one revision. */
-async function look(link: EtcdLink, name: Text, signal: AbortSignal): Promise<Seen> {
-  const single = await orRefusal(readKey(link, name, signal));
+async function poll(connection: EtcdConnection, name: Text, signal: AbortSignal): Promise<Seen> {
+  const single = await orRefusal(readKey(connection, name, signal));
   const revision = single instanceof FencepostError ? undefined : single.revision;
-  const queue = await orRefusal(readQueue(link, name, revision, signal));
+  const queue = await orRefusal(readQueue(connection, name, revision, signal));
   const key = single instanceof FencepostError ? undefined : single.key;
   let hidden: string | undefined;
   if (queue instanceof FencepostError || single instanceof FencepostError) {
     const found = queue instanceof FencepostError ? key !== undefined : queue.length > 0;
     if (!found) {
       const refusal = queue instanceof FencepostError ? queue : single;
-      throw await explainRefusal(link, refusal, `${name} and what is under ${name}/`, signal);
+      throw await explainRefusal(connection, refusal, `${name} and what is under ${name}/`, signal);
     }
     hidden = queue instanceof FencepostError ? `what is under ${name}/` : `the key ${name} itself`;
   }
   return {
-    answer: single instanceof FencepostError ? await answerBesides(link, signal) : single,
+    answer: single instanceof FencepostError ? await answerBesides(connection, signal) : single,
     key,
     queue: queue instanceof FencepostError ? [] : queue,
     hidden,
@@ -100,13 +100,13 @@ async function orRefusal<T>(work: Promise<T>): Promise<T | FencepostError> {
   }
 }
 
-async function answerBesides(link: EtcdLink, signal: AbortSignal): Promise<Answer> {
-  return (await link.ask(statusCall, undefined, { signal })).answer;
+async function answerBesides(connection: EtcdConnection, signal: AbortSignal): Promise<Answer> {
+  return (await connection.request(statusCall, undefined, { signal })).answer;
 }
 
 /** The keys that stand in the queue `name`. Other keys may lie under the same prefix. */
 async function readQueue(
-  link: EtcdLink,
+  connection: EtcdConnection,
   name: Text,
   revision: bigint | undefined,
   signal: AbortSignal,
@@ -114,7 +114,7 @@ async function readQueue(
   const range = prefixRange(textToBytes(`${name}/`));
   const queue: EtcdKey[] = [];
   const how = { signal, ...(revision === undefined ? {} : { revision }) };
-  for await (const page of readRange(link, range, how)) {
+  for await (const page of readRange(connection, range, how)) {
     for (const key of page.keys) if (queueOf(key) === name) queue.push(key);
   }
   return queue;
@@ -175,11 +175,11 @@ function hiddenNotes(hidden: string | undefined): LockNote[] {
   ];
 }
 
-function contenderNote(asked: Text): LockNote {
+function contenderNote(requested: Text): LockNote {
   return {
     code: 'asked-for-contender',
     severity: 'info',
-    text: `${asked} is one contender for this lock`,
+    text: `${requested} is one contender for this lock`,
   };
 }
 

@@ -3,48 +3,48 @@ import pLimit from 'p-limit';
 import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, textToBytes } from '../../../domain/text.ts';
 import { rangeCall } from '../client/calls.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, type KeyEvent, type Watch } from '../client/watch.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
 import { prefixRange, type KeyRange } from './key-range.ts';
 import { literalHead, rereadLocks } from './list.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 
 /** Each lock costs three requests: its key, its queue and its lease. */
-const mostPerSecond = 100;
+const maxPerSecond = 100;
 const inFlight = 16;
 /** A watch is told to be open at once, or refused. */
 const openedMs = 2000;
 /** A watch may be silent for as long as it likes; this is only how long one wait is. */
 const waitMs = 60_000;
 
-export function followLocks(world: EtcdWorld, query: LockQuery): LockFollower {
+export function followLocks(context: EtcdContext, query: LockQuery): LockFollower {
   const limit = pLimit(inFlight);
   const range = prefixRange(textToBytes(literalHead(query.pattern)));
   return {
-    mostPerSecond,
+    maxPerSecond,
     async listen(on, signal) {
-      const watch = await open(world.link, range, signal);
+      const watch = await open(context.connection, range, signal);
       if (watch === undefined) return 'nothing';
       void pump(watch, on, signal);
       return 'writes';
     },
-    reread: (refs, signal) => rereadLocks(world, query, { refs, limit }, signal),
+    reread: (refs, signal) => rereadLocks(context, query, { refs, limit }, signal),
   };
 }
 
 /** Undefined: this account may not watch the range. */
 async function open(
-  link: EtcdLink,
+  connection: EtcdConnection,
   range: KeyRange,
   signal: AbortSignal,
 ): Promise<Watch | undefined> {
   const request = { ...range, limit: 1, revision: undefined };
-  const { answer } = await link.ask(rangeCall, request, { signal });
+  const { answer } = await connection.request(rangeCall, request, { signal });
   const startRevision = answer.revision + 1n;
-  const watch = await openWatch(link, { ...range, startRevision, previous: false }, signal);
+  const watch = await openWatch(connection, { ...range, startRevision, previous: false }, signal);
   try {
     const first = await watch.next(openedMs);
     if (first?.kind === 'created') return watch;

@@ -9,7 +9,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { openWatch, readUntil, type KeyEvent } from '../client/watch.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdConvention } from '../../../locks/conventions/convention.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
@@ -20,25 +20,25 @@ import { keyRange, prefixRange, type KeyRange } from './key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { explainRefusal } from './refusal.ts';
 import { Replay, type PastHold } from './replay.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 
 /** Holds whose leases are asked for together. */
 const batchSize = 64;
 
-export function lockHistory(world: EtcdWorld, ref: LockRef, signal: AbortSignal): LockHistory {
-  const reader = new HistoryReader(world, signal);
+export function lockHistory(context: EtcdContext, ref: LockRef, signal: AbortSignal): LockHistory {
+  const reader = new HistoryReader(context, signal);
   return { records: reader.records(ref), completeness: () => reader.complete };
 }
 
 class HistoryReader {
   complete: Known<string> = unknown('the history was not read to its end');
-  readonly #world: EtcdWorld;
-  readonly #link: EtcdLink;
+  readonly #context: EtcdContext;
+  readonly #connection: EtcdConnection;
   readonly #signal: AbortSignal;
 
-  constructor(world: EtcdWorld, signal: AbortSignal) {
-    this.#world = world;
-    this.#link = world.link;
+  constructor(context: EtcdContext, signal: AbortSignal) {
+    this.#context = context;
+    this.#connection = context.connection;
     this.#signal = signal;
   }
 
@@ -52,22 +52,22 @@ class HistoryReader {
         return;
       }
     } catch (error) {
-      throw await explainRefusal(this.#link, error, `what ${name} was`, this.#signal);
+      throw await explainRefusal(this.#connection, error, `what ${name} was`, this.#signal);
     }
   }
 
   /** Where to look: as the lock is laid out now, or in both ways when nothing of it is left. */
   async #layouts(ref: LockRef): Promise<readonly EtcdConvention['layout'][]> {
-    if (ref.convention !== undefined) return [this.#world.conventions.byId(ref.convention).layout];
-    const found = await findLock(this.#world, ref, this.#signal);
+    if (ref.convention !== undefined) return [this.#context.conventions.byId(ref.convention).layout];
+    const found = await findLock(this.#context, ref, this.#signal);
     const layout = found?.recognised?.convention.layout;
     return layout === undefined ? ['prefix', 'key'] : [layout];
   }
 
   async #replay(name: Text, layout: EtcdConvention['layout']): Promise<Replay> {
     const range = layout === 'key' ? keyRange(name) : prefixRange(textToBytes(`${name}/`));
-    const { revision: present } = await readKey(this.#link, name, this.#signal);
-    const replay = new Replay(this.#world.conventions, name, layout);
+    const { revision: present } = await readKey(this.#connection, name, this.#signal);
+    const replay = new Replay(this.#context.conventions, name, layout);
     this.complete = known('since revision 1 (never compacted)');
     let start = 1n;
     for (;;) {
@@ -101,7 +101,7 @@ class HistoryReader {
   ): Promise<bigint | undefined> {
     if (start > present) return undefined;
     const request = { ...range, startRevision: start, previous: false };
-    const watch = await openWatch(this.#link, request, this.#signal);
+    const watch = await openWatch(this.#connection, request, this.#signal);
     try {
       return await readUntil(watch, present, onEvents);
     } finally {
@@ -114,7 +114,7 @@ class HistoryReader {
     try {
       const keys = [];
       const how = { signal: this.#signal, revision };
-      for await (const page of readRange(this.#link, range, how)) keys.push(...page.keys);
+      for await (const page of readRange(this.#connection, range, how)) keys.push(...page.keys);
       return keys;
     } catch (error) {
       if (error instanceof FencepostError && error.code === 'compacted') return undefined;
@@ -128,7 +128,7 @@ class HistoryReader {
       const batch = past.slice(at, at + batchSize);
       const deleted = batch.filter(({ ended }) => ended.how === 'deleted');
       const states = await readLeases(
-        this.#link,
+        this.#connection,
         deleted.map(({ lease }) => lease),
         { keys: false, signal: this.#signal },
       );

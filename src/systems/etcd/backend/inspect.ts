@@ -8,7 +8,7 @@ import type {
 } from '../../../domain/lock/lock.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import { bytesToText, textToBytes } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdKey } from '../../../locks/conventions/convention.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
@@ -17,18 +17,18 @@ import { readLeases, type LeaseState } from './leases.ts';
 import { prefixRange } from './key-range.ts';
 import { readContext } from './server-view.ts';
 import { holderOf, toSnapshot } from './snapshot.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 
 /** @throws {UsageError} `wrong-type`, `unknown-convention` */
 export async function inspectLock(
-  world: EtcdWorld,
+  backendContext: EtcdContext,
   ref: LockRef,
   signal: AbortSignal,
 ): Promise<LockDetail | undefined> {
-  const { link } = world;
+  const { connection: link } = backendContext;
   const context = await readContext(link, signal);
-  const found = await findLock(world, ref, signal);
+  const found = await findLock(backendContext, ref, signal);
   if (found === undefined) return undefined;
   const { record, recognised, notes } = found;
   const leases = record.keys.map(({ lease }) => lease);
@@ -60,7 +60,7 @@ function withoutGetters(snapshot: LockSnapshot): LockSnapshot {
 
 /** Go's mutex waits for every older key under its prefix, whatever it is. */
 async function olderKeyNotes(
-  link: EtcdLink,
+  link: EtcdConnection,
   { record, recognised, revision }: Found,
   signal: AbortSignal,
 ): Promise<readonly LockNote[]> {

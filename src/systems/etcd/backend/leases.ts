@@ -5,7 +5,7 @@ import { unknown, known, type Known } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import type { Text } from '../../../domain/text.ts';
 import { leaseCall } from '../client/calls.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { leaseHex } from '../conventions/queue.ts';
 
@@ -28,13 +28,13 @@ const inFlight = 16;
 
 /** @throws {FencepostError} when the cluster fails; a refusal is `unknown` */
 export async function readLease(
-  link: EtcdLink,
+  connection: EtcdConnection,
   lease: bigint,
   how: { readonly keys: boolean; readonly signal: AbortSignal },
 ): Promise<LeaseState> {
   try {
     const request = { id: lease, keys: how.keys };
-    const { answer, ttlS, grantedTtlS, keys } = await link.ask(leaseCall, request, how);
+    const { answer, ttlS, grantedTtlS, keys } = await connection.request(leaseCall, request, how);
     const { raftTerm } = answer;
     // A lease past its end that is not yet revoked answers with a TTL of 0 or less.
     if (ttlS < 0) return { kind: 'gone', raftTerm };
@@ -50,21 +50,21 @@ export async function readLease(
     if (error.code === 'lease-not-found') return { kind: 'gone', raftTerm: 0n };
     if (error.code !== 'permission-denied') throw error;
     // Newer servers tell a lease's keys only to those who may read them all.
-    if (how.keys) return readLease(link, lease, { ...how, keys: false });
+    if (how.keys) return readLease(connection, lease, { ...how, keys: false });
     return { kind: 'unknown', reason: 'this account may not ask for leases' };
   }
 }
 
 /** Asks for each lease once. */
 export async function readLeases(
-  link: EtcdLink,
+  connection: EtcdConnection,
   leases: Iterable<bigint>,
   how: { readonly keys: boolean; readonly signal: AbortSignal },
 ): Promise<ReadonlyMap<bigint, LeaseState>> {
   const limit = pLimit(inFlight);
   const wanted = [...new Set(leases)].filter((lease) => lease !== 0n);
   const states = await Promise.all(
-    wanted.map((lease) => limit(async () => [lease, await readLease(link, lease, how)] as const)),
+    wanted.map((lease) => limit(async () => [lease, await readLease(connection, lease, how)] as const)),
   );
   return new Map(states);
 }
@@ -74,12 +74,12 @@ export async function readLeases(
  * counted down instead of asked again. Keeps no more than a bounded number.
  */
 export class LeaseMemory {
-  readonly #link: EtcdLink;
+  readonly #connection: EtcdConnection;
   readonly #signal: AbortSignal;
-  readonly #told = new Map<bigint, { readonly state: LeaseState; readonly atMs: number }>();
+  readonly #reported = new Map<bigint, { readonly state: LeaseState; readonly atMs: number }>();
 
-  constructor(link: EtcdLink, signal: AbortSignal) {
-    this.#link = link;
+  constructor(connection: EtcdConnection, signal: AbortSignal) {
+    this.#connection = connection;
     this.#signal = signal;
   }
 
@@ -87,26 +87,26 @@ export class LeaseMemory {
     const nowMs = performance.now();
     const states = new Map<bigint, LeaseState>();
     for (const lease of leases) {
-      const told = this.#told.get(lease);
-      if (told !== undefined && nowMs - told.atMs < freshMs(told.state)) {
-        states.set(lease, later(told.state, nowMs - told.atMs));
+      const reported = this.#reported.get(lease);
+      if (reported !== undefined && nowMs - reported.atMs < freshMs(reported.state)) {
+        states.set(lease, later(reported.state, nowMs - reported.atMs));
       }
     }
-    const asked = await readLeases(
-      this.#link,
+    const requested = await readLeases(
+      this.#connection,
       leases.filter((lease) => !states.has(lease)),
       { keys: false, signal: this.#signal },
     );
-    if (this.#told.size + asked.size > mostTold) this.#told.clear();
-    for (const [lease, state] of asked) {
+    if (this.#reported.size + requested.size > maxReported) this.#reported.clear();
+    for (const [lease, state] of requested) {
       states.set(lease, state);
-      this.#told.set(lease, { state, atMs: nowMs });
+      this.#reported.set(lease, { state, atMs: nowMs });
     }
     return states;
   }
 }
 
-const mostTold = 10_000;
+const maxReported = 10_000;
 const longestFreshMs = 30_000;
 
 /** How long an answer is counted down. A renewal in this time is not seen: short where little is left. */

@@ -7,7 +7,7 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { markMaybeData, type LockRef, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import { bytesToText, textToBytes, type Text, parseText } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { countOther, type ListTally, type LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
@@ -21,7 +21,7 @@ import { isLock, recognise, type EtcdConventions, type Recognised } from './reco
 import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
 import { readContext } from './server-view.ts';
 import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 
 /** Locks whose leases are asked for together, so that rows flow while pages are long. */
 const batchSize = 200;
@@ -31,16 +31,16 @@ const batchSize = 200;
  * @throws {PermissionError} `range-refused`, after the locks in the ranges that the account may read
  */
 export async function* listLocks(
-  world: EtcdWorld,
+  backendContext: EtcdContext,
   query: LockQuery,
   tally: ListTally,
   signal: AbortSignal,
 ): AsyncGenerator<readonly LockSnapshot[]> {
-  const { link } = world;
-  const context = await readContext(link, signal);
+  const { connection } = backendContext;
+  const context = await readContext(connection, signal);
   const head = literalHead(query.pattern);
   const range = prefixRange(textToBytes(head));
-  const scan: Scan = { world, context, query, tally, signal };
+  const scan: Scan = { backendContext, context, query, tally, signal };
   try {
     yield* listRanges(scan, [range]);
   } catch (error) {
@@ -48,12 +48,12 @@ export async function* listLocks(
     if (denied && tally.read === 0 && (yield* listReadable(scan, range))) return;
     const what =
       head === '' ? 'every key' : `keys that begin with ${bytesToText(textToBytes(head))}`;
-    throw await explainRefusal(link, error, what, signal);
+    throw await explainRefusal(connection, error, what, signal);
   }
 }
 
 interface Scan {
-  readonly world: EtcdWorld;
+  readonly backendContext: EtcdContext;
   readonly context: SnapshotContext;
   readonly query: LockQuery;
   readonly tally: ListTally;
@@ -65,8 +65,8 @@ async function* listReadable(
   scan: Scan,
   range: KeyRange,
 ): AsyncGenerator<readonly LockSnapshot[], boolean> {
-  const { world, query, tally, signal } = scan;
-  const readable = (await readableRanges(world.link, signal)) ?? [];
+  const { backendContext, query, tally, signal } = scan;
+  const readable = (await readableRanges(backendContext.connection, signal)) ?? [];
   // A lock with an exact name is one key or one queue.
   const name = query.pattern === literalHead(query.pattern) ? query.pattern : undefined;
   const wanted = name === undefined ? [range] : [keyRange(name), queueRange(name)];
@@ -90,16 +90,16 @@ function queueRange(name: Text): KeyRange {
 }
 
 async function* listRanges(
-  { world, context, query, tally, signal }: Scan,
+  { backendContext, context, query, tally, signal }: Scan,
   ranges: readonly KeyRange[],
   isWhole: (record: EtcdRecord) => boolean = () => true,
 ): AsyncGenerator<readonly LockSnapshot[]> {
   const grouper = new Grouper();
-  const choose = chooser(world.conventions, query, tally);
+  const choose = chooser(backendContext.conventions, query, tally);
   const pace = pacer(query.ratePerSecond, signal);
-  const leases = query.withoutLeases === true ? undefined : new LeaseMemory(world.link, signal);
+  const leases = query.withoutLeases === true ? undefined : new LeaseMemory(backendContext.connection, signal);
   for (const range of ranges) {
-    const pages = paced(consistentPages(world.link, range, query, tally, signal), pace);
+    const pages = paced(consistentPages(backendContext.connection, range, query, tally, signal), pace);
     for await (const page of ahead(pages)) {
       tally.read += page.keys.length;
       const records = page.keys.flatMap((key: EtcdKey) => grouper.add(key));
@@ -111,21 +111,21 @@ async function* listRanges(
 
 /** These locks as they are now; one that is gone, or is no lock of the query, is left out. */
 export async function rereadLocks(
-  world: EtcdWorld,
+  backendContext: EtcdContext,
   query: LockQuery,
   { refs, limit }: { readonly refs: readonly LockRef[]; readonly limit: LimitFunction },
   signal: AbortSignal,
 ): Promise<readonly LockSnapshot[]> {
-  const { link, conventions } = world;
-  const context = await readContext(link, signal);
+  const { connection, conventions } = backendContext;
+  const context = await readContext(connection, signal);
   const found = await Promise.all(
-    refs.map(({ name }) => limit(() => findLock(world, { name }, signal))),
+    refs.map(({ name }) => limit(() => findLock(backendContext, { name }, signal))),
   );
   const records = new Map(found.flatMap((one) => (one ? [[one.record.name, one.record]] : [])));
   const choose = chooser(conventions, query, { read: 0, others: 0, hidden: 0, holes: [] });
   const chosen = choose([...records.values()]);
   const locks: LockSnapshot[] = [];
-  const leases = new LeaseMemory(link, signal);
+  const leases = new LeaseMemory(connection, signal);
   for await (const page of described(leases, context, chosen)) locks.push(...page);
   return locks;
 }
@@ -143,7 +143,7 @@ async function* paced(
 
 /** All pages at one revision; when that is compacted meanwhile, the rest at the present one. */
 async function* consistentPages(
-  link: EtcdLink,
+  connection: EtcdConnection,
   range: KeyRange,
   query: LockQuery,
   tally: ListTally,
@@ -156,7 +156,7 @@ async function* consistentPages(
   let rest = range;
   for (;;) {
     try {
-      for await (const page of readRange(link, rest, { signal, ...pageLimit })) {
+      for await (const page of readRange(connection, rest, { signal, ...pageLimit })) {
         const last = page.keys.at(-1);
         if (last !== undefined)
           rest = { ...rest, from: Uint8Array.from([...textToBytes(last.key), 0]) };

@@ -7,10 +7,10 @@ import type { Preflight, PreviewOptions } from '../../../domain/lock/release.ts'
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { readIdentity } from './identity.ts';
 import { previewRelease } from './preview.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 
 export async function preflightRelease(
-  { link, conventions }: EtcdWorld,
+  { connection, conventions }: EtcdContext,
   seen: LockSnapshot,
   how: PreviewOptions,
   signal: AbortSignal,
@@ -23,7 +23,7 @@ export async function preflightRelease(
   ];
   for (const key of keys) {
     try {
-      await link.read((api, options) => api.kv.txn(neverApplied(key), options), { signal });
+      await connection.read((api, options) => api.kv.txn(neverApplied(key), options), { signal });
     } catch (error) {
       if (!(error instanceof FencepostError) || error.code !== 'permission-denied') throw error;
       return {

@@ -2,17 +2,17 @@
 import type { IMember } from 'etcd3';
 import { FencepostError } from '../../../domain/errors.ts';
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
-import type { Ability, Capabilities, Probe } from '../../../domain/lock/server-info.ts';
+import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { seesLeader, type EtcdLink, type MemberAnswer } from '../client/connection.ts';
+import { seesLeader, type EtcdConnection, type MemberAnswer } from '../client/connection.ts';
 import { readContext } from './server-view.ts';
 
-export async function probeCluster(link: EtcdLink, signal: AbortSignal): Promise<Probe> {
-  const context = await readContext(link, signal);
+export async function probeCluster(connection: EtcdConnection, signal: AbortSignal): Promise<ServerInfo> {
+  const context = await readContext(connection, signal);
   // A read through the quorum: the status above is one member's own view.
-  const alarms = await orUnknown(readAlarms(link, signal));
-  const members = await orUnknown(readMembers(link, signal));
-  const answers = await link.askAll(signal);
+  const alarms = await orUnknown(readAlarms(connection, signal));
+  const members = await orUnknown(readMembers(connection, signal));
+  const answers = await connection.queryAll(signal);
   return {
     version: versionOf(answers),
     topology: topologyOf(members, answers),
@@ -47,9 +47,9 @@ export async function orUnknown<T>(work: Promise<T>): Promise<Known<T>> {
 }
 
 /** Names of the alarms that are raised, e.g. `NOSPACE`. */
-export async function readAlarms(link: EtcdLink, signal: AbortSignal): Promise<readonly string[]> {
+export async function readAlarms(connection: EtcdConnection, signal: AbortSignal): Promise<readonly string[]> {
   const request = { action: 'Get', memberID: '0', alarm: 'None' } as const;
-  const reply = await link.read((api, options) => api.maintenance.alarm(request, options), {
+  const reply = await connection.read((api, options) => api.maintenance.alarm(request, options), {
     signal,
   });
   return reply.alarms.map(({ alarm, memberID }) => {
@@ -58,10 +58,10 @@ export async function readAlarms(link: EtcdLink, signal: AbortSignal): Promise<r
 }
 
 export async function readMembers(
-  link: EtcdLink,
+  connection: EtcdConnection,
   signal: AbortSignal,
 ): Promise<readonly IMember[]> {
-  const reply = await link.read((api, options) => api.cluster.memberList({}, options), { signal });
+  const reply = await connection.read((api, options) => api.cluster.memberList({}, options), { signal });
   return reply.members;
 }
 

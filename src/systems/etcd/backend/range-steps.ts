@@ -70,8 +70,8 @@ function isOpen(end: Uint8Array): boolean {
 }
 
 function sharedBytes(a: Uint8Array, b: Uint8Array): number {
-  const most = Math.min(a.length, b.length);
+  const max = Math.min(a.length, b.length);
   let at = 0;
-  while (at < most && a[at] === b[at]) at += 1;
+  while (at < max && a[at] === b[at]) at += 1;
   return at;
 }

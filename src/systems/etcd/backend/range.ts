@@ -6,7 +6,7 @@ import type { IKeyValue } from 'etcd3';
 import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
 import { longestValue, rangeCall, type Answer, type RangeReply } from '../client/calls.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdKey } from '../../../locks/conventions/convention.ts';
 import { keyRange, type KeyRange } from './key-range.ts';
 import { RangeSteps, type StepAnswer } from './range-steps.ts';
@@ -35,17 +35,17 @@ export interface RangeHow {
  * @throws {TargetError} `compacted` when the revision went away between two pages
  */
 export async function* readRange(
-  link: EtcdLink,
+  connection: EtcdConnection,
   range: KeyRange,
   how: RangeHow,
 ): AsyncGenerator<RangePage> {
-  const most = Math.min(how.pageLimit ?? longestPage, longestPage);
+  const max = Math.min(how.pageLimit ?? longestPage, longestPage);
   const steps = new RangeSteps(range);
   let isFirst = true;
-  let limit = Math.min(firstPage, most);
+  let limit = Math.min(firstPage, max);
   let revision = how.revision;
   for (;;) {
-    const page = await readPage(link, steps.step(), revision, limit, how.signal);
+    const page = await readPage(connection, steps.step(), revision, limit, how.signal);
     if (page === 'too-big') {
       limit = Math.max(1, Math.floor(limit / 8));
       continue;
@@ -54,19 +54,19 @@ export async function* readRange(
     if (isFirst || page.keys.length > 0) yield { ...page.answer, keys: page.keys };
     isFirst = false;
     if (!steps.took(stepAnswer(page), limit)) return;
-    if (page.more) limit = nextLimit(limit, most, page);
+    if (page.more) limit = nextLimit(limit, max, page);
   }
 }
 
 async function readPage(
-  link: EtcdLink,
+  connection: EtcdConnection,
   range: KeyRange,
   revision: bigint | undefined,
   limit: number,
   signal: AbortSignal,
 ): Promise<RangeReply | 'too-big'> {
   try {
-    return await link.ask(rangeCall, { ...range, revision, limit }, { signal });
+    return await connection.request(rangeCall, { ...range, revision, limit }, { signal });
   } catch (error) {
     const tooBig = error instanceof FencepostError && error.code === 'reply-too-big';
     if (tooBig && limit > 1) return 'too-big';
@@ -79,18 +79,18 @@ function stepAnswer({ keys, more, count }: RangeReply): StepAnswer {
   return { first, last, returned: keys.length, more, count };
 }
 
-function nextLimit(limit: number, most: number, { sizeBytes }: RangeReply): number {
-  if (sizeBytes < pageBytes.small) return Math.min(most, limit * 4);
+function nextLimit(limit: number, max: number, { sizeBytes }: RangeReply): number {
+  if (sizeBytes < pageBytes.small) return Math.min(max, limit * 4);
   return sizeBytes > pageBytes.large ? Math.max(1, Math.floor(limit / 4)) : limit;
 }
 
 /** Reads exactly one key, at the present. */
 export async function readKey(
-  link: EtcdLink,
+  connection: EtcdConnection,
   key: Text,
   signal: AbortSignal,
 ): Promise<Answer & { readonly key: EtcdKey | undefined }> {
-  for await (const page of readRange(link, keyRange(key), { signal })) {
+  for await (const page of readRange(connection, keyRange(key), { signal })) {
     return { ...page, key: page.keys[0] };
   }
   throw new Error('a range answers with one page at least');

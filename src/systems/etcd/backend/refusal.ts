@@ -1,7 +1,7 @@
 /** Says what an account may read when it was refused a range, so that "refused" is not "no locks". */
 import { FencepostError, PermissionError } from '../../../domain/errors.ts';
 import { bytesToText, type Text } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { prefixRange, type KeyRange } from './key-range.ts';
 import { permissionsOf, rangeOf, reads } from '../audit/read-application.ts';
 
@@ -10,17 +10,17 @@ import { permissionsOf, rangeOf, reads } from '../audit/read-application.ts';
  * @returns a PermissionError `range-refused` that names the readable ranges; other errors unchanged
  */
 export async function explainRefusal(
-  link: EtcdLink,
+  connection: EtcdConnection,
   error: unknown,
   what: string,
   signal: AbortSignal,
 ): Promise<unknown> {
   if (!(error instanceof FencepostError) || error.code !== 'permission-denied') return error;
-  const user = link.username ?? '';
-  const ranges = (await readableRanges(link, signal))?.map(toPattern);
+  const user = connection.username ?? '';
+  const ranges = (await readableRanges(connection, signal))?.map(toPattern);
   const first = ranges?.[0];
   return new PermissionError(
-    `the roles of user "${user}" may not read the whole range (${what}) on ${link.display}`,
+    `the roles of user "${user}" may not read the whole range (${what}) on ${connection.display}`,
     {
       code: 'range-refused',
       hint:
@@ -35,15 +35,15 @@ export async function explainRefusal(
 
 /** What the user's roles may read; undefined when it may not ask that either. */
 export async function readableRanges(
-  link: EtcdLink,
+  connection: EtcdConnection,
   signal: AbortSignal,
 ): Promise<readonly KeyRange[] | undefined> {
-  const name = link.username ?? '';
+  const name = connection.username ?? '';
   try {
-    const { roles } = await link.read((api, options) => api.auth.userGet({ name }, options), {
+    const { roles } = await connection.read((api, options) => api.auth.userGet({ name }, options), {
       signal,
     });
-    const found = await Promise.all(roles.map((role) => permissionsOf(link, role, signal)));
+    const found = await Promise.all(roles.map((role) => permissionsOf(connection, role, signal)));
     return found.flat().filter(reads).map(rangeOf);
   } catch (error) {
     // The refusal itself is told in any case; this was only to help.

@@ -9,7 +9,7 @@ import { unknown } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
 import { textToBytes } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdKey } from '../../../locks/conventions/convention.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { endSession } from './end-session.ts';
@@ -17,7 +17,7 @@ import { planFloor, type FloorStep } from './fence-floor.ts';
 import { isGrant, readIdentity, type StoredGrant } from './identity.ts';
 import { impossible } from './preview.ts';
 import { readKey, toKey } from './range.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
@@ -29,7 +29,7 @@ function unabortable(): AbortSignal {
 
 /** @throws {TargetError} when the cluster cannot be read: nothing was sent */
 export async function releaseLock(
-  { link, conventions }: EtcdWorld,
+  { connection, conventions }: EtcdContext,
   seen: LockSnapshot,
   how: ReleaseOptions,
   signal: AbortSignal,
@@ -38,14 +38,14 @@ export async function releaseLock(
   if (no !== undefined) return refused(no.reason, no.remedy);
   if (seen.identity === undefined) return refused('there is no key to release');
   const grant = readIdentity(seen.identity.record);
-  const early = await lookAgain(link, grant, signal);
+  const early = await pollAgain(connection, grant, signal);
   if (early !== undefined) return early;
-  const floor = how.fenceFloor && (await planFloor(link, grant, how.fenceFloor, signal));
+  const floor = how.fenceFloor && (await planFloor(connection, grant, how.fenceFloor, signal));
   if (floor !== undefined && 'can' in floor) return refused(floor.reason, floor.remedy);
   if (signal.aborted) throw new Interrupted();
   const step: Step = { grant, floor, timeoutMs: how.timeoutMs };
-  if (how.hold !== undefined) return replace(link, step, how.hold);
-  const result = await transact(link, step, deletion(grant));
+  if (how.hold !== undefined) return replace(connection, step, how.hold);
+  const result = await transact(connection, step, deletion(grant));
   if (!('revision' in result)) return result;
   const released: ReleaseResult = {
     outcome: 'released',
@@ -54,17 +54,17 @@ export async function releaseLock(
     fenceRaisedTo: floor?.raisedTo,
   };
   return how.endSession === true
-    ? endSession(link, { grant, released, revision: result.revision, timeoutMs: how.timeoutMs })
+    ? endSession(connection, { grant, released, revision: result.revision, timeoutMs: how.timeoutMs })
     : released;
 }
 
 /** Undefined: it is still the grant that was seen, on the cluster where it was seen. */
-async function lookAgain(
-  link: EtcdLink,
+async function pollAgain(
+  connection: EtcdConnection,
   grant: StoredGrant,
   signal: AbortSignal,
 ): Promise<ReleaseResult | undefined> {
-  const { clusterId, key } = await readKey(link, grant.key, signal);
+  const { clusterId, key } = await readKey(connection, grant.key, signal);
   if (clusterId === grant.clusterId) return compare(grant, key, 'nothing was sent');
   return refused(`cluster ${clusterId} answers, and ${grant.clusterId} was seen`, 'plan again');
 }
@@ -92,19 +92,19 @@ function deletion(grant: StoredGrant): Success {
 
 /** Sends the transaction once. `revision`: it took effect there. */
 async function transact(
-  link: EtcdLink,
+  connection: EtcdConnection,
   step: Step,
   success: Success,
 ): Promise<ReleaseResult | { readonly revision: bigint }> {
   const { timeoutMs } = step;
   let reply: ITxnResponse;
   try {
-    reply = await link.write((api, options) => api.kv.txn(toRequest(step, success), options), {
+    reply = await connection.write((api, options) => api.kv.txn(toRequest(step, success), options), {
       signal: unabortable(),
       timeoutMs,
     });
   } catch (error) {
-    return afterError(link, step.grant, error);
+    return afterError(connection, step.grant, error);
   }
   return reply.succeeded ? { revision: BigInt(reply.header.revision) } : notApplied(step, reply);
 }
@@ -136,19 +136,19 @@ function notApplied({ grant, floor }: Step, { header, responses }: ITxnResponse)
 
 /** The operator's key stands where the owner's stood, so the create revision stays the same. */
 async function replace(
-  link: EtcdLink,
+  connection: EtcdConnection,
   step: Step,
   hold: NonNullable<ReleaseOptions['hold']>,
 ): Promise<ReleaseResult> {
   const { grant, timeoutMs } = step;
-  const lease = await grantLease(link, hold.ttlMs, timeoutMs);
+  const lease = await grantLease(connection, hold.ttlMs, timeoutMs);
   if (lease instanceof FencepostError) {
     return refused(`no lease for the hold: ${lease.message}`, lease.hint);
   }
   const value = Buffer.from(textToBytes(hold.owner));
   const put: Success = [{ request_put: { key: keyBytes(grant), value, lease: String(lease) } }];
-  const result = await transact(link, step, put);
-  const held = 'revision' in result || (await holdsKey(link, grant, result, lease));
+  const result = await transact(connection, step, put);
+  const held = 'revision' in result || (await holdsKey(connection, grant, result, lease));
   if (held) {
     return {
       outcome: 'released',
@@ -157,20 +157,20 @@ async function replace(
       fenceRaisedTo: step.floor?.raisedTo,
     };
   }
-  if (result.outcome !== 'unknown') await dropLease(link, lease, timeoutMs);
+  if (result.outcome !== 'unknown') await dropLease(connection, lease, timeoutMs);
   return result;
 }
 
 /** After a lost reply: a key on the operator's own new lease proves that the transaction succeeded. */
 async function holdsKey(
-  link: EtcdLink,
+  connection: EtcdConnection,
   grant: StoredGrant,
   result: ReleaseResult,
   lease: bigint,
 ): Promise<boolean> {
   if (result.outcome !== 'unknown') return false;
   try {
-    return (await readKey(link, grant.key, unabortable())).key?.lease === lease;
+    return (await readKey(connection, grant.key, unabortable())).key?.lease === lease;
   } catch (error) {
     // The outcome stays unknown, and its reason is told already.
     if (error instanceof FencepostError) return false;
@@ -179,13 +179,13 @@ async function holdsKey(
 }
 
 async function grantLease(
-  link: EtcdLink,
+  connection: EtcdConnection,
   ttlMs: number,
   timeoutMs: number,
 ): Promise<bigint | FencepostError> {
   const request = { TTL: String(Math.ceil(ttlMs / 1000)), ID: '0' };
   try {
-    const reply = await link.write((api, options) => api.leaseClient.leaseGrant(request, options), {
+    const reply = await connection.write((api, options) => api.leaseClient.leaseGrant(request, options), {
       signal: unabortable(),
       timeoutMs,
     });
@@ -197,10 +197,10 @@ async function grantLease(
   }
 }
 
-async function dropLease(link: EtcdLink, lease: bigint, timeoutMs: number): Promise<void> {
+async function dropLease(connection: EtcdConnection, lease: bigint, timeoutMs: number): Promise<void> {
   const request = { ID: String(lease) };
   try {
-    await link.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
+    await connection.write((api, options) => api.leaseClient.leaseRevoke(request, options), {
       signal: unabortable(),
       timeoutMs,
     });
@@ -232,14 +232,14 @@ function describe(
 
 /** An error of the write: surely without effect, or to be settled by a fresh look through the quorum. */
 async function afterError(
-  link: EtcdLink,
+  connection: EtcdConnection,
   grant: StoredGrant,
   error: unknown,
 ): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
   if (error.definite) return { ...refused(error.message, error.hint), reply: error.message };
   try {
-    const now = await readKey(link, grant.key, unabortable());
+    const now = await readKey(connection, grant.key, unabortable());
     return unknownOutcome(`the reply was lost; ${lostReason(grant, now.key)}`, error.message);
   } catch (second) {
     const why = second instanceof Error ? second.message : 'the look at it failed';

@@ -21,14 +21,14 @@ import { epochOf, readLease, type LeaseState } from './leases.ts';
 import { pause } from './pause.ts';
 import { readKey } from './range.ts';
 import { holderOf } from './snapshot.ts';
-import type { EtcdWorld } from './context.ts';
+import type { EtcdContext } from './context.ts';
 
 /** A shorter window shows nothing at a resolution of one second. */
 const minWindowMs = 3000;
 const resolutionMs = 1000;
 
 export async function sampleLease(
-  world: EtcdWorld,
+  context: EtcdContext,
   seen: LockSnapshot,
   forMs: number | 'auto',
   signal: AbortSignal,
@@ -41,7 +41,7 @@ export async function sampleLease(
     );
   }
   const grant = readIdentity(seen.identity.record);
-  const { renewal } = world.conventions.byId(grant.convention);
+  const { renewal } = context.conventions.byId(grant.convention);
   const grantedMs = valueOf(seen.lease.grantedMs);
   const source: LeaseSource = {
     inspected: { maxTtlMs: seen.lease.ttlMs + resolutionMs, epoch: seen.lease.epoch },
@@ -53,25 +53,25 @@ export async function sampleLease(
         overdueAfterMs(renewal, seen.recognition, { ttlMs: ttlMs + resolutionMs, grantedMs }),
         (ms) => Math.max(minWindowMs, ms),
       ),
-    read: () => readGrant(world, grant, signal),
+    read: () => readGrant(context, grant, signal),
     pause: (ms) => pause(ms, signal),
   };
   return sampleTtl(source, forMs, onProgress);
 }
 
 async function readGrant(
-  world: EtcdWorld,
+  context: EtcdContext,
   grant: StoredGrant,
   signal: AbortSignal,
 ): Promise<LeaseReading> {
   const sentMs = performance.now();
-  const lease = await readLease(world.link, grant.lease, { keys: false, signal });
+  const lease = await readLease(context.connection, grant.lease, { keys: false, signal });
   const receivedMs = performance.now();
   // A linearizable read after the TTL: its term reflects any election that has reset the TTL.
-  const { key, raftTerm } = await readKey(world.link, grant.key, signal);
+  const { key, raftTerm } = await readKey(context.connection, grant.key, signal);
   // An election's holder may proclaim a new value: the same key on the same lease is still its own.
   const same = key?.createRevision === grant.createRevision && key.lease === grant.lease;
-  if (!same) return ended(world, grant, sentMs, raftTerm, signal);
+  if (!same) return ended(context, grant, sentMs, raftTerm, signal);
   const end = endOf(lease);
   const ttlMs = lease.kind === 'living' && end === undefined ? lease.ttlMs : undefined;
   return {
@@ -100,13 +100,13 @@ function endOf(lease: LeaseState): LeaseReading['end'] {
 
 /** The key seen is gone or another's: the lock may have another holder. */
 async function ended(
-  world: EtcdWorld,
+  context: EtcdContext,
   grant: StoredGrant,
   atMs: number,
   raftTerm: bigint,
   signal: AbortSignal,
 ): Promise<LeaseReading> {
-  const found = await findLock(world, { name: grant.name, convention: grant.convention }, signal);
+  const found = await findLock(context, { name: grant.name, convention: grant.convention }, signal);
   const next = found === undefined ? undefined : holderOf(found.record);
   return {
     observation: {

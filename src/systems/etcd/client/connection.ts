@@ -13,7 +13,7 @@ import { statusCall, type MemberStatus, type UnaryCall } from './calls.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
 import { callOptions, Member, readCredentials, type CallSetup, type EtcdApi } from './member.ts';
 
-export interface LinkOptions {
+export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
 }
@@ -39,10 +39,10 @@ export interface MemberAnswer {
 }
 
 /** Opens when first used; one per backend, lock client or observer. */
-export class EtcdLink {
+export class EtcdConnection {
   readonly display: string;
   readonly #target: Target;
-  readonly #options: LinkOptions;
+  readonly #options: ConnectionOptions;
   readonly #members: readonly Member[];
   #current: Member | undefined;
   #connecting: Promise<Member> | undefined;
@@ -50,7 +50,7 @@ export class EtcdLink {
   #closed = false;
 
   /** @throws {UsageError} on an unreadable TLS file */
-  constructor(target: Target, options: LinkOptions) {
+  constructor(target: Target, options: ConnectionOptions) {
     this.#target = target;
     this.#options = options;
     this.display = displayTarget(target);
@@ -74,8 +74,8 @@ export class EtcdLink {
   }
 
   /** As `read`, for the calls of a listing. */
-  ask<Q, A>(call: UnaryCall<Q, A>, request: Q, how: CallHow): Promise<A> {
-    return this.#read((member, setup) => member.ask(call, request, setup), how);
+  request<Q, A>(call: UnaryCall<Q, A>, request: Q, how: CallHow): Promise<A> {
+    return this.#read((member, setup) => member.request(call, request, setup), how);
   }
 
   async #read<T>(send: Send<T>, how: CallHow): Promise<T> {
@@ -121,8 +121,8 @@ export class EtcdLink {
   }
 
   /** Asks every member for its status, each with the deadline of connecting. Never fails as a whole. */
-  async askAll(signal: AbortSignal): Promise<readonly MemberAnswer[]> {
-    return Promise.all(this.#members.map((member) => this.#ask(member, signal)));
+  async queryAll(signal: AbortSignal): Promise<readonly MemberAnswer[]> {
+    return Promise.all(this.#members.map((member) => this.#request(member, signal)));
   }
 
   /** Sends a call without effect to every member, in the order of the target. Never fails as a whole. */
@@ -173,11 +173,11 @@ export class EtcdLink {
 
   /** The first member that answers and sees a leader; the others are not waited for. */
   async #choose(): Promise<Member> {
-    const asked = this.#members.map(async (member) => ({
+    const requested = this.#members.map(async (member) => ({
       member,
-      answer: await this.#ask(member, unabortable),
+      answer: await this.#request(member, unabortable),
     }));
-    const good = asked.map(async (one) => {
+    const good = requested.map(async (one) => {
       const { member, answer } = await one;
       if (!seesLeader(answer)) throw answer.error ?? noLeader(this.display, member.name);
       return member;
@@ -187,15 +187,15 @@ export class EtcdLink {
       return this.#current;
     } catch {
       // None will do: each one's reason is in its answer.
-      throw unusable(this.display, await Promise.all(asked.map(async (one) => (await one).answer)));
+      throw unusable(this.display, await Promise.all(requested.map(async (one) => (await one).answer)));
     }
   }
 
-  async #ask(member: Member, signal: AbortSignal): Promise<MemberAnswer> {
+  async #request(member: Member, signal: AbortSignal): Promise<MemberAnswer> {
     const timeoutMs = this.#options.connectTimeoutMs;
     const setup = { token: undefined, requireLeader: false, signal, timeoutMs };
     try {
-      const status = await member.ask(statusCall, undefined, setup);
+      const status = await member.request(statusCall, undefined, setup);
       return { member: member.name, status, error: undefined };
     } catch (cause) {
       const error = toFencepostError(cause, this.#context(member.name, 'connect', timeoutMs));

@@ -97,7 +97,7 @@ export class Member {
   }
 
   /** One call of a listing. Rejects with gRPC's error. */
-  ask<Q, A>(call: UnaryCall<Q, A>, request: Q, setup: CallSetup): Promise<A> {
+  request<Q, A>(call: UnaryCall<Q, A>, request: Q, setup: CallSetup): Promise<A> {
     const client = (this.#client ??= this.#openClient());
     const { signal } = setup;
     return new Promise((resolve, reject) => {
@@ -106,7 +106,7 @@ export class Member {
       };
       const sent = client.makeUnaryRequest(
         call.path,
-        (asked: Q) => call.write(asked),
+        (requested: Q) => call.write(requested),
         (bytes) => call.read(new MessageReader(bytes)),
         request,
         metadataOf(setup),

@@ -6,7 +6,7 @@ import type { IEvent, IKeyValue, IWatchCreateRequest, IWatchRequest, IWatchRespo
 import { type FencepostError, Interrupted, TargetError } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { Wakeable } from '../../../domain/waiting.ts';
-import type { EtcdLink } from './connection.ts';
+import type { EtcdConnection } from './connection.ts';
 
 export interface WatchRequest {
   readonly from: Uint8Array;
@@ -40,7 +40,7 @@ export interface Watch {
    * @throws {TargetError} when the stream broke @throws {Interrupted}
    */
   next(timeoutMs: number): Promise<WatchMessage | undefined>;
-  askProgress(): void;
+  queryProgress(): void;
   /** Idempotent. */
   close(): void;
 }
@@ -57,14 +57,14 @@ interface Stream {
 
 /** Opens a watch on the member in use. */
 export async function openWatch(
-  link: EtcdLink,
+  connection: EtcdConnection,
   request: WatchRequest,
   signal: AbortSignal,
 ): Promise<Watch> {
-  const stream: Stream = await link.stream((api, options) => api.watchClient.watch(options), {
+  const stream: Stream = await connection.stream((api, options) => api.watchClient.watch(options), {
     signal,
   });
-  return new OpenWatch(link, stream, request, signal);
+  return new OpenWatch(connection, stream, request, signal);
 }
 
 class OpenWatch implements Watch {
@@ -75,7 +75,7 @@ class OpenWatch implements Watch {
   #closed = false;
   readonly #wake: Wakeable;
 
-  constructor(link: EtcdLink, stream: Stream, request: WatchRequest, signal: AbortSignal) {
+  constructor(connection: EtcdConnection, stream: Stream, request: WatchRequest, signal: AbortSignal) {
     this.#stream = stream;
     this.#signal = signal;
     this.#wake = new Wakeable(signal);
@@ -83,10 +83,10 @@ class OpenWatch implements Watch {
       this.#take(message);
     });
     stream.on('error', (error) => {
-      this.#fail(link.translate(error));
+      this.#fail(connection.translate(error));
     });
     stream.on('end', () => {
-      this.#fail(new TargetError(`${link.display} ended the watch`, { code: 'target-lost' }));
+      this.#fail(new TargetError(`${connection.display} ended the watch`, { code: 'target-lost' }));
     });
     const create: IWatchCreateRequest = {
       key: Buffer.from(request.from),
@@ -110,7 +110,7 @@ class OpenWatch implements Watch {
     }
   }
 
-  askProgress(): void {
+  queryProgress(): void {
     if (!this.#closed) this.#stream.write({ progress_request: {} });
   }
 
@@ -173,7 +173,7 @@ export async function readUntil(
 ): Promise<bigint | undefined> {
   let [answers, silences] = [0, 0];
   while (answers < settledAfter.answers && silences < settledAfter.silences) {
-    watch.askProgress();
+    watch.queryProgress();
     const until = performance.now() + settleMs;
     let heard = false;
     for (;;) {

@@ -3,11 +3,11 @@ import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded, EtcdConvention, EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { decodeKey, decodeQueue, queueOf } from './queue.ts';
-import type { OwnEtcd } from '../../../locks/conventions/custom/description.ts';
+import type { CustomEtcd } from '../../../locks/conventions/custom/description.ts';
 import { readOwner, withOwners } from '../../../locks/conventions/custom/owner.ts';
 import { matchTemplate } from '../../../locks/conventions/custom/template.ts';
 
-export function ownEtcd(description: OwnEtcd): EtcdConvention {
+export function customEtcd(description: CustomEtcd): EtcdConvention {
   const { id, title, confidence, type, warnings, neverRelease } = description;
   return {
     id,
@@ -22,7 +22,7 @@ export function ownEtcd(description: OwnEtcd): EtcdConvention {
   };
 }
 
-function fits({ key, type, owner }: OwnEtcd, record: EtcdRecord): boolean {
+function fits({ key, type, owner }: CustomEtcd, record: EtcdRecord): boolean {
   if (record.keys.length === 0 || matchTemplate(key, record.name) === undefined) return false;
   // The contenders of a mutex have no value; then the lease in the name is the owner.
   if (type === 'queue') return record.keys.every((one) => queueOf(one) === record.name);
@@ -32,7 +32,7 @@ function fits({ key, type, owner }: OwnEtcd, record: EtcdRecord): boolean {
   );
 }
 
-function decode({ type, owner }: OwnEtcd, record: EtcdRecord): Decoded {
+function decode({ type, owner }: CustomEtcd, record: EtcdRecord): Decoded {
   const valueAt = (name: Text): Text | undefined =>
     record.keys.find(({ key }) => key === name)?.value;
   const decoded =

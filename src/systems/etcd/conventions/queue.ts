@@ -16,7 +16,7 @@ export function leaseHex(lease: bigint): Text {
 
 const hexSuffix = /^[1-9a-f][0-9a-f]{0,15}$/;
 /** Lease ids are random in their upper bits: a shorter suffix is some other name. */
-const leastDigits = 12;
+const minDigits = 12;
 
 /**
  * The queue that a key stands in by its name: `jobs/694d…` stands in `jobs`. A key on another lease
@@ -27,7 +27,7 @@ export function queueOf(key: Pick<EtcdKey, 'key' | 'lease'>): Text | undefined {
   if (slash <= 0) return undefined;
   const suffix = key.key.slice(slash + 1);
   if (!hexSuffix.test(suffix)) return undefined;
-  const isLease = suffix.length >= leastDigits || suffix === leaseHex(key.lease);
+  const isLease = suffix.length >= minDigits || suffix === leaseHex(key.lease);
   return isLease ? parseText(key.key.slice(0, slash)) : undefined;
 }
 

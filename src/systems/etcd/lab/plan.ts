@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
-import type { LabPlan, LabSite, ServerPlan } from '../../../lab/plan.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { findEtcd, requireProgram, type Program } from '../../../lab/programs.ts';
 import { postJson, type ClientCertificate } from '../../../lab/wire.ts';
 
@@ -13,32 +13,32 @@ interface Member {
   readonly peerPort: number;
 }
 
-export async function planEtcd(site: LabSite): Promise<LabPlan> {
-  const program = requireProgram(findEtcd(site.env), 'etcd', 'etcd');
+export async function planEtcd(deployment: LabDeployment): Promise<LabPlan> {
+  const program = requireProgram(findEtcd(deployment.env), 'etcd', 'etcd');
   const members: Member[] = [];
-  for (let number = 1; number <= site.spec.members; number += 1) {
+  for (let number = 1; number <= deployment.spec.members; number += 1) {
     members.push({
       name: `etcd-${number}`,
-      port: await site.port(),
-      peerPort: await site.port(),
+      port: await deployment.port(),
+      peerPort: await deployment.port(),
     });
   }
-  const scheme = site.spec.options['cert-file'] === undefined ? 'etcd' : 'etcds';
+  const scheme = deployment.spec.options['cert-file'] === undefined ? 'etcd' : 'etcds';
   return {
     target: `${scheme}://${members.map(({ port }) => `127.0.0.1:${port}`).join(',')}`,
-    servers: members.map((member) => planMember(site, program, members, member)),
+    servers: members.map((member) => planMember(deployment, program, members, member)),
   };
 }
 
 function planMember(
-  site: LabSite,
+  deployment: LabDeployment,
   program: Program,
   members: readonly Member[],
   member: Member,
 ): ServerPlan {
-  const home = join(site.folder, member.name);
+  const home = join(deployment.folder, member.name);
   const dataDir = join(home, 'data');
-  const tls = clientCertificate(site.spec.options);
+  const tls = clientCertificate(deployment.spec.options);
   const client = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${member.port}`;
   const flags = (state: 'new' | 'existing'): readonly string[] =>
     Object.entries({
@@ -46,7 +46,7 @@ function planMember(
       'log-outputs': 'stderr',
       // Lets an emptied member be replaced at once; the check wants five quiet seconds before.
       'strict-reconfig-check': 'false',
-      ...site.spec.options,
+      ...deployment.spec.options,
       name: member.name,
       'data-dir': dataDir,
       'listen-client-urls': client,
@@ -54,7 +54,7 @@ function planMember(
       'listen-peer-urls': peerUrl(member),
       'initial-advertise-peer-urls': peerUrl(member),
       'initial-cluster': members.map((each) => `${each.name}=${peerUrl(each)}`).join(','),
-      'initial-cluster-token': site.id,
+      'initial-cluster-token': deployment.id,
       'initial-cluster-state': state,
     }).map(([name, value]) => `--${name}=${value}`);
   return {

@@ -8,7 +8,7 @@ import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import { definiteCodes } from '../client/errors.ts';
-import { EtcdLink, type Call } from '../client/connection.ts';
+import { EtcdConnection, type Call } from '../client/connection.ts';
 import { openWatch, type Watch } from '../client/watch.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type { Grant, ProtocolContext, Reply, WireFormat, WireRequest } from '../../../chaos/protocol/protocol.ts';
@@ -22,14 +22,14 @@ export const etcdDefiniteCodes: readonly string[] = [
 ];
 
 /** Opens the link and makes sure that a member with a leader answers. @throws {FencepostError} */
-export async function openEtcdLink(context: Omit<ProtocolContext, 'mutation'>): Promise<EtcdLink> {
+export async function openEtcdConnection(context: Omit<ProtocolContext, 'mutation'>): Promise<EtcdConnection> {
   const { target, requestTimeoutMs } = context;
-  const link = new EtcdLink(target, { connectTimeoutMs: 2000, requestTimeoutMs });
+  const connection = new EtcdConnection(target, { connectTimeoutMs: 2000, requestTimeoutMs });
   try {
-    await link.read((api, options) => api.maintenance.status(options), { signal: never });
-    return link;
+    await connection.read((api, options) => api.maintenance.status(options), { signal: never });
+    return connection;
   } catch (error) {
-    link.close();
+    connection.close();
     throw error;
   }
 }
@@ -49,9 +49,9 @@ export function bytesOf(token: OwnerToken): Buffer {
 }
 
 /** Sends one call, once. Never rejects for what the service or the way to it did. */
-export async function sendOnce<T>(link: EtcdLink, call: Call<T>): Promise<Reply<{ value: T }>> {
+export async function sendOnce<T>(connection: EtcdConnection, call: Call<T>): Promise<Reply<{ value: T }>> {
   try {
-    return { outcome: 'ok', value: await link.write(call, { signal: never }) };
+    return { outcome: 'ok', value: await connection.write(call, { signal: never }) };
   } catch (error) {
     return failure(error);
   }
@@ -64,10 +64,10 @@ export function failure(error: unknown): Reply<never> {
 
 /** One transaction. `held`: whether its comparisons held. */
 export async function transact(
-  link: EtcdLink,
+  connection: EtcdConnection,
   request: ITxnRequest,
 ): Promise<Reply<{ readonly held: boolean; readonly reply: ITxnResponse }>> {
-  const sent = await sendOnce(link, (api, options) => api.kv.txn(request, options));
+  const sent = await sendOnce(connection, (api, options) => api.kv.txn(request, options));
   if (sent.outcome !== 'ok') return sent;
   return { outcome: 'ok', held: sent.value.succeeded, reply: sent.value };
 }
@@ -79,28 +79,28 @@ export interface Granted {
   readonly sentNs: bigint;
 }
 
-export async function grantLease(link: EtcdLink, leaseMs: number): Promise<Reply<Granted>> {
+export async function grantLease(connection: EtcdConnection, leaseMs: number): Promise<Reply<Granted>> {
   const sentNs = process.hrtime.bigint();
   const request = { TTL: String(Math.ceil(leaseMs / 1000)), ID: '0' };
-  const sent = await sendOnce(link, (api, options) => api.leaseClient.leaseGrant(request, options));
+  const sent = await sendOnce(connection, (api, options) => api.leaseClient.leaseGrant(request, options));
   if (sent.outcome !== 'ok') return sent;
   const { ID, TTL } = sent.value;
   return { outcome: 'ok', lease: BigInt(ID), ttlMs: Number(TTL) * 1000, sentNs };
 }
 
 /** Gives a lease back that holds no lock; if that fails, it ends by itself. */
-export async function dropLease(link: EtcdLink, lease: bigint): Promise<void> {
+export async function dropLease(connection: EtcdConnection, lease: bigint): Promise<void> {
   const request = { ID: String(lease) };
-  await sendOnce(link, (api, options) => api.leaseClient.leaseRevoke(request, options));
+  await sendOnce(connection, (api, options) => api.leaseClient.leaseRevoke(request, options));
 }
 
 /** Milliseconds left by the leader's count, rounded down to seconds; undefined when it has ended. */
 export async function timeLeft(
-  link: EtcdLink,
+  connection: EtcdConnection,
   lease: bigint,
 ): Promise<Reply<{ readonly ttlMs: number | undefined }>> {
   const request = { ID: String(lease), keys: false };
-  const sent = await sendOnce(link, (api, options) =>
+  const sent = await sendOnce(connection, (api, options) =>
     api.leaseClient.leaseTimeToLive(request, options),
   );
   if (sent.outcome !== 'ok') return sent;
@@ -122,16 +122,16 @@ interface KeepAliveStream {
  * that it was granted with. `not-owner`: it has ended.
  */
 export async function keepAlive(
-  link: EtcdLink,
+  connection: EtcdConnection,
   lease: bigint,
   timeoutMs: number,
 ): Promise<Reply<{ grantedTtlMs: number }>> {
   try {
-    const stream: KeepAliveStream = await link.stream(
+    const stream: KeepAliveStream = await connection.stream(
       (api, options) => api.leaseClient.leaseKeepAlive(options),
       { signal: never },
     );
-    const reply = await onlyReply(link, stream, lease, timeoutMs);
+    const reply = await onlyReply(connection, stream, lease, timeoutMs);
     if (reply === undefined) {
       return { outcome: 'unknown', code: 'target-timeout', detail: `no answer in ${timeoutMs} ms` };
     }
@@ -144,7 +144,7 @@ export async function keepAlive(
 }
 
 function onlyReply(
-  link: EtcdLink,
+  connection: EtcdConnection,
   stream: KeepAliveStream,
   lease: bigint,
   timeoutMs: number,
@@ -169,12 +169,12 @@ function onlyReply(
     // Our own cancel comes back as an error, after the promise has settled.
     stream.on('error', (error) => {
       settle(() => {
-        reject(link.translate(error, 'write'));
+        reject(connection.translate(error, 'write'));
       });
     });
     stream.on('end', () => {
       settle(() => {
-        reject(link.translate(new Error('14 UNAVAILABLE: the stream ended'), 'write'));
+        reject(connection.translate(new Error('14 UNAVAILABLE: the stream ended'), 'write'));
       });
     });
     stream.write({ ID: String(lease) });
@@ -188,14 +188,14 @@ type GrantName = Pick<Grant, 'record' | 'owner'>;
 
 /** Watches the keys of grants and tells once when one goes without our doing. */
 export class LossWatch {
-  readonly #link: EtcdLink;
+  readonly #connection: EtcdConnection;
   readonly #listeners: LostListener[] = [];
   readonly #watched = new Map<string, AbortController>();
   readonly #lost = new Set<string>();
   readonly #timeoutMs: number;
 
-  constructor(link: EtcdLink, timeoutMs: number) {
-    this.#link = link;
+  constructor(connection: EtcdConnection, timeoutMs: number) {
+    this.#connection = connection;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -212,7 +212,7 @@ export class LossWatch {
     const from = nameBytes(grant.record);
     const request = { from, end: undefined, startRevision: revision + 1n, previous: false };
     try {
-      const watch = await openWatch(this.#link, request, signal);
+      const watch = await openWatch(this.#connection, request, signal);
       // The first message says that it stands.
       await watch.next(this.#timeoutMs);
       void this.#follow(watch, lock, grant, signal);

@@ -1,12 +1,12 @@
 /** What an operator can do to an etcd lock past its holder: delete its key, or revoke its lease. */
 import { TargetError } from '../../../domain/errors.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import {
   bytesOf,
   dropLease,
   hex,
   nameBytes,
-  openEtcdLink,
+  openEtcdConnection,
   prefixEnd,
   timeLeft,
 } from './client.ts';
@@ -18,7 +18,7 @@ interface Held {
   readonly lease: bigint;
 }
 
-type Act = (link: EtcdLink, held: Held) => Promise<ServerShown>;
+type Act = (connection: EtcdConnection, held: Held) => Promise<ServerShown>;
 
 const never = new AbortController().signal;
 
@@ -29,37 +29,37 @@ export function etcdInterventions(
   const on =
     (act: Act): Intervention =>
     async (context, lock, owner) => {
-      const link = await openEtcdLink(context);
+      const connection = await openEtcdConnection(context);
       try {
-        const held = (await keysOf(link, layout, lock)).find(({ value }) =>
+        const held = (await keysOf(connection, layout, lock)).find(({ value }) =>
           value.equals(bytesOf(owner)),
         );
-        return held === undefined ? undefined : await act(link, held);
+        return held === undefined ? undefined : await act(connection, held);
       } finally {
-        link.close();
+        connection.close();
       }
     };
   return { 'remove-record': on(removeRecord), 'revoke-lease': on(revokeLease) };
 }
 
 async function keysOf(
-  link: EtcdLink,
+  connection: EtcdConnection,
   layout: EtcdLayout,
   lock: string,
 ): Promise<readonly (Held & { readonly value: Buffer })[]> {
   const from = nameBytes(layout === 'queue' ? `${lock}/` : lock);
   const range = layout === 'queue' ? { key: from, range_end: prefixEnd(from) } : { key: from };
-  const { kvs } = await link.read((api, options) => api.kv.range(range, options), {
+  const { kvs } = await connection.read((api, options) => api.kv.range(range, options), {
     signal: never,
   });
   return kvs.map(({ key, value, lease }) => ({ key, value, lease: BigInt(lease) }));
 }
 
-async function removeRecord(link: EtcdLink, { key, lease }: Held): Promise<ServerShown> {
-  const reply = await link.write((api, options) => api.kv.deleteRange({ key }, options), {
+async function removeRecord(connection: EtcdConnection, { key, lease }: Held): Promise<ServerShown> {
+  const reply = await connection.write((api, options) => api.kv.deleteRange({ key }, options), {
     signal: never,
   });
-  const ttlMs = await leaseLeft(link, lease);
+  const ttlMs = await leaseLeft(connection, lease);
   return {
     fact: `${reply.deleted} key deleted at revision ${reply.header.revision}, its lease has ${ttlMs ?? 'no'} ms left`,
     proves: 'the key was removed while its lease lived',
@@ -67,11 +67,11 @@ async function removeRecord(link: EtcdLink, { key, lease }: Held): Promise<Serve
   };
 }
 
-async function revokeLease(link: EtcdLink, { key, lease }: Held): Promise<ServerShown> {
-  const before = await leaseLeft(link, lease);
-  await dropLease(link, lease);
-  const after = await leaseLeft(link, lease);
-  const { count } = await link.read((api, options) => api.kv.range({ key }, options), {
+async function revokeLease(connection: EtcdConnection, { key, lease }: Held): Promise<ServerShown> {
+  const before = await leaseLeft(connection, lease);
+  await dropLease(connection, lease);
+  const after = await leaseLeft(connection, lease);
+  const { count } = await connection.read((api, options) => api.kv.range({ key }, options), {
     signal: never,
   });
   return {
@@ -82,8 +82,8 @@ async function revokeLease(link: EtcdLink, { key, lease }: Held): Promise<Server
 }
 
 /** Undefined: it has ended. */
-async function leaseLeft(link: EtcdLink, lease: bigint): Promise<number | undefined> {
-  const reply = await timeLeft(link, lease);
+async function leaseLeft(connection: EtcdConnection, lease: bigint): Promise<number | undefined> {
+  const reply = await timeLeft(connection, lease);
   if (reply.outcome === 'ok') return reply.ttlMs;
   throw new TargetError(`lease ${hex(lease)} could not be read: ${reply.detail ?? reply.code}`, {
     code: 'observation-failed',

@@ -7,7 +7,7 @@
 import type { IKeyValue, ITxnResponse } from 'etcd3';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch } from '../client/watch.ts';
 import {
   bytesOf,
@@ -22,7 +22,7 @@ import {
   leaseOf,
   LossWatch,
   nameBytes,
-  openEtcdLink,
+  openEtcdConnection,
   prefixEnd,
   recordRelease,
   sendOnce,
@@ -76,13 +76,13 @@ export const etcdLease: LockProtocol = {
   wire: etcdWire,
   interventions: etcdInterventions('queue'),
   async connect(context) {
-    return new EtcdLeaseClient(await openEtcdLink(context), context);
+    return new EtcdLeaseClient(await openEtcdConnection(context), context);
   },
   observe: (context) => observeEtcdLocks(context, 'queue'),
 };
 
 class EtcdLeaseClient implements LockClient {
-  readonly #link: EtcdLink;
+  readonly #connection: EtcdConnection;
   readonly #timeoutMs: number;
   readonly #mutation: MutationRole | undefined;
   readonly #betweenRequests: () => Promise<void>;
@@ -90,30 +90,30 @@ class EtcdLeaseClient implements LockClient {
   /** Create revisions of our own grants, whatever the broken variant passes off as their fence. */
   readonly #created = new Map<string, bigint>();
 
-  constructor(link: EtcdLink, context: ProtocolContext) {
+  constructor(connection: EtcdConnection, context: ProtocolContext) {
     const { requestTimeoutMs, mutation } = context;
-    this.#link = link;
+    this.#connection = connection;
     this.#timeoutMs = requestTimeoutMs;
     this.#mutation = mutation;
     this.#betweenRequests = betweenRequestsOf(context);
-    this.#losses = new LossWatch(link, requestTimeoutMs);
+    this.#losses = new LossWatch(connection, requestTimeoutMs);
   }
 
   async acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
-    const granted = await grantLease(this.#link, request.leaseMs);
+    const granted = await grantLease(this.#connection, request.leaseMs);
     if (granted.outcome !== 'ok') return granted;
     const reply =
       request.waitMs > 0
         ? await this.#queueUp(request, granted)
         : await this.#tryOnce(request, granted);
-    if (reply.outcome === 'fail') await dropLease(this.#link, granted.lease);
+    if (reply.outcome === 'fail') await dropLease(this.#connection, granted.lease);
     return reply;
   }
 
   /** Enters the queue only while it is empty, in one transaction: no place is left behind. */
   async #tryOnce(request: AcquireRequest, granted: Granted): Promise<Reply<{ grant: Grant }>> {
     const prefix = nameBytes(`${request.lock}/`);
-    const sent = await transact(this.#link, {
+    const sent = await transact(this.#connection, {
       compare: [
         {
           key: prefix,
@@ -134,7 +134,7 @@ class EtcdLeaseClient implements LockClient {
     const holder = first === undefined ? undefined : bytesToText(first.value);
     if (first !== undefined && holder === request.owner) {
       // The same owner token again, as after a lost reply: it has the lock already.
-      await dropLease(this.#link, granted.lease);
+      await dropLease(this.#connection, granted.lease);
       return this.#existing(request, first, granted.sentNs);
     }
     return { outcome: 'fail', code: 'busy', detail: `held by ${holder ?? 'another'}` };
@@ -144,14 +144,14 @@ class EtcdLeaseClient implements LockClient {
   async #queueUp(request: AcquireRequest, granted: Granted): Promise<Reply<{ grant: Grant }>> {
     const deadlineMs = performance.now() + request.waitMs;
     const key = keyOf(request.lock, granted.lease);
-    const entered = await transact(this.#link, {
+    const entered = await transact(this.#connection, {
       compare: [],
       success: [put(request, granted)],
       failure: [],
     });
     if (entered.outcome !== 'ok') return entered;
     const revision = BigInt(entered.reply.header.revision);
-    const alive = new WaitingLease(this.#link, granted, this.#timeoutMs);
+    const alive = new WaitingLease(this.#connection, granted, this.#timeoutMs);
     try {
       const turn = await this.#untilFirst(request.lock, revision, deadlineMs, alive);
       const first = turn.outcome === 'ok' && turn.first;
@@ -203,7 +203,7 @@ class EtcdLeaseClient implements LockClient {
       limit: 1,
       keys_only: true,
     } as const;
-    const sent = await sendOnce(this.#link, (api, options) => api.kv.range(request, options));
+    const sent = await sendOnce(this.#connection, (api, options) => api.kv.range(request, options));
     if (sent.outcome !== 'ok') return sent;
     const { header, kvs } = sent.value;
     return { outcome: 'ok', key: kvs[0]?.key, revision: BigInt(header.revision) };
@@ -216,7 +216,7 @@ class EtcdLeaseClient implements LockClient {
     signal: AbortSignal,
   ): Promise<void> {
     const request = { from: key, end: undefined, startRevision: seenAt + 1n, previous: false };
-    const watch = await openWatch(this.#link, request, signal);
+    const watch = await openWatch(this.#connection, request, signal);
     try {
       await untilDeleted(watch, signal, deadlineMs);
     } finally {
@@ -226,7 +226,7 @@ class EtcdLeaseClient implements LockClient {
 
   /** Nobody ahead means nothing once the own place went with its lease (etcd #11456). */
   async #stillThere(key: string, revision: bigint): Promise<Reply<object>> {
-    const sent = await transact(this.#link, {
+    const sent = await transact(this.#connection, {
       compare: [createdAt(key, revision)],
       success: [],
       failure: [],
@@ -237,7 +237,7 @@ class EtcdLeaseClient implements LockClient {
 
   /** Gives the own place up, if it is `held` still: it is ours alone to delete. */
   async #leave(key: string, revision: bigint): Promise<Reply<{ readonly held: boolean }>> {
-    return transact(this.#link, {
+    return transact(this.#connection, {
       compare: [createdAt(key, revision)],
       success: [{ request_delete_range: { key: nameBytes(key) } }],
       failure: [],
@@ -271,7 +271,7 @@ class EtcdLeaseClient implements LockClient {
 
   /** The first key of the queue, if it is this owner's. */
   async #held(lock: string, owner: OwnerToken): Promise<Reply<{ readonly key: IKeyValue }>> {
-    const sent = await transact(this.#link, {
+    const sent = await transact(this.#connection, {
       compare: [],
       success: [firstCreated(`${lock}/`)],
       failure: [],
@@ -289,7 +289,7 @@ class EtcdLeaseClient implements LockClient {
     sentNs: bigint,
   ): Promise<Reply<{ grant: Grant }>> {
     const lease = BigInt(key.lease);
-    const left = await timeLeft(this.#link, lease);
+    const left = await timeLeft(this.#connection, lease);
     if (left.outcome !== 'ok') return left;
     if (left.ttlMs === undefined) return notOwner();
     const revision = BigInt(key.create_revision);
@@ -300,7 +300,7 @@ class EtcdLeaseClient implements LockClient {
   async renew(lock: string, grant: Grant): Promise<Reply<{ grantedTtlMs: number }>> {
     if (this.#losses.hasLost(grant)) return notOwner();
     if (this.#mutation === 'renew-drops-ttl') return this.#putWithoutLease(grant);
-    const reply = await keepAlive(this.#link, leaseOf(grant.record), this.#timeoutMs);
+    const reply = await keepAlive(this.#connection, leaseOf(grant.record), this.#timeoutMs);
     if (reply.outcome === 'fail' && reply.code === 'not-owner') {
       this.#losses.lose(lock, grant, 'the lease has ended');
     }
@@ -310,7 +310,7 @@ class EtcdLeaseClient implements LockClient {
   /** The broken variant: a plain put detaches the key from its lease. */
   async #putWithoutLease(grant: Grant): Promise<Reply<{ grantedTtlMs: number }>> {
     const request = { key: nameBytes(grant.record), value: bytesOf(grant.owner) };
-    const sent = await sendOnce(this.#link, (api, options) => api.kv.put(request, options));
+    const sent = await sendOnce(this.#connection, (api, options) => api.kv.put(request, options));
     return sent.outcome === 'ok' ? { outcome: 'ok', grantedTtlMs: grant.grantedTtlMs } : sent;
   }
 
@@ -323,7 +323,7 @@ class EtcdLeaseClient implements LockClient {
       await this.#betweenRequests();
       return this.#deleteByName(lock);
     }
-    const sent = await transact(this.#link, {
+    const sent = await transact(this.#connection, {
       compare: [createdAt(grant.record, this.#created.get(grant.record) ?? grant.fence ?? 0n)],
       success: [
         { request_delete_range: { key: nameBytes(grant.record) } },
@@ -339,7 +339,7 @@ class EtcdLeaseClient implements LockClient {
   async #deleteByName(lock: string): Promise<Reply<object>> {
     const prefix = nameBytes(`${lock}/`);
     const request = { key: prefix, range_end: prefixEnd(prefix) };
-    const sent = await sendOnce(this.#link, (api, options) => api.kv.deleteRange(request, options));
+    const sent = await sendOnce(this.#connection, (api, options) => api.kv.deleteRange(request, options));
     return sent.outcome === 'ok' ? { outcome: 'ok' } : sent;
   }
 
@@ -349,7 +349,7 @@ class EtcdLeaseClient implements LockClient {
 
   close(): Promise<void> {
     this.#losses.close();
-    this.#link.close();
+    this.#connection.close();
     return Promise.resolve();
   }
 }

@@ -1,15 +1,15 @@
 /** The members of an etcd cluster, each asked about itself, and the one command that moves its leader. */
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
 
 const never = new AbortController().signal;
 
-async function linkTo(target: Target, endpoint: Endpoint, timeoutMs: number): Promise<EtcdLink> {
+async function linkTo(target: Target, endpoint: Endpoint, timeoutMs: number): Promise<EtcdConnection> {
   // Loads a client that runs on other services do without.
-  const { EtcdLink } = await import('../client/connection.ts');
+  const { EtcdConnection } = await import('../client/connection.ts');
   const alone: Target = { ...target, endpoints: [endpoint] };
-  return new EtcdLink(alone, { connectTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs });
+  return new EtcdConnection(alone, { connectTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs });
 }
 
 interface Status {
@@ -18,9 +18,9 @@ interface Status {
   readonly leader: string;
 }
 
-async function statusOf(link: EtcdLink): Promise<Status | undefined> {
+async function statusOf(connection: EtcdConnection): Promise<Status | undefined> {
   const how = { signal: never, requireLeader: false };
-  const [status] = await link.each((api, options) => api.maintenance.status(options), how);
+  const [status] = await connection.each((api, options) => api.maintenance.status(options), how);
   if (status === undefined || status instanceof FencepostError) return undefined;
   return { id: status.header.member_id, leader: status.leader };
 }
@@ -31,13 +31,13 @@ export async function etcdRole(
   endpoint: Endpoint,
   timeoutMs: number,
 ): Promise<'leader' | 'follower' | undefined> {
-  const link = await linkTo(target, endpoint, timeoutMs);
+  const connection = await linkTo(target, endpoint, timeoutMs);
   try {
-    const status = await statusOf(link);
+    const status = await statusOf(connection);
     if (status === undefined || status.leader === '0') return undefined;
     return status.leader === status.id ? 'leader' : 'follower';
   } finally {
-    link.close();
+    connection.close();
   }
 }
 

@@ -7,9 +7,9 @@
 import { InternalError, TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, readUntil } from '../client/watch.ts';
-import { nameBytes, openEtcdLink, prefixEnd, releaseKey, timeLeft } from './client.ts';
+import { nameBytes, openEtcdConnection, prefixEnd, releaseKey, timeLeft } from './client.ts';
 import { HoldLog, type Hold } from './holds.ts';
 import type {
   LockObserver,
@@ -29,17 +29,17 @@ export async function observeEtcdLocks(
   context: Omit<ProtocolContext, 'mutation'>,
   layout: EtcdLayout,
 ): Promise<LockObserver> {
-  const link = await openEtcdLink(context);
-  const status = await link.read((api, options) => api.maintenance.status(options), {
+  const connection = await openEtcdConnection(context);
+  const status = await connection.read((api, options) => api.maintenance.status(options), {
     signal: never,
   });
-  return new EtcdObserver(link, layout, BigInt(status.header.revision));
+  return new EtcdObserver(connection, layout, BigInt(status.header.revision));
 }
 
 const never = new AbortController().signal;
 const shortestPrefix = 8;
 
-interface Look {
+interface Poll {
   readonly owner: OwnerToken;
   readonly lease: bigint;
   /** This machine's monotonic clock. */
@@ -51,18 +51,18 @@ interface Look {
 interface Gone {
   readonly leaseLived: boolean;
   readonly atMs: number;
-  readonly last: Look;
+  readonly last: Poll;
 }
 
 class EtcdObserver implements LockObserver {
-  readonly #link: EtcdLink;
+  readonly #connection: EtcdConnection;
   readonly #layout: EtcdLayout;
   readonly #openedAt: bigint;
-  readonly #last = new Map<string, Look>();
+  readonly #last = new Map<string, Poll>();
   readonly #gone = new Map<string, Gone>();
 
-  constructor(link: EtcdLink, layout: EtcdLayout, openedAt: bigint) {
-    this.#link = link;
+  constructor(connection: EtcdConnection, layout: EtcdLayout, openedAt: bigint) {
+    this.#connection = connection;
     this.#layout = layout;
     this.#openedAt = openedAt;
   }
@@ -74,11 +74,11 @@ class EtcdObserver implements LockObserver {
 
   /** A lease that ends between the two questions takes its key along: then the lock is read again. */
   async state(lock: string): Promise<ObservedState> {
-    return (await this.#look(lock)) ?? (await this.#look(lock)) ?? { kind: 'absent' };
+    return (await this.#poll(lock)) ?? (await this.#poll(lock)) ?? { kind: 'absent' };
   }
 
   /** Undefined when the lease of the record was gone when asked for: what it was before stays known. */
-  async #look(lock: string): Promise<ObservedState | undefined> {
+  async #poll(lock: string): Promise<ObservedState | undefined> {
     const { from, end } = this.#range(lock);
     const request = {
       key: from,
@@ -87,7 +87,7 @@ class EtcdObserver implements LockObserver {
       sort_order: 'Ascend',
       limit: 1,
     } as const;
-    const reply = await this.#link.read((api, options) => api.kv.range(request, options), {
+    const reply = await this.#connection.read((api, options) => api.kv.range(request, options), {
       signal: never,
     });
     const [key] = reply.kvs;
@@ -168,8 +168,8 @@ class EtcdObserver implements LockObserver {
     const everything = Buffer.of(0);
     const request = { key: everything, range_end: everything, count_only: true };
     const how = { signal: never };
-    const { leases } = await this.#link.read((api, o) => api.leaseClient.leaseLeases(o), how);
-    const keys = await this.#link.read((api, o) => api.kv.range(request, o), how);
+    const { leases } = await this.#connection.read((api, o) => api.leaseClient.leaseLeases(o), how);
+    const keys = await this.#connection.read((api, o) => api.kv.range(request, o), how);
     return { clients: { count: leases.length, as: 'leases' }, records: Number(keys.count) };
   }
 
@@ -181,13 +181,13 @@ class EtcdObserver implements LockObserver {
     }
     const key = nameBytes(prefix);
     const request = { key, range_end: prefixEnd(key) };
-    await this.#link.write((api, options) => api.kv.deleteRange(request, options), {
+    await this.#connection.write((api, options) => api.kv.deleteRange(request, options), {
       signal: never,
     });
   }
 
   close(): Promise<void> {
-    this.#link.close();
+    this.#connection.close();
     return Promise.resolve();
   }
 
@@ -198,7 +198,7 @@ class EtcdObserver implements LockObserver {
   }
 
   async #timeLeft(lease: bigint): Promise<number | undefined> {
-    const reply = await timeLeft(this.#link, lease);
+    const reply = await timeLeft(this.#connection, lease);
     if (reply.outcome === 'ok') return reply.ttlMs;
     throw failed('a lease', reply);
   }
@@ -206,7 +206,7 @@ class EtcdObserver implements LockObserver {
   /** Every hold since the observer was opened, in the order of grants. */
   async #replay(lock: string): Promise<readonly Hold[]> {
     const range = this.#range(lock);
-    const present = await this.#link.read(
+    const present = await this.#connection.read(
       (api, options) => api.kv.range({ key: range.from }, options),
       {
         signal: never,
@@ -218,7 +218,7 @@ class EtcdObserver implements LockObserver {
     // locks of this run can lie in between.
     const { from, end } = covering(range, release);
     const request = { from, end, startRevision: this.#openedAt + 1n, previous: false };
-    const watch = await openWatch(this.#link, request, never);
+    const watch = await openWatch(this.#connection, request, never);
     try {
       const compacted = await readUntil(watch, BigInt(present.header.revision), (events) => {
         log.apply(events);

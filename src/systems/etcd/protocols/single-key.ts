@@ -6,7 +6,7 @@
 import type { IKeyValue } from 'etcd3';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import {
   bytesOf,
   dropLease,
@@ -16,7 +16,7 @@ import {
   keepAlive,
   LossWatch,
   nameBytes,
-  openEtcdLink,
+  openEtcdConnection,
   recordRelease,
   sendOnce,
   timeLeft,
@@ -66,13 +66,13 @@ export const etcdSingleKey: LockProtocol = {
   wire: etcdWire,
   interventions: etcdInterventions('key'),
   async connect(context) {
-    return new EtcdSingleKeyClient(await openEtcdLink(context), context);
+    return new EtcdSingleKeyClient(await openEtcdConnection(context), context);
   },
   observe: (context) => observeEtcdLocks(context, 'key'),
 };
 
 class EtcdSingleKeyClient implements LockClient {
-  readonly #link: EtcdLink;
+  readonly #connection: EtcdConnection;
   readonly #timeoutMs: number;
   readonly #mutation: MutationRole | undefined;
   readonly #betweenRequests: () => Promise<void>;
@@ -81,13 +81,13 @@ class EtcdSingleKeyClient implements LockClient {
   /** Leases of our own grants, by owner token: the grant itself does not carry it. */
   readonly #leases = new Map<string, bigint>();
 
-  constructor(link: EtcdLink, context: ProtocolContext) {
-    this.#link = link;
+  constructor(connection: EtcdConnection, context: ProtocolContext) {
+    this.#connection = connection;
     this.#timeoutMs = context.requestTimeoutMs;
     this.#mutation = context.mutation;
     this.#betweenRequests = betweenRequestsOf(context);
     this.#random = context.random ?? Math.random;
-    this.#losses = new LossWatch(link, context.requestTimeoutMs);
+    this.#losses = new LossWatch(connection, context.requestTimeoutMs);
   }
 
   acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
@@ -95,12 +95,12 @@ class EtcdSingleKeyClient implements LockClient {
   }
 
   async #tryOnce(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
-    const granted = await grantLease(this.#link, request.leaseMs);
+    const granted = await grantLease(this.#connection, request.leaseMs);
     if (granted.outcome !== 'ok') return granted;
     const { lease } = granted;
     const key = nameBytes(request.lock);
     const value = bytesOf(request.owner);
-    const sent = await transact(this.#link, {
+    const sent = await transact(this.#connection, {
       compare: [{ key, target: 'Create', result: 'Equal', create_revision: '0' }],
       success: [{ request_put: { key, value, lease: String(lease) } }],
       failure: [],
@@ -109,7 +109,7 @@ class EtcdSingleKeyClient implements LockClient {
       return this.#granted(request, granted, BigInt(sent.reply.header.revision));
     }
     if (sent.outcome === 'unknown') return sent;
-    await dropLease(this.#link, lease);
+    await dropLease(this.#connection, lease);
     return sent.outcome === 'ok' ? { outcome: 'fail', code: 'busy' } : sent;
   }
 
@@ -130,7 +130,7 @@ class EtcdSingleKeyClient implements LockClient {
     const held = await this.#held(request.lock, request.owner);
     if (held.outcome !== 'ok') return held;
     const lease = BigInt(held.key.lease);
-    const left = await timeLeft(this.#link, lease);
+    const left = await timeLeft(this.#connection, lease);
     if (left.outcome !== 'ok') return left;
     if (left.ttlMs === undefined) return notOwner();
     return this.#granted(request, { lease, ttlMs: left.ttlMs, sentNs }, held.revision);
@@ -141,7 +141,7 @@ class EtcdSingleKeyClient implements LockClient {
     lock: string,
     owner: OwnerToken,
   ): Promise<Reply<{ readonly key: IKeyValue; readonly revision: bigint }>> {
-    const sent = await transact(this.#link, {
+    const sent = await transact(this.#connection, {
       compare: [],
       success: [{ request_range: { key: nameBytes(lock) } }],
       failure: [],
@@ -156,7 +156,7 @@ class EtcdSingleKeyClient implements LockClient {
     const lease = this.#leases.get(grant.owner);
     if (lease === undefined || this.#losses.hasLost(grant)) return notOwner();
     if (this.#mutation === 'renew-drops-ttl') return this.#putWithoutLease(lock, grant);
-    const reply = await keepAlive(this.#link, lease, this.#timeoutMs);
+    const reply = await keepAlive(this.#connection, lease, this.#timeoutMs);
     if (reply.outcome === 'fail' && reply.code === 'not-owner') {
       this.#losses.lose(lock, grant, 'the lease has ended');
     }
@@ -166,7 +166,7 @@ class EtcdSingleKeyClient implements LockClient {
   /** The broken variant: a plain put detaches the key from its lease. */
   async #putWithoutLease(lock: string, grant: Grant): Promise<Reply<{ grantedTtlMs: number }>> {
     const request = { key: nameBytes(lock), value: bytesOf(grant.owner) };
-    const sent = await sendOnce(this.#link, (api, options) => api.kv.put(request, options));
+    const sent = await sendOnce(this.#connection, (api, options) => api.kv.put(request, options));
     return sent.outcome === 'ok' ? { outcome: 'ok', grantedTtlMs: grant.grantedTtlMs } : sent;
   }
 
@@ -180,7 +180,7 @@ class EtcdSingleKeyClient implements LockClient {
       return this.#deleteByName(lock);
     }
     const key = nameBytes(lock);
-    const sent = await transact(this.#link, {
+    const sent = await transact(this.#connection, {
       compare: [{ key, target: 'Value', result: 'Equal', value: bytesOf(grant.owner) }],
       success: [{ request_delete_range: { key } }, recordRelease(lock, grant.owner)],
       failure: [],
@@ -192,7 +192,7 @@ class EtcdSingleKeyClient implements LockClient {
   /** The broken variant: whoever holds it. */
   async #deleteByName(lock: string): Promise<Reply<object>> {
     const request = { key: nameBytes(lock) };
-    const sent = await sendOnce(this.#link, (api, options) => api.kv.deleteRange(request, options));
+    const sent = await sendOnce(this.#connection, (api, options) => api.kv.deleteRange(request, options));
     return sent.outcome === 'ok' ? { outcome: 'ok' } : sent;
   }
 
@@ -202,7 +202,7 @@ class EtcdSingleKeyClient implements LockClient {
 
   close(): Promise<void> {
     this.#losses.close();
-    this.#link.close();
+    this.#connection.close();
     return Promise.resolve();
   }
 }

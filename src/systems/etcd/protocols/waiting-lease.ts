@@ -1,5 +1,5 @@
 /** The lease of a contender that waits in an etcd queue, kept alive until it is its turn. */
-import type { EtcdLink } from '../client/connection.ts';
+import type { EtcdConnection } from '../client/connection.ts';
 import { keepAlive, type Granted } from './client.ts';
 import type { Reply } from '../../../chaos/protocol/protocol.ts';
 
@@ -22,10 +22,10 @@ export class WaitingLease {
   readonly #timer: NodeJS.Timeout;
   latest: Granted;
 
-  constructor(link: EtcdLink, granted: Granted, timeoutMs: number) {
+  constructor(connection: EtcdConnection, granted: Granted, timeoutMs: number) {
     this.latest = granted;
     this.#timer = setInterval(() => {
-      void this.#renew(link, timeoutMs);
+      void this.#renew(connection, timeoutMs);
     }, granted.ttlMs / 3);
   }
 
@@ -38,9 +38,9 @@ export class WaitingLease {
     clearInterval(this.#timer);
   }
 
-  async #renew(link: EtcdLink, timeoutMs: number): Promise<void> {
+  async #renew(connection: EtcdConnection, timeoutMs: number): Promise<void> {
     const sentNs = process.hrtime.bigint();
-    const reply = await keepAlive(link, this.latest.lease, timeoutMs);
+    const reply = await keepAlive(connection, this.latest.lease, timeoutMs);
     if (reply.outcome === 'ok') {
       this.latest = { ...this.latest, ttlMs: reply.grantedTtlMs, sentNs };
     } else if (reply.outcome === 'fail' && reply.code === 'not-owner') {

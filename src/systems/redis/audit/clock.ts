@@ -36,21 +36,21 @@ export const shortTtl: RedisCheck = {
         ),
         reading('PTTL', shortLocks, (all) =>
           all
-            .flatMap(({ name, mostMs, renewed }) =>
-              renewed ? [`${name} renewed to ${mostMs} ms`] : [],
+            .flatMap(({ name, maxMs, renewed }) =>
+              renewed ? [`${name} renewed to ${maxMs} ms`] : [],
             )
             .join('; '),
         ),
       ],
       ([trip = '', renewed = '']) => {
-        const leastMs = Math.max(limit(limits, minTtl), roundTrips * parseFloat(trip));
+        const minMs = Math.max(limit(limits, minTtl), roundTrips * parseFloat(trip));
         const short = renewed
           .split('; ')
-          .filter((one) => Number(/ (\d+) ms$/.exec(one)?.[1] ?? Infinity) < leastMs);
-        const wanted = `at least ${formatDuration(leastMs)}: ${roundTrips} round trips`;
+          .filter((one) => Number(/ (\d+) ms$/.exec(one)?.[1] ?? Infinity) < minMs);
+        const wanted = `at least ${formatDuration(minMs)}: ${roundTrips} round trips`;
         if (short.length > 0) return { ok: false, found: short.join('; '), wanted };
         return {
-          ok: limits.leaseMs >= leastMs,
+          ok: limits.leaseMs >= minMs,
           found: `a lease of ${formatDuration(limits.leaseMs)} (${leaseSource(limits)}), ${trip}`,
           wanted,
         };
@@ -84,12 +84,12 @@ export const steadyClock: RedisCheck = {
         ),
       ],
       ([found = '']) => {
-        const most = limit(limits, maxOffset);
+        const max = limit(limits, maxOffset);
         const [offset = 0, step = 0] = (found.match(/-?\d+ ms/g) ?? []).map(parseFloat);
         return {
-          ok: Math.abs(offset) <= most && step <= most,
+          ok: Math.abs(offset) <= max && step <= max,
           found: `${found}, against this machine`,
-          wanted: `at most ${formatDuration(most)} of either`,
+          wanted: `at most ${formatDuration(max)} of either`,
         };
       },
     ),

@@ -67,10 +67,10 @@ function living(all: readonly ClusterLine[], own: ClusterLine | undefined): numb
 }
 
 function lines(
-  { endpoint, lines: told }: ClusterNodeFacts,
+  { endpoint, lines: reported }: ClusterNodeFacts,
   words: (all: readonly ClusterLine[], own: ClusterLine | undefined) => string,
 ): Reading {
-  return reading(`CLUSTER NODES of ${endpoint}`, told, (all) =>
+  return reading(`CLUSTER NODES of ${endpoint}`, reported, (all) =>
     words(
       all,
       all.find(({ flags }) => flags.includes('myself')),

@@ -48,7 +48,7 @@ export interface RedisClock {
 export interface ShortLock {
   readonly name: Text;
   /** Most that was left at any look. */
-  readonly mostMs: number;
+  readonly maxMs: number;
   /** Whether its time went up meanwhile: it was renewed or taken again, to no more than that. */
   readonly renewed: boolean;
 }

@@ -33,9 +33,9 @@ export const longTtl: RedisCheck = {
   fix: 'a short lease that the owner renews',
   thresholds: [maxTtl],
   judge: ({ locks }, limits) => {
-    const mostMs = limit(limits, maxTtl);
-    return judgeLocks(locks, `at most ${formatDuration(mostMs)}`, ({ lease }) =>
-      lease.kind === 'ttl' && lease.ttlMs > mostMs
+    const maxMs = limit(limits, maxTtl);
+    return judgeLocks(locks, `at most ${formatDuration(maxMs)}`, ({ lease }) =>
+      lease.kind === 'ttl' && lease.ttlMs > maxMs
         ? `${formatDuration(lease.ttlMs)} left`
         : undefined,
     );

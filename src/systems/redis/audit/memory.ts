@@ -45,9 +45,9 @@ export const memoryHeadroom: RedisCheck = {
   fix: 'raise maxmemory or move other data away; `MEMORY STATS` shows what takes it',
   thresholds: [maxUsed],
   judge: (facts, limits) => {
-    const most = whole(info(facts, 'maxmemory'));
-    const unlimited = most.answer.kind !== 'unknown' && most.answer.value === '0';
-    const room = unlimited ? whole(info(facts, 'total_system_memory')) : most;
+    const max = whole(info(facts, 'maxmemory'));
+    const unlimited = max.answer.kind !== 'unknown' && max.answer.value === '0';
+    const room = unlimited ? whole(info(facts, 'total_system_memory')) : max;
     const fullShare = limit(limits, maxUsed);
     const wanted = `at most ${Math.round(fullShare * 100)} %`;
     const name = unlimited ? 'the machine; a limit of its container is not seen' : 'maxmemory';

@@ -13,10 +13,10 @@ export function answered<T>(
   if (isRefusal(reply)) {
     return unknown(`${command} was refused (NOPERM)`, `needs ${permission}`);
   }
-  const ask = `ask whoever runs this server for the answer to ${command}`;
-  if (isUnknownCommand(reply)) return unknown(`${command} is not offered by this server`, ask);
+  const request = `ask whoever runs this server for the answer to ${command}`;
+  if (isUnknownCommand(reply)) return unknown(`${command} is not offered by this server`, request);
   if ('code' in reply && reply.code === 'server-error') {
-    return unknown(`${command}: ${reply.message}`, ask);
+    return unknown(`${command}: ${reply.message}`, request);
   }
   throw reply;
 }

@@ -10,7 +10,7 @@ import type { Command, RedisConnection } from '../client/connection.ts';
 import { storedKey } from '../backend/release/identity.ts';
 import { asText } from '../client/replies.ts';
 
-const mostLocks = 20;
+const maxLocks = 20;
 
 type Step = DeniedStep['step'];
 type StepCommand = readonly [step: Step, command: Command];
@@ -55,18 +55,18 @@ export async function readApplication(
   { user, locks }: Application,
   signal: AbortSignal,
 ): Promise<Known<ApplicationRights>> {
-  const ask = { connection, user, signal };
+  const request = { connection, user, signal };
   const all = locks.flatMap((lock): readonly Trial[] => {
     const key = lock.identity === undefined ? undefined : storedKey(lock.identity.record);
     return key === undefined ? [] : [{ name: lock.ref.name, steps: stepsOf(key, lock) }];
   });
   const first = all.map(({ name, steps }) => ({ name, steps: steps.slice(0, 1) }));
-  const refused = await deniedSteps(ask, first);
+  const refused = await deniedSteps(request, first);
   if (refused.kind === 'unknown') return refused;
   const others = new Set(refused.value.map(({ lock }) => lock));
   const own = all.filter(({ name }) => !others.has(name));
-  const tried = (own.length > 0 ? own : all).slice(0, mostLocks);
-  const denied = await deniedSteps(ask, tried);
+  const tried = (own.length > 0 ? own : all).slice(0, maxLocks);
+  const denied = await deniedSteps(request, tried);
   if (denied.kind === 'unknown') return denied;
   const dangerous = await dangerousFor(connection, user, signal);
   if (dangerous.kind === 'unknown') return dangerous;
@@ -74,7 +74,7 @@ export async function readApplication(
   return known({ user, locks: tried.length, denied: denied.value, harm });
 }
 
-interface Ask {
+interface Query {
   readonly connection: RedisConnection;
   readonly user: Text;
   readonly signal: AbortSignal;
@@ -83,7 +83,7 @@ interface Ask {
 const trialsAtOnce = 100;
 
 async function deniedSteps(
-  { connection, user, signal }: Ask,
+  { connection, user, signal }: Query,
   trials: readonly Trial[],
 ): Promise<Known<readonly DeniedStep[]>> {
   const denied: DeniedStep[] = [];
@@ -120,12 +120,12 @@ function wordsOf([name, ...rest]: Command): Text {
 }
 
 /** Of what belongs to a lock, so many keys are tried. */
-const mostHelpers = 5;
+const maxHelpers = 5;
 
 /** The commands of the library, by its layout: hashes are Redisson's, the rest is SET and a script. */
 function stepsOf(key: Buffer, { recognition, helpers }: LockSnapshot): readonly StepCommand[] {
   const beside = helpers
-    .slice(0, mostHelpers)
+    .slice(0, maxHelpers)
     .map((name): StepCommand => ['take', ['EVAL', 'return 0', 1, Buffer.from(textToBytes(name))]]);
   return [
     ...(recognition.convention.startsWith('redisson') ? redissonSteps(key) : plainSteps(key)),

@@ -60,7 +60,7 @@ function summary(samples: readonly TimeSample[], windowMs: number): RedisClock {
 
 /** Below this a lock has little time left, whatever the network. */
 const shortMs = 1000;
-const [mostWatched, looks, lookPauseMs] = [20, 15, 100];
+const [maxWatched, polls, pollPauseMs] = [20, 15, 100];
 
 /** Watches locks of this server that are about to end: one whose time goes up again has a short lease. */
 export async function watchShortLocks(
@@ -72,13 +72,13 @@ export async function watchShortLocks(
   const limitMs = Math.max(shortMs, 10 * (valueOf(clock)?.roundTripMs ?? 0));
   const watched = locks
     .filter(({ lease }) => lease.kind === 'ttl' && lease.ttlMs < limitMs)
-    .slice(0, mostWatched)
+    .slice(0, maxWatched)
     .flatMap(({ ref, identity }) => {
       const key = identity === undefined ? undefined : storedKey(identity.record);
       return key === undefined ? [] : [{ name: ref.name, key }];
     });
-  const seen = watched.map(({ name }) => ({ name, mostMs: 0, lastMs: Infinity, renewed: false }));
-  for (let look = 0; look < looks && watched.length > 0; look += 1) {
+  const seen = watched.map(({ name }) => ({ name, maxMs: 0, lastMs: Infinity, renewed: false }));
+  for (let poll = 0; poll < polls && watched.length > 0; poll += 1) {
     const replies = await connection.sendAll(
       watched.map(({ key }) => ['PTTL', key] as const),
       { signal },
@@ -90,9 +90,9 @@ export async function watchShortLocks(
       if (one === undefined) continue;
       if (ttl.value > one.lastMs) one.renewed = true;
       one.lastMs = ttl.value < 0 ? 0 : ttl.value;
-      one.mostMs = Math.max(one.mostMs, one.lastMs);
+      one.maxMs = Math.max(one.maxMs, one.lastMs);
     }
-    await pause(lookPauseMs, signal);
+    await pause(pollPauseMs, signal);
   }
-  return known(seen.map(({ name, mostMs, renewed }) => ({ name, mostMs, renewed })));
+  return known(seen.map(({ name, maxMs, renewed }) => ({ name, maxMs, renewed })));
 }

@@ -47,17 +47,17 @@ export async function readSentinelFacts(
   const at = new Date().toISOString();
   await primary.session(signal);
   const node = await readNode(primary, encrypted, sampled);
-  const asked: Command[] = [
+  const requested: Command[] = [
     ['SENTINEL', 'MASTER', sentinels.name],
     ['SENTINEL', 'CKQUORUM', sentinels.name],
   ];
-  const told = await sentinels.each(asked, signal);
+  const reported = await sentinels.each(requested, signal);
   return {
     kind: 'redis-sentinel',
     server: primary.endpoint,
     at,
     nodes: [node],
-    sentinels: told.map(({ sentinel, replies }) => ({
+    sentinels: reported.map(({ sentinel, replies }) => ({
       sentinel,
       word:
         replies instanceof FencepostError

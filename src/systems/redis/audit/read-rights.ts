@@ -7,7 +7,7 @@ import { answered } from './read-answer.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
 import { asArray, asNumber, asText } from '../client/replies.ts';
 
-const mostFences = 100;
+const maxFences = 100;
 /** How the layouts with a counter name it: Redisson's token, and fencepost's own. */
 const fenceName = /^redisson_lock_token:|\}:fence$/;
 
@@ -20,23 +20,23 @@ export async function readFenceKeys(
   const all = locks.flatMap(({ fence, helpers }) =>
     fence.kind === 'token' ? helpers.filter((key) => fenceName.test(key)) : [],
   );
-  const asked = all.slice(0, mostFences);
-  if (asked.length === 0) return known([]);
+  const requested = all.slice(0, maxFences);
+  if (requested.length === 0) return known([]);
   const replies = await connection.sendAll(
-    asked.map((key): Command => ['PTTL', bytesOf(key)]),
+    requested.map((key): Command => ['PTTL', bytesOf(key)]),
     { signal },
   );
   const keys: FenceKey[] = [];
   for (const [index, reply] of replies.entries()) {
     const ttl = answered(reply, 'PTTL', '+pttl', asNumber);
     if (ttl.kind === 'unknown') return ttl;
-    const key = asked[index];
+    const key = requested[index];
     if (key !== undefined && ttl.value !== -2) {
       keys.push({ key, ttlMs: ttl.value < 0 ? undefined : ttl.value });
     }
   }
-  return all.length > asked.length
-    ? partial(keys, `of ${all.length} counters ${asked.length} were looked at`)
+  return all.length > requested.length
+    ? partial(keys, `of ${all.length} counters ${requested.length} were looked at`)
     : known(keys);
 }
 
@@ -47,7 +47,7 @@ const dangerous = [
   ['CONFIG', 'SET', 'maxmemory', '0'],
   ['DEBUG', 'SLEEP', '0'],
 ] as const;
-const mostUsers = 50;
+const maxUsers = 50;
 
 /** Runs nothing: ACL DRYRUN tells what a user may. */
 export async function readUsers(
@@ -67,13 +67,13 @@ export async function readUsers(
     return name !== undefined && state === 'on' && name !== own ? [name] : [];
   });
   const rights: UserRights[] = [];
-  for (const user of users.slice(0, mostUsers)) {
+  for (const user of users.slice(0, maxUsers)) {
     const may = await dangerousFor(connection, user, signal);
     if (may.kind === 'unknown') return may;
     rights.push({ user, may: may.value });
   }
-  return users.length > mostUsers
-    ? partial(rights, `of ${users.length} users ${mostUsers} were looked at`)
+  return users.length > maxUsers
+    ? partial(rights, `of ${users.length} users ${maxUsers} were looked at`)
     : known(rights);
 }
 

@@ -50,13 +50,13 @@ export const independent: RedlockCheck = {
       ),
       [],
       {
-        fault: (told) => {
-          const replicas = told.filter((one) => one.startsWith('replica')).length;
+        fault: (reported) => {
+          const replicas = reported.filter((one) => one.startsWith('replica')).length;
           if (replicas > 0)
             return `${replicas} of them ${replicas === 1 ? 'is a replica' : 'are replicas'}`;
           return oneServer(nodes);
         },
-        sound: (told) => `${told.length} primaries of their own`,
+        sound: (reported) => `${reported.length} primaries of their own`,
         wanted: 'servers that know nothing of each other',
       },
     ),
@@ -176,13 +176,13 @@ export const clocksTogether: RedlockCheck = {
       if (facts.kind === 'unknown') return { command, answer: facts };
       return reading(command, facts.value.clock, ({ offsetMs }) => `${offsetMs} ms`);
     });
-    const offsets = (told: readonly string[]): number => {
-      const all = told.map(parseFloat);
+    const offsets = (reported: readonly string[]): number => {
+      const all = reported.map(parseFloat);
       return Math.max(...all) - Math.min(...all);
     };
-    return judgeBy(clocks, (told) => ({
-      ok: offsets(told) <= allowedDriftMs(leaseMs),
-      found: `${offsets(told)} ms apart`,
+    return judgeBy(clocks, (reported) => ({
+      ok: offsets(reported) <= allowedDriftMs(leaseMs),
+      found: `${offsets(reported)} ms apart`,
       wanted: `at most ${Math.round(allowedDriftMs(leaseMs))} ms, what a lease of ${formatDuration(leaseMs)} allows for`,
     }));
   },

@@ -11,7 +11,7 @@ import type { Sender } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';
 
-interface World {
+interface Context {
   readonly sender: Sender;
   readonly signal: AbortSignal;
 }
@@ -21,12 +21,12 @@ export type IdleTime = Known<number>;
 
 /** Must be asked before the keys are read: reading resets it (before 7.2, for every reader). */
 export async function idleTime(
-  world: World,
+  context: Context,
   keys: readonly Text[],
 ): Promise<ReadonlyMap<Text, IdleTime>> {
-  const answers = await world.sender.sendAll(
+  const answers = await context.sender.sendAll(
     keys.map((key) => ['OBJECT', 'IDLETIME', Buffer.from(textToBytes(key))]),
-    { signal: world.signal },
+    { signal: context.signal },
   );
   return new Map(keys.map((key, index) => [key, toIdleTime(answers[index])]));
 }
@@ -43,12 +43,12 @@ function toIdleTime(answer: unknown): IdleTime {
 }
 
 export async function gatherEvidence(
-  world: World,
+  context: Context,
   snapshot: LockSnapshot,
   idle: IdleTime,
 ): Promise<OwnerEvidence[]> {
   if (snapshot.state === 'free' || snapshot.state === 'orphan-waiters') return [];
-  return [idleEvidence(idle), await connectionEvidence(world, snapshot)];
+  return [idleEvidence(idle), await connectionEvidence(context, snapshot)];
 }
 
 /** For information only: a live holder may never touch its key, and any reader resets the time. */
@@ -68,10 +68,10 @@ interface ClientRow {
   readonly row: ReadonlyMap<string, string>;
 }
 
-async function connectionEvidence(world: World, snapshot: LockSnapshot): Promise<OwnerEvidence> {
+async function connectionEvidence(context: Context, snapshot: LockSnapshot): Promise<OwnerEvidence> {
   const base = { name: 'owner-connection', source: 'CLIENT LIST' };
   const owners = (valueOf(snapshot.holders) ?? []).map((holder) => holder.owner);
-  const [answer] = await world.sender.sendAll([['CLIENT', 'LIST']], { signal: world.signal });
+  const [answer] = await context.sender.sendAll([['CLIENT', 'LIST']], { signal: context.signal });
   if (answer instanceof Error) {
     if (!isRefusal(answer) && !isUnknownCommand(answer)) throw answer;
     const finding = unknown('this account may not list the clients', 'needs +client|list');

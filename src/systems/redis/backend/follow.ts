@@ -4,17 +4,17 @@ import type { LockRef } from '../../../domain/lock/lock.ts';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
 import type { RedisConnection } from '../client/connection.ts';
-import { keysFor, rereadLocks, type ListWorld } from './list.ts';
+import { keysFor, rereadLocks, type ListContext } from './list.ts';
 import type { RedisConventions } from './recognise.ts';
 
 interface FollowedServer {
-  readonly world: (signal: AbortSignal) => ListWorld;
+  readonly context: (signal: AbortSignal) => ListContext;
   readonly conventions: RedisConventions;
   readonly connection: RedisConnection;
 }
 
 /** Keys whose locks are remembered, for those that people call by another name. */
-const mostKeys = 20_000;
+const maxKeys = 20_000;
 
 /**
  * Redis tells of keys only where its keyspace events are on; nobody switches them on here. They are a
@@ -22,36 +22,36 @@ const mostKeys = 20_000;
  * for all keys of all clients would be too many, and the server may leave some out.
  */
 export function followLocks(
-  { world, conventions, connection }: FollowedServer,
+  { context, conventions, connection }: FollowedServer,
   query: LockQuery,
 ): LockFollower {
   const refs = new Map<Text, LockRef>();
   return {
-    mostPerSecond: 2000,
+    maxPerSecond: 2000,
     async listen(on, signal) {
       const channel = `__keyspace@${connection.database}__:`;
       const patterns = patternsFor(query, conventions).map(
         (pattern) => channel + Buffer.from(textToBytes(pattern)).toString(),
       );
-      const told = (bytes: Buffer): void => {
+      const reported = (bytes: Buffer): void => {
         const key = bytesToText(bytes.subarray(channel.length));
         on.touched(refs.get(key) ?? { name: key });
       };
       try {
-        await connection.listen(patterns, { told, lost: on.lost }, signal);
+        await connection.listen(patterns, { reported, lost: on.lost }, signal);
       } catch (error) {
         // Not allowed, or the server is away: the look that follows says so.
         if (!(error instanceof FencepostError) || signal.aborted) throw error;
       }
       return 'nothing';
     },
-    async reread(asked, signal) {
-      const keys = asked.map((ref) => ({
+    async reread(requested, signal) {
+      const keys = requested.map((ref) => ({
         key: keyOf(ref, conventions),
         convention: ref.convention,
       }));
-      const locks = await rereadLocks(world(signal), query, keys, signal);
-      if (refs.size > mostKeys) refs.clear();
+      const locks = await rereadLocks(context(signal), query, keys, signal);
+      if (refs.size > maxKeys) refs.clear();
       for (const { ref, recognition } of locks) {
         const known = { name: ref.name, convention: recognition.convention };
         const key = keyOf(known, conventions);

@@ -16,7 +16,7 @@ import { bytesToText, parseText, stringToText, type Text } from '../../../domain
 import { fencepostFenced } from '../conventions/fencepost-fenced.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import type { Sender } from '../client/connection.ts';
-import { findLock, type Found, type InspectWorld } from './inspect.ts';
+import { findLock, type Found, type InspectContext } from './inspect.ts';
 import { keyBytes } from './release/release-command.ts';
 import { asArray, asBuffer } from '../client/replies.ts';
 import { toSnapshot } from './snapshot.ts';
@@ -24,10 +24,10 @@ import { toSnapshot } from './snapshot.ts';
 const pageLength = 200;
 const streamSource = 'acquire stream';
 
-export function lockHistory(world: () => Promise<InspectWorld>, ref: LockRef): LockHistory {
+export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef): LockHistory {
   let complete: Known<string> = unknown('the history was not read to its end');
   async function* records(): AsyncGenerator<FenceRecord> {
-    const open = await world();
+    const open = await context();
     const found = await findLock(open, ref);
     const fenced = found?.recognised?.convention === fencepostFenced;
     if (found === undefined || !fenced) {
@@ -45,8 +45,8 @@ export function lockHistory(world: () => Promise<InspectWorld>, ref: LockRef): L
   return { records: records(), completeness: () => complete };
 }
 
-function* presentHolders(world: InspectWorld, found: Found): Generator<FenceRecord> {
-  const snapshot = toSnapshot(world.context, found.record, found.recognised);
+function* presentHolders(context: InspectContext, found: Found): Generator<FenceRecord> {
+  const snapshot = toSnapshot(context.context, found.record, found.recognised);
   for (const holder of valueOf(snapshot.holders) ?? []) {
     yield {
       fence: snapshot.fence,
@@ -75,10 +75,10 @@ class StreamReading {
   readonly #holding: bigint | undefined;
   #first: Entry | undefined;
 
-  constructor(world: InspectWorld, found: Found) {
+  constructor(context: InspectContext, found: Found) {
     const { record } = found;
-    this.#sender = world.sender;
-    this.#signal = world.signal;
+    this.#sender = context.sender;
+    this.#signal = context.signal;
     this.#name = fencepostFenced.nameOf?.(record.key) ?? record.key;
     this.#stream = keyBytes(parseText(fencedKeys(this.#name).history));
     const fence = record.fields?.get(stringToText(fencedFields.fence));

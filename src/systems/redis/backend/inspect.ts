@@ -14,7 +14,7 @@ import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { isPartial } from './large-records.ts';
 import { requireGrantRead } from './unread.ts';
 
-export interface InspectWorld {
+export interface InspectContext {
   readonly sender: Sender;
   readonly reader: RecordReader;
   readonly context: SnapshotContext;
@@ -34,77 +34,77 @@ export interface Found {
 
 /** @throws {UsageError} `wrong-type`, `unknown-convention` */
 export async function inspectLock(
-  world: InspectWorld,
+  backendContext: InspectContext,
   ref: LockRef,
 ): Promise<LockDetail | undefined> {
-  const found = await findLock(world, ref);
-  return found && toDetail(world, found, ref);
+  const found = await findLock(backendContext, ref);
+  return found && toDetail(backendContext, found, ref);
 }
 
 /** Adds the evidence about the owner and the leftovers to a record that was found. */
 export async function toDetail(
-  world: InspectWorld,
+  backendContext: InspectContext,
   found: Found,
   ref: LockRef,
 ): Promise<LockDetail> {
   const { record, recognised, idle, notes } = found;
-  const snapshot = toSnapshot(world.context, record, recognised, {
+  const snapshot = toSnapshot(backendContext.context, record, recognised, {
     notes,
     holder: ref.holder,
   });
   return {
     ...snapshot,
     key: record.key,
-    evidence: await gatherEvidence(world, snapshot, idle),
-    ...leftoversIn(world.context, record, recognised?.convention),
-    facts: factsOf(found, world.context),
+    evidence: await gatherEvidence(backendContext, snapshot, idle),
+    ...leftoversIn(backendContext.context, record, recognised?.convention),
+    facts: factsOf(found, backendContext.context),
   };
 }
 
 /** The record behind a name, completed by its siblings. Idle times are read before anything else. */
-export async function findLock(world: InspectWorld, ref: LockRef): Promise<Found | undefined> {
-  const { conventions } = world;
+export async function findLock(backendContext: InspectContext, ref: LockRef): Promise<Found | undefined> {
+  const { conventions } = backendContext;
   const helper =
     (ref.convention ?? ref.key) === undefined ? ownerOfHelper(ref.name, conventions) : undefined;
   if (helper !== undefined) {
-    const lock = await findLock(world, { name: helper.lock, convention: helper.convention.id });
+    const lock = await findLock(backendContext, { name: helper.lock, convention: helper.convention.id });
     return lock && { ...lock, notes: [...lock.notes, helperNote(ref.name)] };
   }
   const forced = ref.convention === undefined ? undefined : conventions.byId(ref.convention);
-  return findRecord(world, ref, forced);
+  return findRecord(backendContext, ref, forced);
 }
 
 async function findRecord(
-  world: InspectWorld,
+  backendContext: InspectContext,
   ref: LockRef,
   forced: RedisConvention | undefined,
 ): Promise<Found | undefined> {
-  const keys = candidateKeys(ref, world.conventions);
-  const idle = await idleTime(world, world.listing === undefined ? keys : []);
-  const page = await world.reader.available(keys, { signal: world.signal });
+  const keys = candidateKeys(ref, backendContext.conventions);
+  const idle = await idleTime(backendContext, backendContext.listing === undefined ? keys : []);
+  const page = await backendContext.reader.available(keys, { signal: backendContext.signal });
   const present = keys.flatMap(
     (key) => page.records.find((one) => one.key === key && one.type !== 'none') ?? [],
   );
-  const [record] = surestFirst(world, ref.name, present, forced);
+  const [record] = surestFirst(backendContext, ref.name, present, forced);
   // Another key must not stand in for the one that the name refers to first.
   const first = page.unread.get(keys[0] ?? ref.name);
   if (first !== undefined && (record === undefined || forced !== undefined)) throw first;
-  if (record === undefined) return findAbsent(world, page, forced);
+  if (record === undefined) return findAbsent(backendContext, page, forced);
   return {
-    ...(await readRecognised(world, record, forced)),
+    ...(await readRecognised(backendContext, record, forced)),
     idle: idle.get(record.key) ?? { kind: 'unknown', reason: 'not asked' },
     notes: [],
   };
 }
 
 async function readRecognised(
-  world: InspectWorld,
+  backendContext: InspectContext,
   first: RedisRecord,
   forced: RedisConvention | undefined,
 ): Promise<Pick<Found, 'record' | 'recognised'>> {
-  const recognised = recognisedAs(world, first, forced);
+  const recognised = recognisedAs(backendContext, first, forced);
   if (recognised === undefined) return { record: first, recognised };
-  const record = await complement(world, first, recognised.convention);
+  const record = await complement(backendContext, first, recognised.convention);
   const refuted =
     forced === undefined && isPartial(first) && recognised.convention.matches(record) === undefined;
   return { record, recognised: refuted ? undefined : recognised };
@@ -112,7 +112,7 @@ async function readRecognised(
 
 /** The record of the typed name, unless that is nobody's lock and a layout keeps one for the name. */
 function surestFirst(
-  { conventions }: InspectWorld,
+  { conventions }: InspectContext,
   name: Text,
   present: readonly RedisRecord[],
   forced: RedisConvention | undefined,
@@ -126,7 +126,7 @@ function surestFirst(
 }
 
 function recognisedAs(
-  { conventions, listing }: InspectWorld,
+  { conventions, listing }: InspectContext,
   record: RedisRecord,
   forced: RedisConvention | undefined,
 ): Recognised | undefined {
@@ -157,13 +157,13 @@ export function candidateKeys(
 
 /** No record, but a counter or a queue may be left of it: then the lock is free, not unknown. */
 async function findAbsent(
-  world: InspectWorld,
+  backendContext: InspectContext,
   page: PartialPage,
   forced: RedisConvention | undefined,
 ): Promise<Found | undefined> {
-  const conventions = (forced === undefined ? world.conventions.all : [forced]).filter(
+  const conventions = (forced === undefined ? backendContext.conventions.all : [forced]).filter(
     (one) =>
-      one.types.includes('none') && (world.listing === undefined || one.nameOf !== undefined),
+      one.types.includes('none') && (backendContext.listing === undefined || one.nameOf !== undefined),
   );
   const unmatched: Incomplete[] = [];
   for (const convention of conventions) {
@@ -171,7 +171,7 @@ async function findAbsent(
       ({ key }) => convention.nameOf === undefined || convention.nameOf(key) !== undefined,
     );
     for (const absent of candidates) {
-      const record = await complement(world, absent, convention);
+      const record = await complement(backendContext, absent, convention);
       const confidence = convention.matches(record);
       if (confidence === undefined) {
         unmatched.push({ record, convention });
@@ -192,13 +192,13 @@ async function findAbsent(
 }
 
 async function complement(
-  world: InspectWorld,
+  backendContext: InspectContext,
   record: RedisRecord,
   convention: RedisConvention,
 ): Promise<RedisRecord> {
-  const [complete] = await withSiblings(world.sender, world.reader, [{ record, convention }], {
-    signal: world.signal,
-    inFull: world.listing === undefined,
+  const [complete] = await withSiblings(backendContext.sender, backendContext.reader, [{ record, convention }], {
+    signal: backendContext.signal,
+    inFull: backendContext.listing === undefined,
   });
   return complete ?? record;
 }
@@ -219,11 +219,11 @@ function force(record: RedisRecord, convention: RedisConvention): Recognised {
   return { convention, confidence, candidates: [], forced: true };
 }
 
-function helperNote(asked: Text): LockNote {
+function helperNote(requested: Text): LockNote {
   return {
     code: 'asked-for-helper',
     severity: 'info',
-    text: `${asked} belongs to this lock and is no lock itself`,
+    text: `${requested} belongs to this lock and is no lock itself`,
   };
 }
 

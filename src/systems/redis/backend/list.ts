@@ -25,7 +25,7 @@ import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
 
-export interface ListWorld {
+export interface ListContext {
   readonly sender: Sender;
   readonly reader: RecordReader;
   readonly conventions: RedisConventions;
@@ -38,18 +38,18 @@ const memory = 4096;
 
 /** Streams the locks of one database, a page at a time. Counters in `tally` are live. */
 export async function* listLocks(
-  world: ListWorld,
+  backendContext: ListContext,
   query: LockQuery,
   tally: ListTally,
   signal: AbortSignal,
 ): AsyncGenerator<readonly LockSnapshot[]> {
-  const context = await world.context();
+  const context = await backendContext.context();
   tally.server = context.server;
-  const chooser = new Chooser(world.conventions, query, tally);
+  const chooser = new Chooser(backendContext.conventions, query, tally);
   const owners = new Recent<string>();
   const pace = pacer(query.ratePerSecond, signal);
-  const chosen = chosenPages(world, chooser, {
-    walks: walksFor(query, world.conventions),
+  const chosen = chosenPages(backendContext, chooser, {
+    walks: walksFor(query, backendContext.conventions),
     pace,
     signal,
     all: query.all,
@@ -58,16 +58,16 @@ export async function* listLocks(
     const complete = await locks;
     if (complete.length > 0) yield describe(context, complete, owners);
   }
-  const hole = await otherServerSince(world, context);
-  if (hole !== undefined) tally.holes.push(hole);
+  const gap = await otherServerSince(backendContext, context);
+  if (gap !== undefined) tally.holes.push(gap);
 }
 
 /** A connection that broke is opened again, and the place in the keyspace means nothing to another process. */
 async function otherServerSince(
-  world: ListWorld,
+  backendContext: ListContext,
   { runId, server }: SnapshotContext,
 ): Promise<string | undefined> {
-  const now = await world.context().catch(tolerated);
+  const now = await backendContext.context().catch(tolerated);
   if (now instanceof Error) {
     return `whether ${server.endpoint} was the same server to the end is not known: ${now.message}`;
   }
@@ -78,16 +78,16 @@ async function otherServerSince(
 
 /** The locks at these keys as they are now; what is there no more, or is no lock, is left out. */
 export async function rereadLocks(
-  world: ListWorld,
+  backendContext: ListContext,
   query: LockQuery,
   refs: readonly { readonly key: Text; readonly convention: ConventionId | undefined }[],
   signal: AbortSignal,
 ): Promise<readonly LockSnapshot[]> {
-  const { conventions, reader } = world;
+  const { conventions, reader } = backendContext;
   const tally = { read: 0, others: 0, hidden: 0, holes: [] };
   const chooser = new Chooser(conventions, query, tally);
   const [context, page] = await Promise.all([
-    world.context(),
+    backendContext.context(),
     reader.keys(
       refs.map(({ key }) => key),
       { signal },
@@ -106,7 +106,7 @@ export async function rereadLocks(
   const chosen = [...chooser.choose(page, { done: () => false }), ...left];
   return describe(
     context,
-    await completed(world, chosen, { signal, all: query.all }),
+    await completed(backendContext, chosen, { signal, all: query.all }),
     new Recent<string>(),
   );
 }
@@ -118,7 +118,7 @@ interface ChosenPage {
 
 /** What is listed of each page; that which belongs to it is still on its way. */
 async function* chosenPages(
-  world: ListWorld,
+  backendContext: ListContext,
   chooser: Chooser,
   {
     walks,
@@ -128,8 +128,8 @@ async function* chosenPages(
   }: { all: boolean; walks: readonly Walk[]; pace: Pace; signal: AbortSignal },
 ): AsyncGenerator<ChosenPage> {
   for (const walk of walks) {
-    for await (const page of pagesOf(world, walk, pace, signal)) {
-      const locks = completed(world, chooser.choose(page, walk), { signal, all });
+    for await (const page of pagesOf(backendContext, walk, pace, signal)) {
+      const locks = completed(backendContext, chooser.choose(page, walk), { signal, all });
       // Awaited a little later: a failure must not count as unhandled until then.
       locks.catch(() => undefined);
       yield { locks };
@@ -167,20 +167,20 @@ function walksFor(
 
 /** The pages of one walk; while one is worked on, the next is on its way. */
 async function* pagesOf(
-  world: ListWorld,
+  backendContext: ListContext,
   walk: Walk,
   pace: Pace,
   signal: AbortSignal,
 ): AsyncGenerator<Page> {
   const match = walk.match === undefined ? undefined : Buffer.from(textToBytes(walk.match));
-  const ask = (cursor: string): Promise<Page> =>
-    world.reader.page({ cursor, match, count: walk.count }, { signal });
-  let next: Promise<Page> | undefined = ask('0');
+  const request = (cursor: string): Promise<Page> =>
+    backendContext.reader.page({ cursor, match, count: walk.count }, { signal });
+  let next: Promise<Page> | undefined = request('0');
   try {
     while (next !== undefined) {
       const page: Page = await next;
       await pace(match === undefined ? page.records.length : page.scanned);
-      next = page.cursor === '0' ? undefined : ask(page.cursor);
+      next = page.cursor === '0' ? undefined : request(page.cursor);
       yield page;
     }
   } finally {

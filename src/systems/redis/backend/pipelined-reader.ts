@@ -147,22 +147,22 @@ function firstCommands({ key, type }: Seen, members: boolean): Command[] {
       ['MEMORY', 'USAGE', key],
     ];
   // Without members one of them is read all the same: it tells whether they are holders.
-  const most = members ? contentLimits.members : 1;
+  const max = members ? contentLimits.members : 1;
   if (type === 'zset') {
     return [
       ['ZCARD', key],
-      ['ZRANGE', key, 0, most - 1, 'WITHSCORES'],
+      ['ZRANGE', key, 0, max - 1, 'WITHSCORES'],
     ];
   }
   if (type === 'set')
     return [
       ['SCARD', key],
-      ['SRANDMEMBER', key, most],
+      ['SRANDMEMBER', key, max],
     ];
   if (type !== 'list' || !members) return [];
   return [
     ['LLEN', key],
-    ['LRANGE', key, 0, most - 1],
+    ['LRANGE', key, 0, max - 1],
   ];
 }
 

@@ -1,6 +1,6 @@
 /** What this server is and what this account may do on it, found out by asking harmlessly. */
 import { known, unknown, type Known, valueOf } from '../../../domain/known.ts';
-import type { Ability, Capabilities, Probe } from '../../../domain/lock/server-info.ts';
+import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
@@ -11,7 +11,7 @@ import { readServerFacts, toServerView, type ServerFacts } from './server-view.t
 export async function probeServer(
   connection: RedisConnection,
   signal: AbortSignal,
-): Promise<Probe> {
+): Promise<ServerInfo> {
   const how = { signal };
   const facts = await readServerFacts(connection, how);
   const server = toServerView(connection, facts);

@@ -25,8 +25,8 @@ export interface PartialPage extends Page {
   readonly unread: ReadonlyMap<Text, FencepostError>;
 }
 
-type Way = 'EVAL_RO' | 'EVAL' | 'pipeline';
-const nextWay: Readonly<Record<Way, Way | undefined>> = {
+type Method = 'EVAL_RO' | 'EVAL' | 'pipeline';
+const nextMethod: Readonly<Record<Method, Method | undefined>> = {
   EVAL_RO: 'EVAL',
   EVAL: 'pipeline',
   pipeline: undefined,
@@ -36,7 +36,7 @@ const nextWay: Readonly<Record<Way, Way | undefined>> = {
 export class RecordReader {
   readonly #sender: Sender;
   #together: ((key: Text) => number) | undefined;
-  #way: Way = 'EVAL_RO';
+  #method: Method = 'EVAL_RO';
 
   /** @param together keys of the same number may be read by one script (Redis Cluster: the slot) */
   constructor(sender: Sender, together?: (key: Text) => number) {
@@ -46,7 +46,7 @@ export class RecordReader {
 
   /** The present way of reading, for people. */
   get way(): string {
-    return this.#way === 'pipeline' ? 'pipelines' : `${this.#way} scripts`;
+    return this.#method === 'pipeline' ? 'pipelines' : `${this.#method} scripts`;
   }
 
   async page(request: PageRequest, how: RequestOptions): Promise<Page> {
@@ -130,16 +130,16 @@ export class RecordReader {
     how: RequestOptions,
   ): Promise<Page> {
     for (;;) {
-      const way = this.#way;
-      if (way === 'pipeline') return byPipeline();
+      const method = this.#method;
+      if (method === 'pipeline') return byPipeline();
       try {
-        const command: Command = [way, ...script];
+        const command: Command = [method, ...script];
         return parsePage(await this.#sender.send(command, how));
       } catch (error) {
-        const next = nextWay[way];
+        const next = nextMethod[method];
         if (next === undefined || !(isRefusal(error) || isUnknownCommand(error))) throw error;
         // Another request may have moved on already.
-        if (this.#way === way) this.#way = next;
+        if (this.#method === method) this.#method = next;
       }
     }
   }

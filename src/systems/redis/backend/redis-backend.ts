@@ -6,7 +6,7 @@ import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.
 import { flatten } from '../../../locks/streams.ts';
 import { known, valueOf } from '../../../domain/known.ts';
 import type { ServerView, LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Probe } from '../../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../../domain/lock/server-info.ts';
 import type { ReleaseResult } from '../../../domain/lock/release.ts';
 import { applicationOf, type AuditArguments } from '../audit/read-application.ts';
 import { readAuditFacts } from '../audit/read-facts.ts';
@@ -15,12 +15,12 @@ import { redisColumns } from './columns.ts';
 import { RedisConnection } from '../client/connection.ts';
 import { followLocks } from './follow.ts';
 import { lockHistory } from './history.ts';
-import { inspectLock, type InspectWorld } from './inspect.ts';
-import { listLocks, type ListWorld } from './list.ts';
+import { inspectLock, type InspectContext } from './inspect.ts';
+import { listLocks, type ListContext } from './list.ts';
 import { previewRelease } from './release/preview.ts';
 import { probeServer } from './probe.ts';
 import { RecordReader } from './reader.ts';
-import { refused, releaseLock, type ReleaseWorld } from './release/release.ts';
+import { refused, releaseLock, type ReleaseContext } from './release/release.ts';
 import {
   agreement,
   doubts,
@@ -58,7 +58,7 @@ export function openRedisBackend(target: Target, options: BackendOptions): Promi
 export function openSentinelBackend(target: Target, options: BackendOptions): Promise<Backend> {
   const sentinels = new Sentinels(target, options);
   const located = async (signal: AbortSignal): Promise<Endpoint> =>
-    (await sentinels.ask(signal)).primary;
+    (await sentinels.request(signal)).primary;
   const connection = new RedisConnection(target, options, located);
   return Promise.resolve({
     ...redisBackend(target, connection, options, sentinels),
@@ -86,10 +86,10 @@ function redisBackend(
   const reader = new RecordReader(connection);
   const context = (signal: AbortSignal): Promise<SnapshotContext> =>
     readContext(connection, sentinels, signal);
-  const listWorld = (signal: AbortSignal): ListWorld => {
+  const listContext = (signal: AbortSignal): ListContext => {
     return { sender: connection, reader, conventions, context: () => context(signal) };
   };
-  const world = async (signal: AbortSignal): Promise<InspectWorld> => ({
+  const backendContext = async (signal: AbortSignal): Promise<InspectContext> => ({
     sender: connection,
     reader,
     conventions,
@@ -102,17 +102,17 @@ function redisBackend(
     columns: redisColumns,
     list(query, signal) {
       const tally = { read: 0, others: 0, hidden: 0, holes: [] };
-      const locks = listLocks(listWorld(signal), query, tally, signal);
+      const locks = listLocks(listContext(signal), query, tally, signal);
       return { locks: flatten(withScope(locks, { target, connection }, tally, signal)), tally };
     },
-    follow: (query) => followLocks({ world: listWorld, conventions, connection }, query),
-    inspect: async (ref, signal) => inspectLock(await world(signal), ref),
+    follow: (query) => followLocks({ context: listContext, conventions, connection }, query),
+    inspect: async (ref, signal) => inspectLock(await backendContext(signal), ref),
     async probe(signal) {
       const found = await probeServer(connection, signal);
-      const view = await sentinels?.ask(signal);
+      const view = await sentinels?.request(signal);
       return view === undefined ? found : { ...found, ...seenBySentinels(found, view) };
     },
-    history: (ref, signal) => lockHistory(() => world(signal), ref),
+    history: (ref, signal) => lockHistory(() => backendContext(signal), ref),
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease({ connection, reader, conventions, signal }, seen, forMs, onProgress),
     preview: (seen, how) => previewRelease(conventions, seen, how),
@@ -131,7 +131,7 @@ async function readContext(
   signal: AbortSignal,
 ): Promise<SnapshotContext> {
   const facts = await readServerFacts(connection, { signal });
-  const seen = named(await sentinels?.ask(signal), connection.endpoint);
+  const seen = named(await sentinels?.request(signal), connection.endpoint);
   return {
     database: connection.database,
     runId: valueOf(facts.runId),
@@ -160,21 +160,21 @@ async function* withScope(
 
 /** Releases and cleans only where the sentinels, asked once more, see the primary still. */
 function writesOn(
-  world: ReleaseWorld,
+  backendContext: ReleaseContext,
   sentinels: Sentinels | undefined,
 ): Pick<Backend, 'preflight' | 'release' | 'cleaning'> {
-  const { connection } = world;
+  const { connection } = backendContext;
   const replaced = async (signal: AbortSignal): Promise<ReleaseResult | undefined> => {
     if (sentinels === undefined) return undefined;
     // Connected first: until then there is no address to compare.
     await connection.session(signal);
-    const still = stillPrimary(await sentinels.ask(signal), connection.endpoint);
+    const still = stillPrimary(await sentinels.request(signal), connection.endpoint);
     return still.can ? undefined : refused(still.reason, still.remedy);
   };
   return {
-    preflight: (seen, how, signal) => preflightRelease(world, seen, how, signal),
+    preflight: (seen, how, signal) => preflightRelease(backendContext, seen, how, signal),
     release: async (seen, how, signal) =>
-      (await replaced(signal)) ?? releaseLock(world, seen, how, signal),
+      (await replaced(signal)) ?? releaseLock(backendContext, seen, how, signal),
     cleaning: {
       can: true,
       preflight: (seen, signal) => preflightClean(connection, seen, signal),
@@ -198,7 +198,7 @@ function named(
   };
 }
 
-function seenBySentinels(found: Probe, view: SentinelView): Partial<Probe> {
+function seenBySentinels(found: ServerInfo, view: SentinelView): Partial<ServerInfo> {
   const ownWord = found.healthy;
   const { endpoint } = found.server;
   const topology = valueOf(found.topology) ?? 'primary';

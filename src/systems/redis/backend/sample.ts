@@ -25,7 +25,7 @@ import { withSiblings } from './siblings.ts';
 import { isPartial } from './large-records.ts';
 import { requireGrantRead } from './unread.ts';
 
-interface World {
+interface Context {
   readonly connection: RedisConnection;
   readonly reader: RecordReader;
   readonly conventions: RedisConventions;
@@ -33,7 +33,7 @@ interface World {
 }
 
 export async function sampleLease(
-  world: World,
+  context: Context,
   seen: LockSnapshot,
   forMs: number | 'auto',
   onProgress?: (elapsedMs: number, totalMs: number) => void,
@@ -46,7 +46,7 @@ export async function sampleLease(
     );
   }
   if (lease.ttlMs <= 0) return noSample('not-applicable', 'its own time has run out');
-  const stored = readIdentity(seen.identity.record, world.conventions);
+  const stored = readIdentity(seen.identity.record, context.conventions);
   const role = valueOf(seen.server.role);
   // The lease of a Redlock summarizes several servers: compare with this server's own TTL.
   const inspectedTtlMs = 'copies' in seen ? (stored.record.ttlMs ?? Infinity) : lease.ttlMs;
@@ -66,11 +66,11 @@ export async function sampleLease(
         ? unknown('this server is a replica, which may not have received the latest renewal')
         : overdueAfterMs(stored.convention.renewal, seen.recognition, { ttlMs, grantedMs }),
     async read() {
-      const reading = await readLease(world, stored, incarnation);
+      const reading = await readLease(context, stored, incarnation);
       ({ incarnation } = reading.observation);
       return reading;
     },
-    pause: (ms) => pause(ms, world.signal),
+    pause: (ms) => pause(ms, context.signal),
   };
   return sampleTtl(source, forMs, onProgress);
 }
@@ -80,17 +80,17 @@ function epochOf(runId: string | undefined, role: string | undefined): string | 
 }
 
 async function readLease(
-  world: World,
+  context: Context,
   stored: StoredRecord,
   previous: string | undefined,
 ): Promise<LeaseReading> {
-  const { connection, reader, signal } = world;
+  const { connection, reader, signal } = context;
   const { key } = stored.record;
   const { convention, holder } = stored;
   const sentMs = performance.now();
   const [found] = (await reader.keys([key], { signal })).records;
   if (found === undefined) throw unreadable(key);
-  const record = await withParts(world, stored, found);
+  const record = await withParts(context, stored, found);
   const receivedMs = performance.now();
   // Read after the TTL, so that a TTL from a new server never carries the old epoch.
   const facts = await readServerFacts(connection, { signal });
@@ -114,7 +114,7 @@ async function readLease(
 
 /** Layouts whose holders have parts of their own may keep them, or their times, in helpers. */
 async function withParts(
-  { connection: sender, reader, signal }: World,
+  { connection: sender, reader, signal }: Context,
   { convention }: StoredRecord,
   record: RedisRecord,
 ): Promise<RedisRecord> {

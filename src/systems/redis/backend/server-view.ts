@@ -30,10 +30,10 @@ export async function readServerFacts(sender: Sender, how: RequestOptions): Prom
   );
   const info = new Map([...infoPairs(server), ...infoPairs(replication)]);
   const hello = info.size > 0 ? undefined : await helloPairs(sender, how);
-  const told = (ofInfo: string, ofHello: string): string | undefined =>
+  const reported = (ofInfo: string, ofHello: string): string | undefined =>
     info.get(ofInfo) ?? hello?.get(ofHello);
-  const roleWord = firstWord(role) ?? told('role', 'role');
-  const version = info.get('valkey_version') ?? told('redis_version', 'version');
+  const roleWord = firstWord(role) ?? reported('role', 'role');
+  const version = info.get('valkey_version') ?? reported('redis_version', 'version');
   const runId = info.get('run_id');
   return {
     role:

@@ -114,8 +114,8 @@ export async function countSubscribers(
   for (let at = 0; at < channels.length; at += batch) {
     const part = channels.slice(at, at + batch);
     const names = part.map((channel) => Buffer.from(textToBytes(channel)));
-    const ask = (subcommand: string): Command => ['PUBSUB', subcommand, ...names];
-    const [plain, sharded] = await sender.sendAll([ask('NUMSUB'), ask('SHARDNUMSUB')], how);
+    const request = (subcommand: string): Command => ['PUBSUB', subcommand, ...names];
+    const [plain, sharded] = await sender.sendAll([request('NUMSUB'), request('SHARDNUMSUB')], how);
     for (const [index, channel] of part.entries()) {
       counts.set(
         channel,

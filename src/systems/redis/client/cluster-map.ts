@@ -47,7 +47,7 @@ export class ClusterMap {
   /** @param told the endpoint that answered: an empty host in the reply means that one */
   static parse(
     target: Target,
-    told: Endpoint,
+    reported: Endpoint,
     slotsReply: unknown,
     infoReply: unknown,
   ): ClusterMap {
@@ -55,7 +55,7 @@ export class ClusterMap {
     const ranges = asArray(slotsReply, 'CLUSTER SLOTS').map((range): SlotRange => {
       const [first, last, ...members] = asArray(range, 'CLUSTER SLOTS');
       const [owner] = members.map((member, index) => {
-        const node = parseNode(target, told, member, index === 0);
+        const node = parseNode(target, reported, member, index === 0);
         if (!nodes.has(node.id)) nodes.set(node.id, node);
         return node;
       });
@@ -90,10 +90,10 @@ export function announcedHost(host: string, { host: ofTeller }: Pick<Endpoint, '
   return host === '' || host === '?' ? ofTeller : host;
 }
 
-function parseNode(target: Target, told: Endpoint, member: unknown, primary: boolean): ClusterNode {
+function parseNode(target: Target, reported: Endpoint, member: unknown, primary: boolean): ClusterNode {
   const [host, port, id] = asArray(member, 'CLUSTER SLOTS');
   const announced = {
-    host: announcedHost(host === null ? '' : asBuffer(host, 'CLUSTER SLOTS').toString(), told),
+    host: announcedHost(host === null ? '' : asBuffer(host, 'CLUSTER SLOTS').toString(), reported),
     port: asNumber(port, 'CLUSTER SLOTS'),
   };
   return {
@@ -122,13 +122,13 @@ function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[
 /** `127.0.0.1:7000 serves slot 5, 127.0.0.1:7001 says 127.0.0.1:7002 does`. */
 export function disagreements(
   chosen: ClusterMap,
-  others: readonly { readonly told: Endpoint; readonly map: ClusterMap }[],
+  others: readonly { readonly reported: Endpoint; readonly map: ClusterMap }[],
 ): readonly string[] {
-  return others.flatMap(({ told, map }) => {
+  return others.flatMap(({ reported, map }) => {
     const slot = differingSlot(chosen, map);
     if (slot === undefined) return [];
     const [here, there] = [chosen.ownerOf(slot), map.ownerOf(slot)].map(nameOf);
-    return [`${displayEndpoint(told)} sees slot ${slot} at ${there}, the latest news is ${here}`];
+    return [`${displayEndpoint(reported)} sees slot ${slot} at ${there}, the latest news is ${here}`];
   });
 }
 

@@ -13,8 +13,8 @@ import { announcedHost, ClusterMap, disagreements } from './cluster-map.ts';
 import { slotOf } from './hash-slot.ts';
 import { RedisConnection } from './connection.ts';
 
-interface Told {
-  readonly told: Endpoint;
+interface Reported {
+  readonly reported: Endpoint;
   readonly map: ClusterMap;
 }
 
@@ -58,7 +58,7 @@ export class Cluster {
 
   /** The present map; asked of all the target's hosts at once when there is none. */
   async map(signal: AbortSignal): Promise<ClusterMap> {
-    this.#known ??= this.#ask(signal).catch((error: unknown) => {
+    this.#known ??= this.#request(signal).catch((error: unknown) => {
       this.#known = undefined;
       throw error;
     });
@@ -102,13 +102,13 @@ export class Cluster {
     return this.at(reachableAt(this.#target, { ...announced, host }));
   }
 
-  async #ask(signal: AbortSignal): Promise<ClusterMap> {
+  async #request(signal: AbortSignal): Promise<ClusterMap> {
     const answers = await Promise.all(
-      this.#target.endpoints.map((endpoint) => this.#askNode(endpoint, signal).catch(asError)),
+      this.#target.endpoints.map((endpoint) => this.#queryNode(endpoint, signal).catch(asError)),
     );
     const errors = answers.filter((one) => one instanceof FencepostError);
-    const told = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
-    const [first, ...rest] = told.sort((a, b) => b.map.epoch - a.map.epoch);
+    const reported = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
+    const [first, ...rest] = reported.sort((a, b) => b.map.epoch - a.map.epoch);
     if (first === undefined) {
       throw (
         errors.find((one) => one instanceof PermissionError || one instanceof UsageError) ??
@@ -125,7 +125,7 @@ export class Cluster {
     return first.map;
   }
 
-  async #askNode(endpoint: Endpoint, signal: AbortSignal): Promise<Told> {
+  async #queryNode(endpoint: Endpoint, signal: AbortSignal): Promise<Reported> {
     const [slots, info] = await this.at(endpoint).sendAll(
       [
         ['CLUSTER', 'SLOTS'],
@@ -138,7 +138,7 @@ export class Cluster {
       if (/cluster support disabled/i.test(answer.message)) throw this.#notClustered(endpoint);
       throw answer;
     }
-    return { told: endpoint, map: ClusterMap.parse(this.#target, endpoint, slots, info) };
+    return { reported: endpoint, map: ClusterMap.parse(this.#target, endpoint, slots, info) };
   }
 
   #notClustered(endpoint: Endpoint): UsageError {

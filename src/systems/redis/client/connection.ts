@@ -138,7 +138,7 @@ export class RedisConnection implements Sender {
    */
   async listen(
     patterns: readonly string[],
-    on: { readonly told: (channel: Buffer) => void; readonly lost: () => void },
+    on: { readonly reported: (channel: Buffer) => void; readonly lost: () => void },
     signal: AbortSignal,
   ): Promise<void> {
     const { client } = await this.#connect(signal);
@@ -146,7 +146,7 @@ export class RedisConnection implements Sender {
       client.disconnect();
     };
     client.on('pmessageBuffer', (_pattern, channel) => {
-      on.told(channel);
+      on.reported(channel);
     });
     signal.addEventListener('abort', end);
     const at = this.#context('read');

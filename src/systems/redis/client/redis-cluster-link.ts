@@ -27,7 +27,7 @@ import {
   type ServerLink,
 } from './redis-link.ts';
 
-const mostRedirections = 3;
+const maxRedirections = 3;
 
 /** The host of a node that announces none: it is meant to be reached at that of the node that told. */
 const noHost = '?';
@@ -78,11 +78,11 @@ class ClusterLink implements RedisLink {
       node = await this.#ownerOf(keyOf(command));
       reply = await this.#sent(node, command);
     }
-    for (let turn = 0; turn < mostRedirections; turn += 1) {
+    for (let turn = 0; turn < maxRedirections; turn += 1) {
       const to = redirection(reply);
       if (to === undefined || node === undefined) return reply;
       node = this.#at(this.#reached(to.endpoint, node.endpoint));
-      reply = to.ask ? await askOn(node, command) : await this.#sent(node, command);
+      reply = to.request ? await queryOn(node, command) : await this.#sent(node, command);
     }
     return reply;
   }
@@ -109,11 +109,11 @@ class ClusterLink implements RedisLink {
     const mapped = (await this.#ranges()).flatMap(({ nodes }) => nodes);
     const hostless = mapped.some(({ announced }) => announced.host === noHost);
     const lists = await Promise.all(
-      this.#target.endpoints.map(async (told) => {
-        const reply = await this.#at(told).send('CLUSTER', 'NODES');
+      this.#target.endpoints.map(async (reported) => {
+        const reply = await this.#at(reported).send('CLUSTER', 'NODES');
         const listed = reply.outcome === 'ok' ? nodesIn(reply.value) : [];
         return listed.map(({ id, host, port }) =>
-          this.#node(id, { host: hostless ? noHost : host, port }, told),
+          this.#node(id, { host: hostless ? noHost : host, port }, reported),
         );
       }),
     );
@@ -131,14 +131,14 @@ class ClusterLink implements RedisLink {
     return [...new Set(nodes.map(({ reachable }) => this.#at(reachable)))];
   }
 
-  #node(id: string, announced: Endpoint, told: Endpoint): ClusterNode {
-    return { id, announced, reachable: this.#reached(announced, told) };
+  #node(id: string, announced: Endpoint, reported: Endpoint): ClusterNode {
+    return { id, announced, reachable: this.#reached(announced, reported) };
   }
 
-  #reached(announced: Endpoint, told: Endpoint): Endpoint {
+  #reached(announced: Endpoint, reported: Endpoint): Endpoint {
     const reachable = reachableAt(this.#target, announced);
     if (reachable.host !== noHost) return reachable;
-    return reachableAt(this.#target, { ...announced, host: told.host });
+    return reachableAt(this.#target, { ...announced, host: reported.host });
   }
 
   async #sent(
@@ -162,7 +162,7 @@ class ClusterLink implements RedisLink {
   }
 
   #ranges(): Promise<readonly Range[]> {
-    this.#map ??= this.#ask().then((ranges) => {
+    this.#map ??= this.#request().then((ranges) => {
       if (ranges.length === 0) this.#map = undefined;
       return ranges;
     });
@@ -170,8 +170,8 @@ class ClusterLink implements RedisLink {
   }
 
   /** The map of the node that knows the latest epoch: one that was cut off tells an old one. */
-  async #ask(): Promise<readonly Range[]> {
-    const told = await Promise.all(
+  async #request(): Promise<readonly Range[]> {
+    const reported = await Promise.all(
       this.#target.endpoints.map(async (endpoint) => {
         const node = this.#at(endpoint);
         const slots = await node.send('CLUSTER', 'SLOTS');
@@ -181,11 +181,11 @@ class ClusterLink implements RedisLink {
         return { epoch: Number(epoch), ranges: this.#toRanges(slots.value, endpoint) };
       }),
     );
-    const known = told.filter((one) => one !== undefined);
+    const known = reported.filter((one) => one !== undefined);
     return known.sort((a, b) => b.epoch - a.epoch)[0]?.ranges ?? [];
   }
 
-  #toRanges(value: RedisValue, told: Endpoint): readonly Range[] {
+  #toRanges(value: RedisValue, reported: Endpoint): readonly Range[] {
     return items(value).map((range) => {
       const [from, to, ...nodes] = items(range);
       return {
@@ -193,7 +193,7 @@ class ClusterLink implements RedisLink {
         to: Number(to),
         nodes: nodes.map((node) => {
           const [host, port, id] = items(node);
-          return this.#node(String(id), { host: hostOf(host), port: Number(port) }, told);
+          return this.#node(String(id), { host: hostOf(host), port: Number(port) }, reported);
         }),
       };
     });
@@ -227,7 +227,7 @@ function keyOf([name, ...args]: Command): string {
 }
 
 /** For one command only: the node does not own the slot yet. */
-async function askOn(node: ServerLink, command: Command): Promise<Reply<{ value: RedisValue }>> {
+async function queryOn(node: ServerLink, command: Command): Promise<Reply<{ value: RedisValue }>> {
   const pinned = await node.pin(keyOf(command));
   const asking = await pinned.send('ASKING');
   if (asking.outcome === 'ok') return pinned.send(...command);
@@ -238,16 +238,16 @@ async function askOn(node: ServerLink, command: Command): Promise<Reply<{ value:
 /** `MOVED 3999 127.0.0.1:6381`, `ASK 3999 127.0.0.1:6381`; the host may be missing. */
 function redirection(
   reply: Reply<object>,
-): { readonly ask: boolean; readonly endpoint: Endpoint } | undefined {
+): { readonly request: boolean; readonly endpoint: Endpoint } | undefined {
   if (reply.outcome !== 'fail') return undefined;
   const match = /^(MOVED|ASK) \d+ (.*):(\d+)$/.exec(reply.detail ?? '');
   if (match === null) return undefined;
   const [, word, host, port] = match;
-  return { ask: word === 'ASK', endpoint: { host: hostOf(host), port: Number(port) } };
+  return { request: word === 'ASK', endpoint: { host: hostOf(host), port: Number(port) } };
 }
 
-function hostOf(told: unknown): string {
-  return typeof told === 'string' && told !== '' ? told : noHost;
+function hostOf(reported: unknown): string {
+  return typeof reported === 'string' && reported !== '' ? reported : noHost;
 }
 
 /** Lines of `id host:port@bus[,hostname] flags …`; a node may not know its own host. */

@@ -138,10 +138,10 @@ class SentinelLink implements RedisLink {
 
   /** A primary whose connection has gone may have been demoted: it answers reads as if nothing were. */
   async #find(): Promise<ServerLink | undefined> {
-    const asked = this.#primary;
-    const known = await asked;
+    const requested = this.#primary;
+    const known = await requested;
     if (known?.isOpen === true) return known;
-    if (this.#primary === asked) this.#primary = undefined;
+    if (this.#primary === requested) this.#primary = undefined;
     this.#primary ??= this.#named().then((named) => {
       if (named === undefined) this.#primary = undefined;
       return named === undefined ? undefined : this.#at(named);

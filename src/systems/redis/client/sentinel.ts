@@ -49,13 +49,13 @@ export interface SentinelView {
 export class Sentinels {
   readonly name: string;
   readonly #target: Target;
-  readonly #connections: readonly Asked[];
+  readonly #connections: readonly Requested[];
 
   /** @throws {UsageError} when the target names no primary */
   constructor(target: Target, options: BackendOptions) {
     this.name = primaryName(target);
     this.#target = target;
-    this.#connections = target.endpoints.map((endpoint) => new Asked(target, endpoint, options));
+    this.#connections = target.endpoints.map((endpoint) => new Requested(target, endpoint, options));
   }
 
   /**
@@ -63,7 +63,7 @@ export class Sentinels {
    * @throws {UsageError} `unknown-primary` when they watch no primary of that name
    * @throws {TargetError | PermissionError} when none could be asked
    */
-  async ask(signal: AbortSignal): Promise<SentinelView> {
+  async request(signal: AbortSignal): Promise<SentinelView> {
     const answers = await Promise.all(
       this.#connections.map((one) => one.testify(this.name, signal).catch(asError)),
     );
@@ -90,7 +90,7 @@ export class Sentinels {
     return Promise.all(
       this.#connections.map(async (one) => ({
         sentinel: one.name,
-        replies: await one.askEither(commands, signal).catch(asError),
+        replies: await one.queryEither(commands, signal).catch(asError),
       })),
     );
   }
@@ -115,7 +115,7 @@ export class Sentinels {
 }
 
 /** One sentinel, by each account that it may know. */
-class Asked {
+class Requested {
   readonly #target: Target;
   readonly #endpoint: Endpoint;
   readonly #hasOwnAccount: boolean;
@@ -132,7 +132,7 @@ class Asked {
   }
 
   async testify(name: string, signal: AbortSignal): Promise<Testimony> {
-    const [reply] = await this.askEither([['SENTINEL', 'MASTER', name]], signal);
+    const [reply] = await this.queryEither([['SENTINEL', 'MASTER', name]], signal);
     if (reply instanceof Error) {
       if (/No such master/i.test(reply.message)) throw this.#unknownPrimary(name);
       throw reply;
@@ -145,7 +145,7 @@ class Asked {
   }
 
   /** By the first account that is let in. @throws {PermissionError} what the first one was told */
-  async askEither(commands: readonly Command[], signal: AbortSignal): Promise<unknown[]> {
+  async queryEither(commands: readonly Command[], signal: AbortSignal): Promise<unknown[]> {
     let refusal: PermissionError | undefined;
     for (const connection of this.#connections) {
       try {

@@ -6,11 +6,11 @@ import { parseText, type Text } from '../../../domain/text.ts';
 import type { Decoded, RedisConvention, RedisRecord, RedisRelease } from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
-import { wholeKey, type OwnRedis, type Wake } from '../../../locks/conventions/custom/description.ts';
+import { wholeKey, type CustomRedis, type Wake } from '../../../locks/conventions/custom/description.ts';
 import { readOwner } from '../../../locks/conventions/custom/owner.ts';
 import { fillTemplate, matchTemplate, type Captures, type Template } from '../../../locks/conventions/custom/template.ts';
 
-export function ownRedis(description: OwnRedis): RedisConvention {
+export function customRedis(description: CustomRedis): RedisConvention {
   const captures = (key: Text): Captures | undefined => capturesOf(description, key);
   const helpers = helperTemplates(description);
   return {
@@ -41,7 +41,7 @@ export function ownRedis(description: OwnRedis): RedisConvention {
 }
 
 /** The captures of a key in this layout, and the whole key as `key`. */
-function capturesOf({ key: template }: OwnRedis, key: Text): Captures | undefined {
+function capturesOf({ key: template }: CustomRedis, key: Text): Captures | undefined {
   const captures = matchTemplate(template, key);
   return captures && new Map(captures).set(wholeKey, key);
 }
@@ -53,12 +53,12 @@ function wakeWords(wake: Wake): string {
 }
 
 /** Keys that belong to a lock. */
-function helperTemplates({ fence, wake }: OwnRedis): readonly Template[] {
+function helperTemplates({ fence, wake }: CustomRedis): readonly Template[] {
   const lists = wake.flatMap((one) => ('push' in one ? [one.push] : []));
   return fence === undefined ? lists : [fence, ...lists];
 }
 
-function channelTemplates({ wake }: OwnRedis): readonly Template[] {
+function channelTemplates({ wake }: CustomRedis): readonly Template[] {
   return wake.flatMap((one) => ('publish' in one ? [one.publish] : []));
 }
 
@@ -83,7 +83,7 @@ function keyOf(key: Template, name: Text): Text {
 }
 
 function ownerIn(
-  { owner }: OwnRedis,
+  { owner }: CustomRedis,
   record: RedisRecord,
 ): ReturnType<typeof readOwner> | undefined {
   const value = owner.field === undefined ? record.value : record.fields?.get(owner.field);
@@ -91,12 +91,12 @@ function ownerIn(
 }
 
 /** The owner field can be missing from a sample of a large hash. */
-function mayHaveOwner(description: OwnRedis, record: RedisRecord): boolean {
+function mayHaveOwner(description: CustomRedis, record: RedisRecord): boolean {
   const sampled = record.fields !== undefined && record.tooBig !== undefined;
   return sampled || ownerIn(description, record) !== undefined;
 }
 
-function decode(description: OwnRedis, record: RedisRecord): Decoded {
+function decode(description: CustomRedis, record: RedisRecord): Decoded {
   const captures = capturesOf(description, record.key);
   const holder = ownerIn(description, record);
   const weak = holder === undefined ? undefined : weaknessOf(description, record, holder.owner);
@@ -120,7 +120,7 @@ function decode(description: OwnRedis, record: RedisRecord): Decoded {
 
 /** A release compares the whole record, so what stands beside the owner counts as well. */
 function weaknessOf(
-  { owner, grantFields }: OwnRedis,
+  { owner, grantFields }: CustomRedis,
   record: RedisRecord,
   token: Text,
 ): string | undefined {
@@ -136,7 +136,7 @@ function weaknessOf(
 }
 
 function waitersOf(
-  description: OwnRedis,
+  description: CustomRedis,
   record: RedisRecord,
   captures: Captures | undefined,
 ): Waiters {
@@ -156,7 +156,7 @@ function waitersOf(
   };
 }
 
-function fenceOf({ fence }: OwnRedis, record: RedisRecord, captures: Captures | undefined): Fence {
+function fenceOf({ fence }: CustomRedis, record: RedisRecord, captures: Captures | undefined): Fence {
   if (fence === undefined) return { kind: 'none' };
   const [key] = filled([fence], captures);
   const token = key === undefined ? undefined : parseToken(record.siblings.get(key)?.value);
@@ -169,7 +169,7 @@ function parseToken(value: Text | undefined): FencingToken | undefined {
   return value !== undefined && /^\d{1,19}$/.test(value) ? BigInt(value) : undefined;
 }
 
-function release(description: OwnRedis, record: RedisRecord): RedisRelease {
+function release(description: CustomRedis, record: RedisRecord): RedisRelease {
   const captures = capturesOf(description, record.key) ?? new Map<string, Text>();
   const words = (template: Template): Text => fillTemplate(template, captures) ?? parseText('');
   return {
@@ -196,7 +196,7 @@ function release(description: OwnRedis, record: RedisRecord): RedisRelease {
 }
 
 /** Only where the whole value is the owner is it known how the operator's token is written. */
-function holdOf({ type, owner, id }: OwnRedis): RedisRelease['hold'] {
+function holdOf({ type, owner, id }: CustomRedis): RedisRelease['hold'] {
   return type === 'string' && owner.json === undefined && owner.pattern === undefined
     ? { as: 'string' }
     : { as: 'nothing', reason: `${id} says how an owner reads, not how one is written` };

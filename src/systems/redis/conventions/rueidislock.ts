@@ -19,7 +19,7 @@ import { everyHalf } from '../../../locks/conventions/renewal.ts';
 
 const shape = /^(rueidislock):(\d+):(.+)$/s;
 /** Keys asked for: a majority of up to five. */
-const most = 9;
+const max = 9;
 /** The library's default: two of three. */
 const fewest = 3;
 
@@ -35,7 +35,7 @@ export const rueidislock: RedisConvention = {
       ? 'high'
       : undefined,
   siblings: ({ key }) =>
-    Array.from({ length: most }, (_, index) => ({
+    Array.from({ length: max }, (_, index) => ({
       key: copyKey(key, index),
       what: 'key' as const,
     })).filter((one) => one.key !== key),

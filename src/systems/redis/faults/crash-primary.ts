@@ -78,7 +78,7 @@ async function beginCrash(
     if (servers.shared) await requireKeptData(nodes, context);
     const before = await factsOf(primary.link);
     await context.willDo(`primary ${primary.name} killed`, { type: 'ends-with-run' });
-    return await context.lookAway(async () => {
+    return await context.withoutPolling(async () => {
       await crasher.kill(nodes);
       const refusal = await refusalAt(target, primary.endpoint);
       if (target.kind === 'redis') await promoteFurthest(nodes, refusal);

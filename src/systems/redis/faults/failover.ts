@@ -100,7 +100,7 @@ async function beginFailover(
     const held = await observer.state(lock);
     const before = await factsOf(primary.link);
     await context.willDo(`failover of ${primary.name}`, { type: 'ends-with-run' });
-    return await context.lookAway(async () => {
+    return await context.withoutPolling(async () => {
       await start(nodes, context);
       let promoted: DataServer | undefined;
       const isOver = async (): Promise<boolean> => {

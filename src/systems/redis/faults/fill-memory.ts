@@ -66,13 +66,13 @@ async function beginFill(
     return reply.outcome === 'ok' ? 'OK' : reply.code;
   };
   const writes = async (wanted: string, proves: string): Promise<Evidence> => {
-    let told = '';
+    let reported = '';
     const holds = await untilTrue(
-      async () => (told = await answered()) === wanted,
+      async () => (reported = await answered()) === wanted,
       withinMs,
       signal,
     );
-    return { source: name, atNs: nowNs(), fact: `a write is answered ${told}`, proves, holds };
+    return { source: name, atNs: nowNs(), fact: `a write is answered ${reported}`, proves, holds };
   };
   const keeps = async (): Promise<Evidence> => {
     const state = await observer.state(lock);

@@ -19,7 +19,7 @@ const byCommand: ConnectionKiller = async (link, address) => {
   await link.send('CLIENT', 'KILL', 'ADDR', address);
 };
 
-const toldWithinMs = 2000;
+const reportedWithinMs = 2000;
 const goneWithinMs = 2000;
 
 /** @param kill the injector instead of the shipped one */
@@ -75,7 +75,7 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
     }
   }
   // One question and its answer: by then the worker has heard that they are closed.
-  await worker.checkClock(toldWithinMs);
+  await worker.checkClock(reportedWithinMs);
   return { target: worker.id, evidence, end: () => Promise.resolve([]) };
 }
 

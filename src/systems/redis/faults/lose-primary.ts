@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
-import type { SiteServers } from '../../../chaos/drivers/driver.ts';
+import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
 import {
   cannotChoose,
@@ -30,7 +30,7 @@ const promotedWithinMs = 20_000;
 const confirmedWithinMs = 200;
 
 /** How a server is ended; tests break it to see that the evidence notices. */
-export type PrimaryEnder = (servers: SiteServers, name: string) => Promise<void>;
+export type PrimaryEnder = (servers: DeploymentServers, name: string) => Promise<void>;
 
 /** @param kill the injector instead of the shipped one */
 export function createLosePrimary(
@@ -61,7 +61,7 @@ async function beginLoss(context: FaultContext, kill: PrimaryEnder): Promise<Act
     const held = await context.observer.state(context.lock);
     const before = await factsOf(nodes.primary.link);
     await context.willDo(`${nodes.primary.name} killed`, { type: 'ends-with-run' });
-    const { promoted, refusal, state } = await context.lookAway(() =>
+    const { promoted, refusal, state } = await context.withoutPolling(() =>
       loseAndPromote(nodes, context, kill),
     );
     const after = await factsOf(promoted.link);

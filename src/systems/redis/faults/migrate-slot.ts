@@ -59,13 +59,13 @@ async function beginMigration(context: FaultContext, set: SlotSetter): Promise<A
   try {
     const migration = await planMigration(nodes.primary, nodes.primaries, lock);
     const { slot, from, to, ids } = migration;
-    const asked = await answeredAsk(from);
+    const requested = await answeredQuery(from);
     await context.willDo(`slot ${slot} migrates to ${to.name}`, { type: 'ends-with-run' });
     await set(to, slot, 'IMPORTING', ids.get(from) ?? '');
     await set(from, slot, 'MIGRATING', ids.get(to) ?? '');
     const on = await stateEvidence(migration, nowNs);
     const end = async (): Promise<readonly Evidence[]> => {
-      const sent = (await answeredAsk(from)) - asked;
+      const sent = (await answeredQuery(from)) - requested;
       await moveKeys(migration);
       for (const node of [to, from]) await set(node, slot, 'NODE', ids.get(to) ?? '');
       const evidence = [redirected(from, sent, nowNs), await ownerEvidence(migration, nowNs)];
@@ -102,7 +102,7 @@ async function planMigration(
 }
 
 /** How often it has sent a client to the other node for one question. */
-async function answeredAsk({ link }: DataServer): Promise<number> {
+async function answeredQuery({ link }: DataServer): Promise<number> {
   const reply = await link.send('INFO', 'errorstats');
   const text = reply.outcome === 'ok' ? String(reply.value) : '';
   return Number(/errorstat_ASK:count=(\d+)/.exec(text)?.[1] ?? '0');

@@ -4,19 +4,19 @@ import { FaultNotApplied } from '../../../domain/errors.ts';
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import { serverLink, type ServerLink } from '../client/redis-link.ts';
-import type { SiteServers } from '../../../chaos/drivers/driver.ts';
+import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
 import { openReplicated } from './redis-servers.ts';
 
 export interface OneRedis {
-  readonly servers: SiteServers;
+  readonly servers: DeploymentServers;
   readonly name: string;
   readonly endpoint: Endpoint;
   /** The worker's hold as this server has it. */
   readonly held: { readonly key: string; readonly ttlMs: number };
   /** A connection of its own; a new one after a restart. @param patienceMs for each answer */
-  connect(patienceMs?: number): ServerLink;
+  connect(timeoutMs?: number): ServerLink;
 }
 
 /** Why no fault can act on one Redis server there; undefined: one can. */
@@ -57,8 +57,8 @@ export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis
   const name = known?.name ?? displayEndpoint(endpoint);
   const direct = { ...target, path: target.kind === 'redis-sentinel' ? '' : target.path };
   const clientName = 'fencepost-fault';
-  const connect = (patienceMs = requestTimeoutMs): ServerLink =>
-    serverLink({ target: direct, requestTimeoutMs: patienceMs, clientName }, endpoint);
+  const connect = (timeoutMs = requestTimeoutMs): ServerLink =>
+    serverLink({ target: direct, requestTimeoutMs: timeoutMs, clientName }, endpoint);
   return { servers, name, endpoint, connect };
 }
 

@@ -68,7 +68,7 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
       target: urlWithoutPassword(target),
       ...endpoint,
     });
-    return await context.lookAway(async () => {
+    return await context.withoutPolling(async () => {
       const sinceMs = performance.now();
       await pause(operator, name, forMs);
       const read = await operator.send('PING');

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import { reachableAt, type ServiceKind, type Endpoint, type Target } from '../../../domain/target.ts';
 import { serverLink, type RedisValue, type ServerLink } from '../client/redis-link.ts';
-import type { SiteServers } from '../../../chaos/drivers/driver.ts';
+import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
 
@@ -30,7 +30,7 @@ export interface DataServer {
 
 /** The primary that has the lock, its replicas, and the means to end them. */
 export interface Replicated {
-  readonly servers: SiteServers;
+  readonly servers: DeploymentServers;
   readonly primary: DataServer;
   /** All of a Cluster; else that one. */
   readonly primaries: readonly DataServer[];
@@ -100,10 +100,10 @@ async function shardOf(
   { target, lock }: FaultContext,
   open: readonly DataServer[],
 ): Promise<Pick<Replicated, 'primary' | 'primaries' | 'replicas'>> {
-  const told = await Promise.all(
+  const reported = await Promise.all(
     open.map(async (server) => ({ server, ...(await factsOf(server.link)) })),
   );
-  const having = (role: string): typeof told => told.filter((one) => one.role === role);
+  const having = (role: string): typeof reported => reported.filter((one) => one.role === role);
   const primaries = having('master').map(({ server }) => server);
   let owners: readonly DataServer[] = primaries;
   let replicas = having('slave');

@@ -13,7 +13,7 @@ import type { FaultContext } from '../../../chaos/faults/fault.ts';
 import { factsOf, order, type DataServer, type Replicated } from './redis-servers.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 
-/** The deed itself; tests break it to see that the evidence notices. */
+/** The action itself; tests break it to see that the evidence notices. */
 export interface Holder {
   cut(proxy: WorkerProxy): void;
   refuse(replica: DataServer, primary: DataServer): Promise<void>;

@@ -53,26 +53,26 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
   const one = await openOneRedis(context);
   const { held, name } = one;
   const downMs = parseDuration(String(options['down'] ?? '0ms'));
-  const ask = async <T>(question: (link: ServerLink) => Promise<T>): Promise<T> => {
+  const request = async <T>(question: (link: ServerLink) => Promise<T>): Promise<T> => {
     const link = one.connect();
     const answer = await question(link);
     link.close();
     return answer;
   };
   const runId = (): Promise<string | undefined> =>
-    ask(async (link) => (await infoOf(link))('run_id'));
+    request(async (link) => (await infoOf(link))('run_id'));
   const before = await runId();
   await context.willDo(`${name} restarted empty`, { type: 'ends-with-run' });
-  return context.lookAway(async () => {
+  return context.withoutPolling(async () => {
     const killedNs = nowNs();
     await restart(one, downMs, signal);
     const awayMs = Number((nowNs() - killedNs) / 1_000_000n);
     let after: string | undefined;
     await untilTrue(async () => (after = await runId()) !== undefined, answersWithinMs, signal);
     let has: boolean | undefined;
-    const told = async (): Promise<boolean> =>
-      (has = await ask((link) => hasKey(link, held.key))) !== undefined;
-    await untilTrue(told, answersWithinMs, signal);
+    const reported = async (): Promise<boolean> =>
+      (has = await request((link) => hasKey(link, held.key))) !== undefined;
+    await untilTrue(reported, answersWithinMs, signal);
     // Its connection went down with the server.
     const looked = (): Promise<boolean> =>
       observer.state(lock).then(

@@ -17,7 +17,7 @@ import { untilTrue } from '../../../chaos/faults/until-true.ts';
 export type Ager = (data: string, lost: 'snapshot' | 'aof-tail') => number;
 
 const byFiles: Ager = (data, lost) => (lost === 'snapshot' ? putBack(data) : cutTail(data));
-const ways = ['snapshot', 'aof-tail'] as const;
+const routes = ['snapshot', 'aof-tail'] as const;
 const answersWithinMs = 10_000;
 
 /** @param age the injector instead of the shipped one */
@@ -25,7 +25,7 @@ export function createRestartOlder(age: Ager = byFiles): Fault {
   return {
     name: 'restart-older',
     title: 'kill a server and start it with the data that keep-data kept',
-    options: z.strictObject({ from: z.enum(ways) }),
+    options: z.strictObject({ from: z.enum(routes) }),
     kind: 'instant',
     silences: false,
     needsServers: 1,
@@ -39,7 +39,7 @@ export function createRestartOlder(age: Ager = byFiles): Fault {
 export const restartOlder: Fault = createRestartOlder();
 
 /** What the server says of itself and of the lock. */
-interface Told {
+interface Reported {
   readonly runId: string | undefined;
   readonly has: boolean | undefined;
   /** The counter of the fences; undefined: there is none. */
@@ -61,11 +61,11 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
       definite: true,
     });
   }
-  const way = ways.find((known) => known === options['from']) ?? 'snapshot';
+  const route = routes.find((known) => known === options['from']) ?? 'snapshot';
   await context.willDo(`${name} restarted with older data`, { type: 'ends-with-run' });
-  return context.lookAway(async () => {
+  return context.withoutPolling(async () => {
     await servers.kill(name);
-    const lostBytes = age(data, way);
+    const lostBytes = age(data, route);
     await servers.start(name, { empty: false });
     const link = one.connect();
     let after = await tellsOf(link, held.key, lock);
@@ -87,7 +87,7 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
   });
 }
 
-async function tellsOf(link: ServerLink, key: string, lock: string): Promise<Told> {
+async function tellsOf(link: ServerLink, key: string, lock: string): Promise<Reported> {
   const counter = await link.send('GET', fencedKeys(lock).fence);
   const value = counter.outcome === 'ok' ? counter.value : undefined;
   return {
@@ -99,7 +99,7 @@ async function tellsOf(link: ServerLink, key: string, lock: string): Promise<Tol
 
 function agedEvidence(
   name: string,
-  { before, after, lostBytes }: { before: Told; after: Told; lostBytes: number },
+  { before, after, lostBytes }: { before: Reported; after: Reported; lostBytes: number },
   ttlMs: number,
   { nowNs }: FaultContext,
 ): readonly Evidence[] {

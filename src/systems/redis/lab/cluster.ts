@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
-import type { LabPlan, LabSite, ServerPlan } from '../../../lab/plan.ts';
-import { ask, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
+import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
 
 const primaries = 3;
 const slots = 16_384;
@@ -12,50 +12,50 @@ const slots = 16_384;
 const busOffset = 10_000;
 const joinDeadlineMs = 20_000;
 
-export async function planRedisCluster(site: LabSite): Promise<LabPlan> {
+export async function planRedisCluster(deployment: LabDeployment): Promise<LabPlan> {
   const servers: ServerPlan[] = [];
-  for (let number = 1; number <= site.spec.members; number += 1) {
+  for (let number = 1; number <= deployment.spec.members; number += 1) {
     const name = `node-${number}`;
-    const port = await site.port(busOffset);
+    const port = await deployment.port(busOffset);
     servers.push(
-      planRedisServer(site, {
+      planRedisServer(deployment, {
         name,
         port,
         otherPorts: { bus: port + busOffset },
         directives: [
-          ...dataDirectives(site),
+          ...dataDirectives(deployment),
           ['cluster-enabled', 'yes'],
           // Outside the data directory: a node that lost its data still knows who it is.
-          ['cluster-config-file', join(site.folder, name, 'nodes.conf')],
+          ['cluster-config-file', join(deployment.folder, name, 'nodes.conf')],
           ['cluster-node-timeout', '1500'],
-          ...(site.tls === undefined ? [] : [['tls-cluster', 'yes'] as const]),
+          ...(deployment.tls === undefined ? [] : [['tls-cluster', 'yes'] as const]),
         ],
       }),
     );
   }
   const ports = servers.map(({ port }) => port);
   return {
-    target: labUrl(site, ['redis+cluster', 'rediss+cluster'], ports.slice(0, primaries)),
+    target: labUrl(deployment, ['redis+cluster', 'rediss+cluster'], ports.slice(0, primaries)),
     servers,
-    join: () => joinNodes(site, ports),
-    isTogether: () => isTogether(site, ports),
+    join: () => joinNodes(deployment, ports),
+    isTogether: () => isTogether(deployment, ports),
   };
 }
 
-async function joinNodes(site: LabSite, ports: readonly number[]): Promise<void> {
+async function joinNodes(deployment: LabDeployment, ports: readonly number[]): Promise<void> {
   const [first = 0] = ports;
   for (const [index, port] of ports.entries()) {
     const commands = [['CLUSTER', 'SET-CONFIG-EPOCH', String(index + 1)]];
     if (index < primaries) commands.push(['CLUSTER', 'ADDSLOTS', ...slotsOf(index)]);
     if (index > 0) commands.push(['CLUSTER', 'MEET', '127.0.0.1', String(first)]);
-    const answer = await ask(site, port, commands);
+    const answer = await request(deployment, port, commands);
     if (isLockedOut(answer)) return;
     if (answer.includes('\r\n-') || answer.startsWith('-')) throw notJoined(answer);
   }
-  const ids = await Promise.all(ports.map((port) => idOf(site, port)));
+  const ids = await Promise.all(ports.map((port) => idOf(deployment, port)));
   for (const [index, port] of ports.entries()) {
     const primary = ids[index - primaries];
-    if (primary !== undefined) await replicate(site, port, primary);
+    if (primary !== undefined) await replicate(deployment, port, primary);
   }
 }
 
@@ -66,16 +66,16 @@ function slotsOf(primary: number): readonly string[] {
   return Array.from({ length: to - from }, (_, index) => String(from + index));
 }
 
-async function idOf(site: LabSite, port: number): Promise<string> {
-  const answer = await ask(site, port, [['CLUSTER', 'MYID']]);
+async function idOf(deployment: LabDeployment, port: number): Promise<string> {
+  const answer = await request(deployment, port, [['CLUSTER', 'MYID']]);
   return /\b[0-9a-f]{40}\b/.exec(answer)?.[0] ?? '';
 }
 
 /** Asked again until the gossip has brought the primary's id. */
-async function replicate(site: LabSite, port: number, primary: string): Promise<void> {
+async function replicate(deployment: LabDeployment, port: number, primary: string): Promise<void> {
   const deadline = Date.now() + joinDeadlineMs;
   for (;;) {
-    const answer = await ask(site, port, [['CLUSTER', 'REPLICATE', primary]]);
+    const answer = await request(deployment, port, [['CLUSTER', 'REPLICATE', primary]]);
     // The first OK may be that of AUTH, the last is that of QUIT.
     if (!/^-/m.test(answer)) return;
     if (Date.now() > deadline) throw notJoined(answer);
@@ -83,10 +83,10 @@ async function replicate(site: LabSite, port: number, primary: string): Promise<
   }
 }
 
-async function isTogether(site: LabSite, ports: readonly number[]): Promise<boolean> {
+async function isTogether(deployment: LabDeployment, ports: readonly number[]): Promise<boolean> {
   const answers = await Promise.all(
     ports.map((port) =>
-      ask(site, port, [
+      request(deployment, port, [
         ['CLUSTER', 'INFO'],
         ['INFO', 'replication'],
       ]),

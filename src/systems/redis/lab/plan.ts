@@ -1,47 +1,47 @@
 /** One Redis, a primary with two replicas, or independent ones for Redlock. */
-import type { LabPlan, LabSite, ServerPlan } from '../../../lab/plan.ts';
-import { ask, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
+import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
 
-export async function planRedis(site: LabSite): Promise<LabPlan> {
-  const { servers, isTogether, port } = await planReplicated(site, site.spec.members - 1);
-  return { target: labUrl(site, ['redis', 'rediss'], [port]), servers, isTogether };
+export async function planRedis(deployment: LabDeployment): Promise<LabPlan> {
+  const { servers, isTogether, port } = await planReplicated(deployment, deployment.spec.members - 1);
+  return { target: labUrl(deployment, ['redis', 'rediss'], [port]), servers, isTogether };
 }
 
 /** Servers that know nothing of each other. */
-export async function planRedlock(site: LabSite): Promise<LabPlan> {
+export async function planRedlock(deployment: LabDeployment): Promise<LabPlan> {
   const servers: ServerPlan[] = [];
-  for (let number = 1; number <= site.spec.members; number += 1) {
-    const port = await site.port();
+  for (let number = 1; number <= deployment.spec.members; number += 1) {
+    const port = await deployment.port();
     servers.push(
-      planRedisServer(site, { name: `redis-${number}`, port, directives: dataDirectives(site) }),
+      planRedisServer(deployment, { name: `redis-${number}`, port, directives: dataDirectives(deployment) }),
     );
   }
   const ports = servers.map(({ port }) => port);
-  return { target: labUrl(site, ['redlock', 'rediss+redlock'], ports), servers };
+  return { target: labUrl(deployment, ['redlock', 'rediss+redlock'], ports), servers };
 }
 
 /** A primary named `redis`, and its replicas. */
 export async function planReplicated(
-  site: LabSite,
+  deployment: LabDeployment,
   replicas: number,
 ): Promise<{
   readonly port: number;
   readonly servers: readonly ServerPlan[];
   readonly isTogether: () => Promise<boolean>;
 }> {
-  const port = await site.port();
-  const directives = dataDirectives(site);
-  const servers = [planRedisServer(site, { name: 'redis', port, directives })];
+  const port = await deployment.port();
+  const directives = dataDirectives(deployment);
+  const servers = [planRedisServer(deployment, { name: 'redis', port, directives })];
   for (let number = 1; number <= replicas; number += 1) {
     servers.push(
-      planRedisServer(site, {
+      planRedisServer(deployment, {
         name: `replica-${number}`,
-        port: await site.port(),
+        port: await deployment.port(),
         directives: [...directives, ['replicaof', `127.0.0.1 ${port}`]],
       }),
     );
   }
-  return { port, servers, isTogether: () => confirm(site, port, replicas) };
+  return { port, servers, isTogether: () => confirm(deployment, port, replicas) };
 }
 
 /** Longest that replicas may take to confirm, before they are asked anew. */
@@ -51,9 +51,9 @@ const confirmWithinMs = 500;
  * Whether every replica has confirmed something of its primary. That a replica is online is not
  * enough: the first that it is sent it may get late, and a WAIT right then would find too few.
  */
-async function confirm(site: LabSite, port: number, replicas: number): Promise<boolean> {
+async function confirm(deployment: LabDeployment, port: number, replicas: number): Promise<boolean> {
   if (replicas === 0) return true;
-  const answer = await ask(site, port, [
+  const answer = await request(deployment, port, [
     // Goes to the replicas, and leaves no key.
     ['PUBLISH', 'fencepost-lab', 'together'],
     ['WAIT', String(replicas), String(confirmWithinMs)],

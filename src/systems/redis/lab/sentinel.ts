@@ -1,33 +1,33 @@
 /** A primary with two replicas, watched by three sentinels. */
-import type { LabPlan, LabSite, ServerPlan } from '../../../lab/plan.ts';
-import { ask, isLockedOut, labUrl, planRedisServer, type Directive } from './server.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
+import { request, isLockedOut, labUrl, planRedisServer, type Directive } from './server.ts';
 import { planReplicated } from './plan.ts';
 
 const primaryName = 'mymaster';
 const sentinels = 3;
 const replicas = 2;
 
-export async function planRedisSentinel(site: LabSite): Promise<LabPlan> {
-  const data = await planReplicated(site, replicas);
+export async function planRedisSentinel(deployment: LabDeployment): Promise<LabPlan> {
+  const data = await planReplicated(deployment, replicas);
   const watchers: ServerPlan[] = [];
   for (let number = 1; number <= sentinels; number += 1) {
     watchers.push(
-      planRedisServer(site, {
+      planRedisServer(deployment, {
         name: `sentinel-${number}`,
-        port: await site.port(),
-        directives: sentinelDirectives(site, data.port),
+        port: await deployment.port(),
+        directives: sentinelDirectives(deployment, data.port),
         sentinel: true,
       }),
     );
   }
   const ports = watchers.map(({ port }) => port);
   return {
-    target: labUrl(site, ['redis+sentinel', 'rediss+sentinel'], ports, `/${primaryName}`),
+    target: labUrl(deployment, ['redis+sentinel', 'rediss+sentinel'], ports, `/${primaryName}`),
     servers: [...data.servers, ...watchers],
     isTogether: async () => {
       if (!(await data.isTogether())) return false;
       const seen = await Promise.all(
-        ports.map((port) => ask(site, port, [['SENTINEL', 'MASTER', primaryName]])),
+        ports.map((port) => request(deployment, port, [['SENTINEL', 'MASTER', primaryName]])),
       );
       return seen.every((answer) => isLockedOut(answer) || isComplete(answer));
     },
@@ -35,7 +35,7 @@ export async function planRedisSentinel(site: LabSite): Promise<LabPlan> {
 }
 
 /** Quick to notice: a lab's servers are on this very machine. */
-function sentinelDirectives({ spec }: LabSite, port: number): readonly Directive[] {
+function sentinelDirectives({ spec }: LabDeployment, port: number): readonly Directive[] {
   const password = spec.options['requirepass'];
   const user = spec.options['user'];
   return [

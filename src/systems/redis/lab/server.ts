@@ -1,8 +1,8 @@
 /** One redis-server of a lab, whatever its part: configuration, readiness, and how it is asked. */
 import { join } from 'node:path';
-import type { LabSite, ServerPlan } from '../../../lab/plan.ts';
+import type { LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { findRedis, requireProgram } from '../../../lab/programs.ts';
-import { askRedis } from '../../../lab/wire.ts';
+import { queryRedis } from '../../../lab/wire.ts';
 
 /** One line of a configuration: a name may occur several times. */
 export type Directive = readonly [name: string, value: string];
@@ -25,7 +25,7 @@ const dataDefaults = {
 };
 
 /** Configuration of a server that holds data: the lab's defaults, then the person's options. */
-export function dataDirectives({ spec }: LabSite): readonly Directive[] {
+export function dataDirectives({ spec }: LabDeployment): readonly Directive[] {
   const password = spec.options['requirepass'];
   return [
     ...Object.entries({ ...dataDefaults, ...spec.options }),
@@ -34,14 +34,14 @@ export function dataDirectives({ spec }: LabSite): readonly Directive[] {
   ];
 }
 
-export function planRedisServer(site: LabSite, part: RedisPart): ServerPlan {
-  const program = requireProgram(findRedis(site.env), 'redis-server', 'redis');
-  const home = join(site.folder, part.name);
+export function planRedisServer(deployment: LabDeployment, part: RedisPart): ServerPlan {
+  const program = requireProgram(findRedis(deployment.env), 'redis-server', 'redis');
+  const home = join(deployment.folder, part.name);
   const dataDir = join(home, 'data');
   const configFile = join(home, 'redis.conf');
   const directives: readonly Directive[] = [
     ['bind', '127.0.0.1'],
-    ...portDirectives(site, part.port),
+    ...portDirectives(deployment, part.port),
     ['dir', dataDir],
     ...part.directives,
   ];
@@ -59,11 +59,11 @@ export function planRedisServer(site: LabSite, part: RedisPart): ServerPlan {
         .map(([name, value]) => `${name} ${value === '' ? '""' : value}\n`)
         .join(''),
     },
-    isReady: async () => /^(\+PONG|-NOAUTH|-NOPERM)/m.test(await ask(site, part.port, [['PING']])),
+    isReady: async () => /^(\+PONG|-NOAUTH|-NOPERM)/m.test(await request(deployment, part.port, [['PING']])),
   };
 }
 
-function portDirectives({ tls }: LabSite, port: number): readonly Directive[] {
+function portDirectives({ tls }: LabDeployment, port: number): readonly Directive[] {
   if (tls === undefined) return [['port', String(port)]];
   return [
     ['port', '0'],
@@ -80,14 +80,14 @@ function portDirectives({ tls }: LabSite, port: number): readonly Directive[] {
  * Sends commands, signed on where the lab has a password; returns the raw replies. While a server
  * loads its data it answers everything with LOADING.
  */
-export function ask(
-  { spec, tls }: LabSite,
+export function request(
+  { spec, tls }: LabDeployment,
   port: number,
   commands: readonly (readonly string[])[],
 ): Promise<string> {
   const password = spec.options['requirepass'];
   const auth = password === undefined ? [] : [['AUTH', password]];
-  return askRedis(port, [...auth, ...commands], tls !== undefined);
+  return queryRedis(port, [...auth, ...commands], tls !== undefined);
 }
 
 /** Whether the account of the lab is not let in: then nothing can be asked, and nothing waited for. */
@@ -97,7 +97,7 @@ export function isLockedOut(answer: string): boolean {
 
 /** `scheme://127.0.0.1:port,…/path?ca=…`, by which clients reach the lab. */
 export function labUrl(
-  { tls }: LabSite,
+  { tls }: LabDeployment,
   [clear, secured]: readonly [clear: string, secured: string],
   ports: readonly number[],
   path = '',

@@ -140,7 +140,7 @@ async function unlinkMatching(
 }
 
 /** One look at a lock record; times in ms by the server's clock. */
-export interface Look {
+export interface Poll {
   readonly atMs: number;
   readonly owner: OwnerToken | undefined;
   /** Undefined: no TTL, or no record. */
@@ -150,35 +150,35 @@ export interface Look {
 }
 
 interface Seen {
-  first: Look;
-  last: Look;
+  first: Poll;
+  last: Poll;
   /** The time left was seen to run down: between two looks, or below the lease in the record. */
   fell: boolean;
   /** First look that no longer showed this owner. */
   goneAtMs: number | undefined;
 }
 
-function hasFallen(look: Look, fromMs: number | undefined): boolean {
-  return look.ttlMs !== undefined && look.ttlMs < (fromMs ?? -Infinity);
+function hasFallen(poll: Poll, fromMs: number | undefined): boolean {
+  return poll.ttlMs !== undefined && poll.ttlMs < (fromMs ?? -Infinity);
 }
 
 /** Remembers what the looks at one lock showed of each owner. */
 export class LockTrack {
   readonly #seen = new Map<OwnerToken, Seen>();
 
-  add(look: Look): void {
+  add(poll: Poll): void {
     for (const [owner, seen] of this.#seen) {
-      if (owner !== look.owner) seen.goneAtMs ??= look.atMs;
+      if (owner !== poll.owner) seen.goneAtMs ??= poll.atMs;
     }
-    if (look.owner === undefined) return;
-    const seen = this.#seen.get(look.owner);
+    if (poll.owner === undefined) return;
+    const seen = this.#seen.get(poll.owner);
     if (seen === undefined) {
-      const fell = hasFallen(look, look.leaseMs);
-      this.#seen.set(look.owner, { first: look, last: look, fell, goneAtMs: undefined });
+      const fell = hasFallen(poll, poll.leaseMs);
+      this.#seen.set(poll.owner, { first: poll, last: poll, fell, goneAtMs: undefined });
       return;
     }
-    seen.fell ||= hasFallen(look, look.leaseMs) || hasFallen(look, seen.last.ttlMs);
-    seen.last = look;
+    seen.fell ||= hasFallen(poll, poll.leaseMs) || hasFallen(poll, seen.last.ttlMs);
+    seen.last = poll;
     seen.goneAtMs = undefined;
   }
 

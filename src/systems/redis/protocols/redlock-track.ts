@@ -3,7 +3,7 @@
  * instant of its own, so a deadline seen on one says nothing about the moment on another.
  */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { LockTrack, type Look } from './observer.ts';
+import { LockTrack, type Poll } from './observer.ts';
 
 export class RedlockTrack {
   readonly #servers: readonly LockTrack[];
@@ -16,8 +16,8 @@ export class RedlockTrack {
   }
 
   /** One look at one server, by that server's clock. */
-  add(server: number, look: Look): void {
-    this.#servers[server]?.add(look);
+  add(server: number, poll: Poll): void {
+    this.#servers[server]?.add(poll);
   }
 
   /** A look found this owner on a majority. */
@@ -38,16 +38,16 @@ export class RedlockTrack {
     const seen = this.#servers.filter((track) => track.owners().includes(owner));
     const ends = seen.map((track) => track.end(owner));
     const of = (cause: string): typeof ends => ends.filter((end) => end.cause === cause);
-    const told = (some: typeof ends): string =>
+    const reported = (some: typeof ends): string =>
       `on ${some.length} of ${this.#servers.length} servers: ${some[0]?.witness ?? 'never seen'}`;
     const [early, expired] = [of('removed-early'), of('expired')];
     const outlived = seen.length - early.length;
     if (early.length > 0 && outlived < this.#majority) {
-      return { cause: 'removed-early', witness: told(early) };
+      return { cause: 'removed-early', witness: reported(early) };
     }
     if (expired.length > 0 && outlived - expired.length < this.#majority) {
-      return { cause: 'expired', witness: told(expired) };
+      return { cause: 'expired', witness: reported(expired) };
     }
-    return { cause: 'unknown', witness: told(of('unknown')) };
+    return { cause: 'unknown', witness: reported(of('unknown')) };
   }
 }

@@ -18,7 +18,7 @@ export class LeaseTable {
   }
 
   /** The rows that met the condition. */
-  async ask(
+  async request(
     step: LeaseStep,
     what: Omit<LeaseRequest, 'kind' | 'requestId' | 'step'>,
   ): Promise<Reply<{ rows: readonly Row[] }>> {
@@ -52,9 +52,9 @@ export class LeaseTable {
 
 /** @throws {TargetError} `observation-failed` */
 export async function read(
-  asked: Promise<Reply<{ rows: readonly Row[] }>>,
+  requested: Promise<Reply<{ rows: readonly Row[] }>>,
 ): Promise<readonly Row[]> {
-  const reply = await asked;
+  const reply = await requested;
   if (reply.outcome === 'ok') return reply.rows;
   throw new TargetError(`the lease table could not be read: ${reply.detail ?? reply.code}`, {
     code: 'observation-failed',

@@ -20,9 +20,9 @@ export async function removeRow(
 ): Promise<ServerShown | undefined> {
   const table = new LeaseTable(context);
   try {
-    const removed = await read(table.ask('remove', { name: lock, owner }));
+    const removed = await read(table.request('remove', { name: lock, owner }));
     if (removed.length === 0) return undefined;
-    const left = await read(table.ask('look', { name: lock }));
+    const left = await read(table.request('look', { name: lock }));
     return {
       fact: `UPDATE changed ${removed.length} row, and ${left.length} are held then`,
       proves: 'the lease was taken from its owner before its time',
@@ -41,12 +41,12 @@ export class LeaseObserver implements LockObserver {
   }
 
   async serverTimeMs(): Promise<number> {
-    const [row] = await read(this.#table.ask('time', { name: '' }));
+    const [row] = await read(this.#table.request('time', { name: '' }));
     return Number(row?.['now_ms']);
   }
 
   async state(lock: string): Promise<ObservedState> {
-    const [row] = await read(this.#table.ask('look', { name: lock }));
+    const [row] = await read(this.#table.request('look', { name: lock }));
     if (row === undefined) return { kind: 'absent' };
     const ttl = row['ttl_ms'] ?? undefined;
     return {
@@ -59,7 +59,7 @@ export class LeaseObserver implements LockObserver {
   }
 
   async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    const rows = await read(this.#table.ask('grants', { name: lock }));
+    const rows = await read(this.#table.request('grants', { name: lock }));
     return rows.map((row) => ({
       owner: ownerOf(row),
       fence: BigInt(row['fence'] ?? 0),
@@ -68,7 +68,7 @@ export class LeaseObserver implements LockObserver {
   }
 
   async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
-    const rows = await read(this.#table.ask('grants', { name: lock }));
+    const rows = await read(this.#table.request('grants', { name: lock }));
     const row = rows.find((one) => one['owner'] === owner);
     const order = row === undefined ? undefined : BigInt(row['seq'] ?? 0);
     return { owner, order, ...endOf(row) };
@@ -84,7 +84,7 @@ export class LeaseObserver implements LockObserver {
   }
 
   async cleanUp(prefix: string): Promise<void> {
-    await read(this.#table.ask('clean', { name: prefix }));
+    await read(this.#table.request('clean', { name: prefix }));
   }
 
   close(): Promise<void> {

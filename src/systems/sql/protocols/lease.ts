@@ -115,14 +115,14 @@ class LeaseClient implements LockClient {
     const sentNs = process.hrtime.bigint();
     const reply =
       fence === undefined
-        ? await this.#table.ask(this.#take, { name: lock, owner, leaseMs })
-        : await this.#table.ask('take-numbered', { name: lock, owner, leaseMs, fence });
+        ? await this.#table.request(this.#take, { name: lock, owner, leaseMs })
+        : await this.#table.request('take-numbered', { name: lock, owner, leaseMs, fence });
     if (reply.outcome !== 'ok') return reply;
     const [row] = reply.rows;
     if (row === undefined) return { outcome: 'fail', code: 'busy' };
     if (this.#take === 'take-without-expiry') {
       await betweenRequestsOf(this.#context)();
-      const expires = await this.#table.ask('set-expiry', { name: lock, leaseMs });
+      const expires = await this.#table.request('set-expiry', { name: lock, leaseMs });
       if (expires.outcome !== 'ok') return expires;
     }
     return { outcome: 'ok', grant: grantOf(lock, owner, row, leaseMs, sentNs) };
@@ -130,7 +130,7 @@ class LeaseClient implements LockClient {
 
   async confirm({ lock, owner }: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
     const sentNs = process.hrtime.bigint();
-    const reply = await this.#table.ask('confirm', { name: lock, owner });
+    const reply = await this.#table.request('confirm', { name: lock, owner });
     if (reply.outcome !== 'ok') return reply;
     const [row] = reply.rows;
     if (row === undefined) return notOwner;
@@ -147,7 +147,7 @@ class LeaseClient implements LockClient {
     if (mutation === 'renew-without-owner-check') step = 'renew-anyone';
     if (mutation === 'renew-drops-ttl') step = 'renew-without-expiry';
     if (mutation === 'renew-re-creates') step = 'renew-or-take';
-    const reply = await this.#table.ask(step, { name: lock, owner, leaseMs });
+    const reply = await this.#table.request(step, { name: lock, owner, leaseMs });
     if (reply.outcome !== 'ok') return reply;
     return reply.rows.length === 0 ? notOwner : { outcome: 'ok', grantedTtlMs: leaseMs };
   }
@@ -156,13 +156,13 @@ class LeaseClient implements LockClient {
     const { mutation } = this.#context;
     let step: LeaseStep = mutation === 'release-without-owner-check' ? 'release-anyone' : 'release';
     if (mutation === 'check-then-delete') {
-      const seen = await this.#table.ask('confirm', { name: lock, owner });
+      const seen = await this.#table.request('confirm', { name: lock, owner });
       if (seen.outcome !== 'ok') return seen;
       if (seen.rows.length === 0) return notOwner;
       await betweenRequestsOf(this.#context)();
       step = 'release-anyone';
     }
-    const reply = await this.#table.ask(step, { name: lock, owner });
+    const reply = await this.#table.request(step, { name: lock, owner });
     if (reply.outcome !== 'ok') return reply;
     return reply.rows.length === 0 ? notOwner : { outcome: 'ok' };
   }

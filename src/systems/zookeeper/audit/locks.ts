@@ -123,7 +123,7 @@ export const sequenceRoom: ZooKeeperCheck = {
       const sequences = (valueOf(holders) ?? []).map(({ record }) =>
         Number(/\d{10}$/.exec(record ?? '')?.[0] ?? 0),
       );
-      const most = Math.max(0, ...sequences);
-      return most > limit(limits, maxSequence) ? `sequence ${most}` : undefined;
+      const max = Math.max(0, ...sequences);
+      return max > limit(limits, maxSequence) ? `sequence ${max}` : undefined;
     }),
 };

@@ -45,7 +45,7 @@ export const everyMemberServes: ZooKeeperCheck = {
         : numbers({ ...server, members: [leader] }, 'synced_followers', String);
     const wantedFollowers = (valueOf(server.voters)?.length ?? 1) - 1;
     return judgeTogether([...roles, ...synced], everyVoter(server), {
-      fault: (told) => faultOf(told, wantedFollowers),
+      fault: (reported) => faultOf(reported, wantedFollowers),
       sound: () => `one leader, ${wantedFollowers} followers in step`,
       wanted: 'one leader, and every follower in step with it',
     });
@@ -54,10 +54,10 @@ export const everyMemberServes: ZooKeeperCheck = {
 
 const modes = ['leader', 'follower', 'observer'];
 
-function faultOf(told: readonly string[], wantedFollowers: number): string | undefined {
+function faultOf(reported: readonly string[], wantedFollowers: number): string | undefined {
   const [words, synced] = [
-    told.filter((one) => !/^\d+$/.test(one)),
-    told.find((one) => /^\d+$/.test(one)),
+    reported.filter((one) => !/^\d+$/.test(one)),
+    reported.find((one) => /^\d+$/.test(one)),
   ];
   const troubles = words.filter((one) => !modes.includes(one));
   if (troubles.length > 0) return troubles.join('; ');
@@ -116,10 +116,10 @@ function diskOf(server: Parameters<typeof numbers>[0]) {
   const [logDir] = settings(server, 'dataLogDir');
   const [sync] = numbers(server, 'avg_fsynctime', (value) => String(Math.round(value)));
   const command = `conf dataDir, dataLogDir; mntr avg_fsynctime of ${server.members[0]?.member ?? '?'}`;
-  const hole = [dataDir, logDir, sync].flatMap((one) =>
+  const gap = [dataDir, logDir, sync].flatMap((one) =>
     one?.answer.kind === 'unknown' ? one.answer : [],
   )[0];
-  if (hole !== undefined) return { command, answer: hole };
+  if (gap !== undefined) return { command, answer: gap };
   const same =
     dataDir !== undefined &&
     logDir !== undefined &&

@@ -29,7 +29,7 @@ export function applicationRights(
   if (parents.kind === 'unknown') return parents;
   const trials = parents.value.map((parent) => tryParent(parent, user));
   const rights = { user, ...onOwnLocks(trials), harm: harmOf(parents.value) };
-  const untold = parents.value.find(({ acl }) => lacking(acl, user).some(({ told }) => !told));
+  const untold = parents.value.find(({ acl }) => lacking(acl, user).some(({ reported }) => !reported));
   if (untold === undefined) return { ...parents, value: rights };
   return partial(
     rights,
@@ -44,14 +44,14 @@ function lacking(acl: readonly AclEntry[], user: Text) {
   const perhaps = bitsOf(acl, ({ scheme }) => !ofUsers.includes(scheme));
   return needs
     .filter(({ bit }) => (own & bit) === 0)
-    .map((need) => ({ ...need, told: (perhaps & need.bit) === 0 }));
+    .map((need) => ({ ...need, reported: (perhaps & need.bit) === 0 }));
 }
 
 function tryParent({ path, acl }: ParentAcl, user: Text): LockTrial {
   const own = bitsOf(acl, (id) => isUser(id, user));
   const why = stringToText(`its ACL gives ${user} ${lettersOf(own) || 'nothing'}`);
   const denied = lacking(acl, user)
-    .filter(({ told }) => told)
+    .filter(({ reported }) => reported)
     .map(({ step, command }): DeniedStep => {
       return { lock: path, step, command: stringToText(`${command} ${path}`), why };
     });

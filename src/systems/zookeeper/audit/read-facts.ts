@@ -1,13 +1,13 @@
 /** Reads what an audit judges of a ZooKeeper ensemble: cheap reads of every member named, and no write. */
 import { createHash } from 'node:crypto';
-import { askAdminServer } from '../client/admin-server.ts';
+import { queryAdminServer } from '../client/admin-server.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { readConnections } from '../client/members.ts';
 import {
   readMonitor,
   readProperties,
   readSettings,
-  type Asked,
+  type Requested,
 } from '../client/reports.ts';
 import type { AclEntry, Session } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -21,21 +21,21 @@ import { applicationRights } from './read-application.ts';
 import { readFolders, readParents, sessionsOf, readQueues } from './read-locks.ts';
 import { readMembers, type MemberState } from '../backend/ensemble.ts';
 import { readConfig } from '../backend/fingerprint.ts';
-import type { InspectWorld } from '../backend/inspect.ts';
+import type { InspectContext } from '../backend/inspect.ts';
 import { pause } from '../backend/rate.ts';
 
 /** More requests than this that wait make a second look worth while. */
 const manyOutstanding = 10;
-const secondLookMs = 500;
+const secondPollMs = 500;
 
 /** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
 export async function readAuditFacts(
-  world: InspectWorld,
+  context: InspectContext,
   locks: readonly LockSnapshot[],
   signal: AbortSignal,
   user?: Text,
 ): Promise<ZooKeeperFacts> {
-  const { target, session, server, timeoutMs } = world;
+  const { target, session, server, timeoutMs } = context;
   const at = new Date().toISOString();
   const states = await readMembers(target, timeoutMs);
   const members = await Promise.all(
@@ -60,7 +60,7 @@ export async function readAuditFacts(
       return counts;
     }),
     sessions: sessionsOf(locks, connections),
-    queues: await readQueues(world, locks, connections, signal),
+    queues: await readQueues(context, locks, connections, signal),
     parents: mapKnown(parents, (all) =>
       all.map(({ path, acl }) => ({ path, anyone: lettersOf(anyone(acl)) })),
     ),
@@ -72,11 +72,11 @@ export async function readAuditFacts(
 }
 
 async function readMember(
-  asked: Asked,
+  requested: Requested,
   { member, role, trouble }: MemberState,
   signal: AbortSignal,
 ): Promise<ZooKeeperMemberFacts> {
-  const { admin, word } = await readMonitor(asked);
+  const { admin, word } = await readMonitor(requested);
   const monitor = admin.kind === 'unknown' ? word : admin;
   return {
     member,
@@ -86,9 +86,9 @@ async function readMember(
       monitor.kind !== 'unknown' || admin.kind !== 'unknown'
         ? monitor
         : unknown(`${admin.reason}; ${monitor.reason}`, openEither),
-    settings: await readSettings(asked),
-    properties: await readProperties(asked),
-    outstanding: await outstandingOf(asked, monitor, signal),
+    settings: await readSettings(requested),
+    properties: await readProperties(requested),
+    outstanding: await outstandingOf(requested, monitor, signal),
     tells: [
       ...(admin.kind === 'unknown' ? [] : (['AdminServer'] as const)),
       ...(word.kind === 'unknown' ? [] : (['four-letter words'] as const)),
@@ -100,7 +100,7 @@ const openEither =
   'open the AdminServer (admin=PORT in the target), or allow the four-letter word mntr';
 
 async function outstandingOf(
-  asked: Asked,
+  requested: Requested,
   monitor: Known<ReadonlyMap<string, number>>,
   signal: AbortSignal,
 ): Promise<Known<number>> {
@@ -108,8 +108,8 @@ async function outstandingOf(
   const first = monitor.value.get('outstanding_requests');
   if (first === undefined) return unknown('the member does not tell outstanding_requests');
   if (first <= manyOutstanding) return known(first);
-  await pause(secondLookMs, signal);
-  const { admin, word } = await readMonitor(asked);
+  await pause(secondPollMs, signal);
+  const { admin, word } = await readMonitor(requested);
   const later =
     valueOf(admin)?.get('outstanding_requests') ?? valueOf(word)?.get('outstanding_requests');
   return later === undefined
@@ -129,7 +129,7 @@ async function readVoters(
   if (config !== undefined && config.members.length > 0) {
     return known(config.members.filter((line) => !line.includes(':observer')).map(stringToText));
   }
-  const view = await askAdminServer(target, 0, 'voting_view', timeoutMs);
+  const view = await queryAdminServer(target, 0, 'voting_view', timeoutMs);
   const current = valueOf(view)?.['current_config'];
   return typeof current === 'object' && current !== null
     ? known(Object.keys(current).map((id) => `server.${id}`))

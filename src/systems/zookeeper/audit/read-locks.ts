@@ -9,20 +9,20 @@ import { untilAborted } from '../../../domain/waiting.ts';
 import type { LockFolder, LockSession, LockQueue } from './facts.ts';
 import { findLock } from '../backend/find.ts';
 import { readIdentity } from '../backend/identity.ts';
-import { chrootOf, type InspectWorld } from '../backend/inspect.ts';
+import { chrootOf, type InspectContext } from '../backend/inspect.ts';
 import { pause } from '../backend/rate.ts';
 import { childPath, parentOf, rawPath } from '../backend/records.ts';
 import { toSnapshot, type Connections } from '../backend/snapshot.ts';
 import { withWatches } from '../backend/watching.ts';
 
 /** ACLs are alike in most trees: a hundred of them tell enough. */
-const mostParents = 100;
-const mostQueues = 20;
+const maxParents = 100;
+const maxQueues = 20;
 /** Below this nobody counts empty nodes. */
 const manyChildren = 1000;
 const sampledChildren = 100;
 /** A contender sets its watch a moment after it has come: two looks, so far apart. */
-const secondLookMs = 500;
+const secondPollMs = 500;
 
 export interface ParentAcl {
   readonly path: Text;
@@ -43,7 +43,7 @@ export async function readParents(
   const paths = [...new Set(locks.map(parentPath))];
   const found: ParentAcl[] = [];
   let refused = 0;
-  for (const path of paths.slice(0, mostParents)) {
+  for (const path of paths.slice(0, maxParents)) {
     try {
       found.push({ path: stringToText(path), acl: await session.getAcl(path) });
     } catch (error) {
@@ -51,7 +51,7 @@ export async function readParents(
       else if (!isNodeError(error, zooKeeperCodes.noNode)) throw error;
     }
   }
-  const holes = refused + Math.max(0, paths.length - mostParents);
+  const holes = refused + Math.max(0, paths.length - maxParents);
   if (holes === 0) return known(found);
   return partial(
     found,
@@ -67,7 +67,7 @@ export async function readFolders(
 ): Promise<Known<readonly LockFolder[]>> {
   const above = new Set(locks.flatMap((lock) => parentOf(parentPath(lock)) ?? []));
   const folders: LockFolder[] = [];
-  for (const path of [...above].slice(0, mostParents)) {
+  for (const path of [...above].slice(0, maxParents)) {
     const stat = await session.exists(path);
     if (stat === undefined) continue;
     const looked = stat.numChildren < manyChildren ? [] : await someChildren(session, path);
@@ -120,7 +120,7 @@ export function sessionsOf(
 
 /** The first queues with waiters, and who of them watches nothing, twice. */
 export async function readQueues(
-  world: InspectWorld,
+  context: InspectContext,
   locks: readonly LockSnapshot[],
   connections: Connections,
   signal: AbortSignal,
@@ -131,24 +131,24 @@ export async function readQueues(
       (waiters.kind === 'exact' && waiters.list.length > 0),
   );
   if (queues.length === 0) return known([]);
-  const asked = queues.slice(0, mostQueues);
-  const seen = await lookTwice(world, asked, connections, signal);
-  if (seen.kind !== 'known' || queues.length === asked.length) return seen;
-  const reason = `of ${queues.length} queues ${asked.length} were looked at`;
+  const requested = queues.slice(0, maxQueues);
+  const seen = await pollTwice(context, requested, connections, signal);
+  if (seen.kind !== 'known' || queues.length === requested.length) return seen;
+  const reason = `of ${queues.length} queues ${requested.length} were looked at`;
   return partial(seen.value, reason, '`fencepost show` looks at one');
 }
 
-async function lookTwice(
-  world: InspectWorld,
+async function pollTwice(
+  context: InspectContext,
   locks: readonly LockSnapshot[],
   connections: Connections,
   signal: AbortSignal,
 ): Promise<Known<readonly LockQueue[]>> {
-  const first = await untilAborted(look(world, locks, connections), signal);
+  const first = await untilAborted(poll(context, locks, connections), signal);
   const suspect = valueOf(first)?.some(({ stranded }) => stranded.length > 0) === true;
   if (first.kind === 'unknown' || !suspect) return first;
-  await pause(secondLookMs, signal);
-  const again = await untilAborted(look(world, locks, connections), signal);
+  await pause(secondPollMs, signal);
+  const again = await untilAborted(poll(context, locks, connections), signal);
   return mapKnown(again, (later) => first.value.map((queue) => inBoth(queue, later)));
 }
 
@@ -157,16 +157,16 @@ function inBoth({ lock, stranded }: LockQueue, later: readonly LockQueue[]): Loc
   return { lock, stranded: stranded.filter((one) => then.includes(one)) };
 }
 
-async function look(
-  world: InspectWorld,
+async function poll(
+  context: InspectContext,
   locks: readonly LockSnapshot[],
   connections: Connections,
 ): Promise<Known<readonly LockQueue[]>> {
-  const watches = await readWatches(world.target, world.timeoutMs);
+  const watches = await readWatches(context.target, context.timeoutMs);
   if (watches.kind === 'unknown') return watches;
   const queues: LockQueue[] = [];
   for (const { ref } of locks) {
-    const found = await findLock(world, ref);
+    const found = await findLock(context, ref);
     if (found === undefined) continue;
     const { record } = found.read;
     const { convention } = found.recognized;
@@ -174,7 +174,7 @@ async function look(
       record,
       recognized: found.recognized,
       connections,
-      server: world.server,
+      server: context.server,
       hiddenChildren: found.read.hidden,
       focus: undefined,
     });
@@ -182,7 +182,7 @@ async function look(
       record,
       convention,
       watches,
-      chroot: chrootOf(world.target),
+      chroot: chrootOf(context.target),
     });
     const stranded = watched.notes.flatMap(({ code, text }) =>
       code === 'stranded-waiter' ? [text.split(' ')[0] ?? text] : [],

@@ -5,9 +5,9 @@ import type { Reading } from '../../../audit/readings.ts';
 
 /** One reading a member: a line of its settings. */
 export function settings({ members }: ZooKeeperFacts, name: string): readonly Reading[] {
-  return members.map(({ member, settings: told }) => ({
+  return members.map(({ member, settings: reported }) => ({
     command: `conf ${name} of ${member}`,
-    answer: lineOf(told, name, 'conf'),
+    answer: lineOf(reported, name, 'conf'),
   }));
 }
 
@@ -29,15 +29,15 @@ export function properties(
   name: string,
   otherwise: string,
 ): readonly Reading[] {
-  return members.map(({ member, properties: told }) => ({
+  return members.map(({ member, properties: reported }) => ({
     command: `system_properties ${name} of ${member}`,
-    answer: mapKnown(told, (values) => values.get(name) ?? otherwise),
+    answer: mapKnown(reported, (values) => values.get(name) ?? otherwise),
   }));
 }
 
-function lineOf<T>(told: Known<ReadonlyMap<string, T>>, name: string, source: string): Known<T> {
-  if (told.kind === 'unknown') return told;
-  const value = told.value.get(name);
+function lineOf<T>(reported: Known<ReadonlyMap<string, T>>, name: string, source: string): Known<T> {
+  if (reported.kind === 'unknown') return reported;
+  const value = reported.value.get(name);
   return value === undefined ? unknown(`${source} has no ${name}`) : known(value);
 }
 

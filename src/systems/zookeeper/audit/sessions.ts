@@ -34,11 +34,11 @@ export const sessionLength: ZooKeeperCheck = {
     if (valueOf(server.sessions)?.length === 0 && server.sessions.kind === 'known') {
       return nothingSeen(locks, notApplicable('no session holds a lock at this moment'));
     }
-    const told = reading('cons', server.sessions, (sessions) =>
+    const reported = reading('cons', server.sessions, (sessions) =>
       [...new Set(sessions.map(({ timeoutMs }) => timeoutMs))].join(', '),
     );
     const ticks = settings(server, 'tickTime').slice(0, 1).map(whole);
-    return judgeBy([told, ...ticks], ([timeouts = '', tickMs = '']) => {
+    return judgeBy([reported, ...ticks], ([timeouts = '', tickMs = '']) => {
       const shortestMs = ticksWanted * Number(tickMs);
       const all = timeouts.split(', ').map(Number);
       const bad = all.filter((ms) => ms < shortestMs || ms > longestMs);
@@ -105,8 +105,8 @@ export const latency: ZooKeeperCheck = {
   fix: 'look for a slow disk (Z13), garbage collection and swap of that member; `srst` starts the numbers again',
   thresholds: [maxShare, maxWaiting],
   judge: ({ server }, limits) => {
-    const mostMs = shortestMs(server, limits) * limit(limits, maxShare);
-    const mostOutstanding = limit(limits, maxWaiting);
+    const maxMs = shortestMs(server, limits) * limit(limits, maxShare);
+    const maxOutstanding = limit(limits, maxWaiting);
     const waits = numbers(server, 'max_latency', (ms) => `at most ${ms} ms`);
     const queue = server.members.map(({ member, outstanding }) =>
       reading(`mntr outstanding_requests of ${member}`, outstanding, (count) => `${count} waiting`),
@@ -116,12 +116,12 @@ export const latency: ZooKeeperCheck = {
       (text) => {
         const value = Number(/\d+/.exec(text)?.[0]);
         if (text.endsWith('waiting'))
-          return value > mostOutstanding ? `${value} requests wait` : undefined;
-        return value > mostMs
+          return value > maxOutstanding ? `${value} requests wait` : undefined;
+        return value > maxMs
           ? `a request took ${formatDuration(value)} since the start of the member, or srst`
           : undefined;
       },
-      `at most ${formatDuration(mostMs)}, ${Math.round(limit(limits, maxShare) * 100)} % of the shortest session, and ${mostOutstanding} waiting`,
+      `at most ${formatDuration(maxMs)}, ${Math.round(limit(limits, maxShare) * 100)} % of the shortest session, and ${maxOutstanding} waiting`,
     );
   },
 };
@@ -164,15 +164,15 @@ export const connectionRoom: ZooKeeperCheck = {
 
 function filesOf(server: ZooKeeperFacts): Reading {
   const [open] = numbers(server, 'open_file_descriptor_count', String);
-  const [most] = numbers(server, 'max_file_descriptor_count', String);
+  const [max] = numbers(server, 'max_file_descriptor_count', String);
   const command = `mntr open_file_descriptor_count of ${server.members[0]?.member ?? '?'}`;
-  if (open === undefined || most === undefined)
+  if (open === undefined || max === undefined)
     return { command, answer: { kind: 'unknown', reason: 'no member' } };
   if (open.answer.kind === 'unknown') return open;
-  if (most.answer.kind === 'unknown') return most;
+  if (max.answer.kind === 'unknown') return max;
   return reading(
     command,
-    { kind: 'known', value: [open.answer.value, most.answer.value] as const },
+    { kind: 'known', value: [open.answer.value, max.answer.value] as const },
     ([files, all]) => `${percent(Number(files), Number(all))} % of ${all} open files`,
   );
 }
@@ -184,12 +184,12 @@ function connectionsOf(server: ZooKeeperFacts): Reading {
       limit ?? { command: 'conf maxClientCnxns', answer: { kind: 'unknown', reason: 'no member' } }
     );
   }
-  const most = Number(limit.answer.value);
-  if (most === 0)
+  const max = Number(limit.answer.value);
+  if (max === 0)
     return reading('conf maxClientCnxns', limit.answer, () => 'no limit of connections');
   return reading('cons', server.connections, (counts) => {
     const [from, count] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? ['nobody', 0];
-    return `${percent(count, most)} % of ${most} connections from ${from}`;
+    return `${percent(count, max)} % of ${max} connections from ${from}`;
   });
 }
 

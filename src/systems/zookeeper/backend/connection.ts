@@ -71,12 +71,12 @@ export class Connection {
   async #explain(error: unknown): Promise<unknown> {
     if (!(error instanceof TargetError) || error.code !== 'target-not-serving') return error;
     const members = await readMembers(this.#target, memberTimeoutMs);
-    const told = members.map(
+    const reported = members.map(
       ({ member, role, trouble }) =>
         trouble ??
         (role.kind === 'unknown' ? `${member}: ${role.reason}` : `${member} is ${role.value}`),
     );
-    return new TargetError(`${error.message}: ${told.join(', ')}`, {
+    return new TargetError(`${error.message}: ${reported.join(', ')}`, {
       code: error.code,
       hint: 'an ensemble serves only with a majority of its members: start the others',
       cause: error,

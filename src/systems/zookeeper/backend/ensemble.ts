@@ -4,9 +4,9 @@ import type { ServerView } from '../../../domain/lock/lock.ts';
 import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { Session } from '../client/session.ts';
-import { askAdminServer } from '../client/admin-server.ts';
+import { queryAdminServer } from '../client/admin-server.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import { askWord } from '../client/four-letter-words.ts';
+import { sendFourLetterWord } from '../client/four-letter-words.ts';
 import { memberName } from '../client/members.ts';
 
 export interface MemberState {
@@ -26,22 +26,22 @@ export function readMembers(target: Target, timeoutMs: number): Promise<readonly
 
 async function readMember(target: Target, index: number, timeoutMs: number): Promise<MemberState> {
   const member = memberName(target, index);
-  const reply = await askWord(target, index, 'srvr', timeoutMs);
+  const reply = await sendFourLetterWord(target, index, 'srvr', timeoutMs);
   if (reply.kind === 'answer') return { member, ...parseServer(reply.text), trouble: undefined };
   if (reply.kind !== 'not-allowed') {
-    const hole = unknown(reply.reason);
+    const gap = unknown(reply.reason);
     const verb = reply.kind === 'silent' ? 'does not answer' : 'serves nobody';
-    return { member, role: hole, version: hole, trouble: `${member} ${verb}` };
+    return { member, role: gap, version: gap, trouble: `${member} ${verb}` };
   }
-  const admin = await askAdminServer(target, index, 'server_stats', timeoutMs);
+  const admin = await queryAdminServer(target, index, 'server_stats', timeoutMs);
   if (admin.kind !== 'unknown') {
     return { member, ...parseServerStats(admin.value), trouble: undefined };
   }
-  const hole = unknown(
+  const gap = unknown(
     `${reply.reason}; ${admin.reason}`,
     'allow the four-letter word srvr, or open the AdminServer (admin=PORT in the target)',
   );
-  return { member, role: hole, version: hole, trouble: undefined };
+  return { member, role: gap, version: gap, trouble: undefined };
 }
 
 type ServerWords = Pick<MemberState, 'role' | 'version'>;

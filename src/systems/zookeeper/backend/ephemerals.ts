@@ -3,7 +3,7 @@ import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import { askAdminServer } from '../client/admin-server.ts';
+import { queryAdminServer } from '../client/admin-server.ts';
 import { fourLetterWord } from '../client/four-letter-words.ts';
 import { toSessionId } from '../client/members.ts';
 import { readIdentity } from './identity.ts';
@@ -38,18 +38,18 @@ async function readEphemerals(
   sessionId: bigint,
   timeoutMs: number,
 ): Promise<Known<readonly string[]>> {
-  let hole: Known<never> = unknown('no member');
+  let gap: Known<never> = unknown('no member');
   for (let index = 0; index < target.endpoints.length; index += 1) {
-    const admin = await askAdminServer(target, index, 'dump', timeoutMs);
+    const admin = await queryAdminServer(target, index, 'dump', timeoutMs);
     if (admin.kind !== 'unknown') return known(ephemeralsFromAdmin(admin.value, sessionId));
     const word = await fourLetterWord(target, index, 'dump', timeoutMs);
     if (word.kind !== 'unknown') return known(parseEphemerals(word.value, sessionId));
-    hole = unknown(
+    gap = unknown(
       `${admin.reason}; ${word.reason}`,
       'open the AdminServer (admin=PORT in the target) or allow the four-letter word dump',
     );
   }
-  return hole;
+  return gap;
 }
 
 /** AdminServer `dump`: session ids are the names of fields. */

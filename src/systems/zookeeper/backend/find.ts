@@ -14,7 +14,7 @@ import {
 import { nodeName, parentOf, rawPath, readRecord, type ReadRecord } from './records.ts';
 import type { Recognized } from './snapshot.ts';
 
-export interface FindWorld {
+export interface FindContext {
   readonly session: Session;
   readonly conventions: ZooKeeperConventions;
 }
@@ -30,18 +30,18 @@ export interface Found {
  * Undefined when there is no such node.
  * @throws {UsageError} the name is no path, or the convention is not known
  */
-export async function findLock(world: FindWorld, ref: LockRef): Promise<Found | undefined> {
+export async function findLock(context: FindContext, ref: LockRef): Promise<Found | undefined> {
   const path = checkedPath(ref.name);
-  const permits = await byOtherName(world, ref);
-  if (permits !== undefined) return complete(world, permits);
-  const own = await readRecord(world.session, path);
+  const permits = await byOtherName(context, ref);
+  if (permits !== undefined) return complete(context, permits);
+  const own = await readRecord(context.session, path);
   if (own === undefined) return undefined;
   const contender =
-    own.record.children.length === 0 ? await asContender(world, path, ref) : undefined;
-  return complete(world, contender ?? asLock(world, own, ref));
+    own.record.children.length === 0 ? await asContender(context, path, ref) : undefined;
+  return complete(context, contender ?? asLock(context, own, ref));
 }
 
-async function complete({ session }: FindWorld, found: Found): Promise<Found> {
+async function complete({ session }: FindContext, found: Found): Promise<Found> {
   const record = await withGate(session, found.read.record, found.recognized.convention);
   return { ...found, read: { ...found.read, record } };
 }
@@ -57,25 +57,25 @@ function checkedPath(name: Text): string {
 }
 
 /** The layout that the caller named; one that says "none" names nothing. */
-function named({ conventions }: FindWorld, { convention }: LockRef): Recognized | undefined {
+function named({ conventions }: FindContext, { convention }: LockRef): Recognized | undefined {
   return convention === undefined || isNoLayout(convention)
     ? undefined
     : forced(conventions.byId(convention));
 }
 
 /** Some layouts keep their records below the node that people call the lock. */
-async function byOtherName(world: FindWorld, ref: LockRef): Promise<Found | undefined> {
-  const asked = named(world, ref);
-  const candidates = asked === undefined ? world.conventions.all : [asked.convention];
+async function byOtherName(context: FindContext, ref: LockRef): Promise<Found | undefined> {
+  const requested = named(context, ref);
+  const candidates = requested === undefined ? context.conventions.all : [requested.convention];
   for (const convention of candidates) {
     const other = convention.pathOf?.(ref.name);
     if (other === undefined) continue;
     const path = rawPath(other);
-    const names = await namesAt(world.session, path);
+    const names = await namesAt(context.session, path);
     if (names === undefined || names === 'refused') continue;
-    const recognized = asked ?? recognise(names, world.conventions, [convention.id]);
+    const recognized = requested ?? recognise(names, context.conventions, [convention.id]);
     if (recognized === undefined) continue;
-    const read = await readRecord(world.session, path);
+    const read = await readRecord(context.session, path);
     if (read !== undefined) return { read, recognized, focus: undefined };
   }
   return undefined;
@@ -83,27 +83,27 @@ async function byOtherName(world: FindWorld, ref: LockRef): Promise<Found | unde
 
 /** Set when the path names one contender of its parent's queue: the names there tell. */
 async function asContender(
-  world: FindWorld,
+  context: FindContext,
   path: string,
   ref: LockRef,
 ): Promise<Found | undefined> {
   const parent = parentOf(path);
   if (parent === undefined) return undefined;
-  const names = await namesAt(world.session, parent);
+  const names = await namesAt(context.session, parent);
   if (names === undefined || names === 'refused') return undefined;
-  const recognized = named(world, ref) ?? recognise(names, world.conventions, undefined);
+  const recognized = named(context, ref) ?? recognise(names, context.conventions, undefined);
   const focus = stringToText(nodeName(path));
   if (recognized === undefined || recognized.recognition.confidence === 'low') return undefined;
   if (recognized.convention.contender(focus) === undefined) return undefined;
-  const read = await readRecord(world.session, parent);
+  const read = await readRecord(context.session, parent);
   return read === undefined ? undefined : { read, recognized, focus };
 }
 
 /** What was found without a layout is looked at afresh: it may have contenders by now. */
-function asLock(world: FindWorld, read: ReadRecord, ref: LockRef): Found {
+function asLock(context: FindContext, read: ReadRecord, ref: LockRef): Found {
   const recognized =
-    named(world, ref) ??
-    recognise(read.record, world.conventions, undefined) ??
+    named(context, ref) ??
+    recognise(read.record, context.conventions, undefined) ??
     unclaimed(read.record);
   return { read, recognized, focus: undefined };
 }

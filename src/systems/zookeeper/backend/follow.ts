@@ -7,19 +7,19 @@ import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { WatchEvent } from '../client/lean-connection.ts';
 import { watchTree } from '../client/tree-watch.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
-import { snapshotOf, type ListWorld } from './list.ts';
+import { snapshotOf, type ListContext } from './list.ts';
 import type { ZooKeeperConventions } from './recognise.ts';
 import { parentOf, rawPath } from './records.ts';
 
 /** Each lock costs two requests or more: its children and its holders. */
-const mostPerSecond = 250;
+const maxPerSecond = 250;
 /** Paths whose locks are remembered. */
-const mostPaths = 20_000;
+const maxPaths = 20_000;
 
 interface FollowedEnsemble {
   readonly target: Target;
   readonly requestTimeoutMs: number;
-  readonly world: (signal: AbortSignal) => Promise<ListWorld>;
+  readonly context: (signal: AbortSignal) => Promise<ListContext>;
   readonly conventions: ZooKeeperConventions;
 }
 
@@ -28,12 +28,12 @@ interface FollowedEnsemble {
  * belongs to which lock is told for sure only by reading it.
  */
 export function followLocks(
-  { target, requestTimeoutMs, world, conventions }: FollowedEnsemble,
+  { target, requestTimeoutMs, context, conventions }: FollowedEnsemble,
   query: LockQuery,
 ): LockFollower {
   const refs = new Map<string, LockRef>();
   return {
-    mostPerSecond,
+    maxPerSecond,
     async listen(on, signal) {
       const event = (one: WatchEvent): void => {
         const ref = lockAt(one, refs);
@@ -47,12 +47,12 @@ export function followLocks(
       }
       return 'nothing';
     },
-    async reread(asked, signal) {
-      const reading = await world(signal);
+    async reread(requested, signal) {
+      const reading = await context(signal);
       const tally = { read: 0, others: 0, hidden: 0, holes: [] };
-      if (refs.size > mostPaths) refs.clear();
+      if (refs.size > maxPaths) refs.clear();
       const locks = await Promise.all(
-        asked.map(async (ref) => {
+        requested.map(async (ref) => {
           const path = pathOf(ref, conventions);
           const node = await nodeAt(reading, path);
           const lock = node && (await snapshotOf(reading, node, query, tally));
@@ -88,7 +88,7 @@ function pathOf({ name, convention }: LockRef, { every }: ZooKeeperConventions):
 }
 
 async function nodeAt(
-  { session }: ListWorld,
+  { session }: ListContext,
   path: string,
 ): Promise<Parameters<typeof snapshotOf>[1] | undefined> {
   try {

@@ -13,14 +13,14 @@ import { stringToText } from '../../../domain/text.ts';
 import { readConnections, readWatches } from '../client/members.ts';
 import { countMembers } from './ensemble.ts';
 import { withSharedSession } from './ephemerals.ts';
-import { findLock, type FindWorld } from './find.ts';
+import { findLock, type FindContext } from './find.ts';
 import { readIdentity } from './identity.ts';
 import { nodeName } from './records.ts';
 import { nodeOf, toSnapshot, type Connections } from './snapshot.ts';
 import { withWatches } from './watching.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 
-export interface InspectWorld extends FindWorld {
+export interface InspectContext extends FindContext {
   readonly target: Target;
   readonly server: ServerView;
   readonly timeoutMs: number;
@@ -38,22 +38,22 @@ export interface InspectedLock {
  * @throws {UsageError} the name is no path, or the convention is not known
  */
 export async function inspectLock(
-  world: InspectWorld,
+  context: InspectContext,
   ref: LockRef,
 ): Promise<InspectedLock | undefined> {
-  const found = await findLock(world, ref);
+  const found = await findLock(context, ref);
   if (found === undefined) return undefined;
   const { read, recognized, focus } = found;
   const [connections, watches] = await Promise.all([
-    readConnections(world.target, world.timeoutMs),
-    readWatches(world.target, world.timeoutMs),
+    readConnections(context.target, context.timeoutMs),
+    readWatches(context.target, context.timeoutMs),
   ]);
   const { record } = read;
   const input = {
     record,
     recognized,
     connections,
-    server: world.server,
+    server: context.server,
     hiddenChildren: read.hidden,
     focus,
   };
@@ -62,13 +62,13 @@ export async function inspectLock(
       ? toSnapshot({ ...input, focus: holder.record })
       : undefined,
   );
-  const chroot = chrootOf(world.target);
+  const chroot = chrootOf(context.target);
   const { convention } = recognized;
   const watched = withWatches(snapshot, { record, convention, watches, chroot });
-  const shared = await withSharedSession(world, watched, chroot);
+  const shared = await withSharedSession(context, watched, chroot);
   const lock = {
     ...shared,
-    evidence: evidenceOf(shared, record, await withCoverage(world, connections)),
+    evidence: evidenceOf(shared, record, await withCoverage(context, connections)),
     facts: { parentCversion: String(record.cversion) },
   };
   return { lock, record };
@@ -76,7 +76,7 @@ export async function inspectLock(
 
 /** A missing connection is evidence only if the target names every member of the ensemble. */
 async function withCoverage(
-  { session, target, server }: InspectWorld,
+  { session, target, server }: InspectContext,
   connections: Connections,
 ): Promise<Connections> {
   if (connections.kind !== 'known' || valueOf(server.role) === 'standalone') return connections;

@@ -31,7 +31,7 @@ import {
 import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
 
-export interface ListWorld {
+export interface ListContext {
   readonly session: Session;
   readonly server: ServerView;
   readonly conventions: ZooKeeperConventions;
@@ -45,14 +45,14 @@ const noConnections = unknown('a listing does not ask the members', '`show` does
 
 /** Locks below the pattern's fixed part. The tally is updated as nodes are read. */
 export async function* listLocks(
-  world: ListWorld,
+  context: ListContext,
   query: LockQuery,
   tally: ListTally,
   signal: AbortSignal,
 ): AsyncGenerator<LockSnapshot> {
-  const isContender = contenderTest(world.conventions);
+  const isContender = contenderTest(context.conventions);
   const nodes = walk(
-    world.session,
+    context.session,
     {
       root: rootOf(query.pattern),
       descend: (parent, child) =>
@@ -63,7 +63,7 @@ export async function* listLocks(
         if (tally.outOfReach.length < maxNamedPaths)
           tally.outOfReach.push(`this account may not list ${stringToText(path)}`);
       },
-      admit: world.admit,
+      admit: context.admit,
     },
     signal,
   );
@@ -71,8 +71,8 @@ export async function* listLocks(
   for await (const node of nodes) {
     if (signal.aborted) throw new Interrupted({ definite: true });
     tally.read += 1 + node.children.filter(isContender).length;
-    if (!wanted(world, node, query) || contendsAbove(world, node, query)) continue;
-    const snapshot = snapshotOf(world, node, query, tally);
+    if (!wanted(context, node, query) || contendsAbove(context, node, query)) continue;
+    const snapshot = snapshotOf(context, node, query, tally);
     // Whoever waits for it gets its error; a reader that stopped early needs none.
     snapshot.catch(() => undefined);
     pending.push(snapshot);
@@ -109,7 +109,7 @@ function contenderTest({ all }: ZooKeeperConventions): (name: string) => boolean
 
 /** By its path, or by the name that its layout gives it. */
 function wanted(
-  { conventions }: ListWorld,
+  { conventions }: ListContext,
   { path, children }: WalkedNode,
   { pattern }: LockQuery,
 ): boolean {
@@ -123,7 +123,7 @@ function wanted(
 
 /** Whether its parent's row has this node already, as a contender of any sequential layout. */
 function contendsAbove(
-  world: ListWorld,
+  context: ListContext,
   { path, stat }: WalkedNode,
   { lockPatterns, conventions, all }: LockQuery,
 ): boolean {
@@ -131,7 +131,7 @@ function contendsAbove(
   if (stat.ephemeralOwner === 0n || sequentialNodes.contender(name) === undefined) return false;
   if (conventions?.includes(sequentialNodes.id) === false) return false;
   const parent = stringToText(path.slice(0, path.lastIndexOf('/')));
-  return all || world.conventions.lockNames(lockPatterns)(parent, true);
+  return all || context.conventions.lockNames(lockPatterns)(parent, true);
 }
 
 function isNamed(name: Text | undefined, matches: (name: Text) => boolean): boolean {
@@ -140,13 +140,13 @@ function isNamed(name: Text | undefined, matches: (name: Text) => boolean): bool
 
 /** The lock at a node, if it is one of the query. */
 export async function snapshotOf(
-  world: ListWorld,
+  context: ListContext,
   node: WalkedNode,
   query: LockQuery,
   tally: ListTally,
 ): Promise<LockSnapshot | undefined> {
-  const { session, conventions } = world;
-  const seen = await readAsNeeded(world, node);
+  const { session, conventions } = context;
+  const seen = await readAsNeeded(context, node);
   if (seen === undefined) return undefined;
   const recognized = claim(conventions, seen.record, query);
   if (recognized === undefined) {
@@ -159,7 +159,7 @@ export async function snapshotOf(
       isLockName: named,
       isClaimed: recognise(seen.record, conventions, undefined) !== undefined,
     });
-    return query.all ? plainNode(world, seen.record) : undefined;
+    return query.all ? plainNode(context, seen.record) : undefined;
   }
   if (await isGate(session, seen.record.path, conventions)) return undefined;
   const { record, hidden } = seen.complete
@@ -170,7 +170,7 @@ export async function snapshotOf(
     record: await withGateNames(session, record, recognized.convention),
     recognized,
     connections: noConnections,
-    server: world.server,
+    server: context.server,
     hiddenChildren: hidden,
     focus: undefined,
   });
@@ -197,7 +197,7 @@ interface Seen {
 
 /** Names are enough for most layouts; where one wants the data, all of it is read. */
 async function readAsNeeded(
-  { session, conventions }: ListWorld,
+  { session, conventions }: ListContext,
   node: WalkedNode,
 ): Promise<Seen | undefined> {
   const bare = bareRecord(node.path, node.children, { data: noData, stat: node.stat });
@@ -213,7 +213,7 @@ async function readAsNeeded(
   }
 }
 
-function plainNode({ server }: ListWorld, record: ZooKeeperRecord): LockSnapshot {
+function plainNode({ server }: ListContext, record: ZooKeeperRecord): LockSnapshot {
   return toSnapshot({
     record,
     recognized: unclaimed(record),

@@ -9,13 +9,13 @@ import type { ZooKeeperConventions } from './recognise.ts';
 import { parentOf, readRecord } from './records.ts';
 
 /** What stands at the path of a grant. */
-export type Look =
+export type Poll =
   | { readonly kind: 'same'; readonly data: Buffer; readonly stat: NodeStat }
   | { readonly kind: 'gone' }
   | { readonly kind: 'changed'; readonly now: string }
   | { readonly kind: 'refused'; readonly reason: string; readonly remedy?: string };
 
-export interface LookWorld {
+export interface PollContext {
   readonly session: Session;
   readonly conventions: ZooKeeperConventions;
 }
@@ -24,13 +24,13 @@ export interface LookWorld {
  * Reads the parent, then the node.
  * @throws {TargetError} neither can be read
  */
-export async function look(
-  { session, conventions }: LookWorld,
+export async function poll(
+  { session, conventions }: PollContext,
   grant: NodeIdentity,
   seen: LockSnapshot,
-): Promise<Look> {
+): Promise<Poll> {
   try {
-    const otherParent = await lookAtParent(session, grant);
+    const otherParent = await readParent(session, grant);
     if (otherParent !== undefined) return otherParent;
     const { data, stat } = await session.getData(grant.path);
     return compare(grant, seen, { data, stat });
@@ -42,7 +42,7 @@ export async function look(
   }
 }
 
-async function lookAtParent(session: Session, grant: NodeIdentity): Promise<Look | undefined> {
+async function readParent(session: Session, grant: NodeIdentity): Promise<Poll | undefined> {
   if (grant.parentCzxid === undefined) return undefined;
   const parent = await session.exists(parentOf(grant.path) ?? '/');
   if (parent === undefined) return { kind: 'gone' };
@@ -58,7 +58,7 @@ function compare(
   grant: NodeIdentity,
   seen: LockSnapshot,
   now: { readonly data: Buffer; readonly stat: NodeStat },
-): Look {
+): Poll {
   const { stat } = now;
   if (stat.czxid !== grant.czxid) {
     const what = `${namesBefore({ grant, seen })} → another node of that name, czxid ${stat.czxid}`;
@@ -79,10 +79,10 @@ function compare(
 
 /** Of an exclusive lock, whoever holds it now has taken it over. */
 async function afterGone(
-  { session, conventions }: LookWorld,
+  { session, conventions }: PollContext,
   grant: NodeIdentity,
   seen: LockSnapshot,
-): Promise<Look> {
+): Promise<Poll> {
   if (grant.parentCzxid === undefined || seen.mode !== 'exclusive') return { kind: 'gone' };
   try {
     const read = await readRecord(session, parentOf(grant.path) ?? '/');

@@ -5,7 +5,7 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { anyone, permissions } from './acl.ts';
-import type { FindWorld } from './find.ts';
+import type { FindContext } from './find.ts';
 import { readIdentity } from './identity.ts';
 import { parentOf } from './records.ts';
 
@@ -13,7 +13,7 @@ import { parentOf } from './records.ts';
 const unmatchedVersion = -2;
 
 export async function preflightRelease(
-  { session, conventions }: FindWorld,
+  { session, conventions }: FindContext,
   { identity }: LockSnapshot,
 ): Promise<Preflight> {
   if (identity === undefined) return { result: 'ok' };

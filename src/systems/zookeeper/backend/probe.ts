@@ -1,7 +1,7 @@
 /** What the ensemble is, whether it is whole, and what can be done on it. */
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
-import type { Ability, Capabilities, Probe } from '../../../domain/lock/server-info.ts';
+import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import type { Target } from '../../../domain/target.ts';
 import type { Session } from '../client/session.ts';
 import { readMembers, type MemberState } from './ensemble.ts';
@@ -14,7 +14,7 @@ export async function probeEnsemble(
   target: Target,
   { session, server }: { readonly session: Session; readonly server: ServerView },
   memberTimeoutMs: number,
-): Promise<Probe> {
+): Promise<ServerInfo> {
   const config = await readConfig(session, target.path);
   const [members, connections, clusterId] = await Promise.all([
     readMembers(target, memberTimeoutMs),
@@ -34,7 +34,7 @@ export async function probeEnsemble(
 }
 
 function capabilities(connections: Known<unknown>): Capabilities {
-  const told: Ability =
+  const reported: Ability =
     connections.kind === 'unknown' ? { can: false, ...withoutKind(connections) } : { can: true };
   return {
     // The ACL of each node decides: see preflight.ts.
@@ -42,16 +42,16 @@ function capabilities(connections: Known<unknown>): Capabilities {
     hold: noHold,
     endSession: noEndSession,
     history: { can: false, reason: 'ZooKeeper keeps no past holders' },
-    clients: told,
+    clients: reported,
     waiters: { can: true },
   };
 }
 
-function withoutKind(hole: { readonly reason: string; readonly remedy?: string }): {
+function withoutKind(gap: { readonly reason: string; readonly remedy?: string }): {
   readonly reason: string;
   readonly remedy?: string;
 } {
-  const { reason, remedy } = hole;
+  const { reason, remedy } = gap;
   return remedy === undefined ? { reason } : { reason, remedy };
 }
 
@@ -97,6 +97,6 @@ function healthOf(members: readonly MemberState[]): Known<Ability> {
   if (roles.includes('read-only')) troubles.push('a member is in read-only mode');
   if (troubles.length > 0) return known({ can: false, reason: troubles.join('; ') });
   if (roles.length > 0) return known({ can: true });
-  const hole = members.find(({ role }) => role.kind === 'unknown')?.role;
-  return hole?.kind === 'unknown' ? hole : unknown('no member tells its role');
+  const gap = members.find(({ role }) => role.kind === 'unknown')?.role;
+  return gap?.kind === 'unknown' ? gap : unknown('no member tells its role');
 }

@@ -5,14 +5,14 @@ import type { LeaseObservation, RenewalSample } from '../../../domain/lock/lease
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { autoLimitMs } from '../../../locks/lease-sampler.ts';
 import { readIdentity } from './identity.ts';
-import type { InspectWorld } from './inspect.ts';
-import { look, type Look } from './poll.ts';
+import type { InspectContext } from './inspect.ts';
+import { poll, type Poll } from './poll.ts';
 import { readConnections } from '../client/members.ts';
 import { pause } from './rate.ts';
 
 /** Packets received from the owner's session since the window began are its renewals. */
 export async function sampleSession(
-  world: InspectWorld,
+  context: InspectContext,
   seen: LockSnapshot,
   forMs: number | 'auto',
   signal: AbortSignal,
@@ -30,12 +30,12 @@ export async function sampleSession(
   let first: Heard | undefined;
   for (;;) {
     const elapsedMs = performance.now() - startedAt;
-    const now = await look(world, identity, seen);
+    const now = await poll(context, identity, seen);
     const incarnation = now.kind === 'same' ? now.stat.czxid.toString() : undefined;
     observations.push({ atMs: elapsedMs, ttlMs: undefined, incarnation, epoch: undefined });
     const over = endOfGrant(now);
     if (over !== undefined) return ended(over[0], elapsedMs, observations, over[1]);
-    const heard = await connectionOf(world, sessionId);
+    const heard = await connectionOf(context, sessionId);
     first ??= heard;
     const packets = packetsBetween(first, heard);
     if (heard.kind === 'unknown' || elapsedMs >= totalMs || packets !== 0) {
@@ -53,7 +53,7 @@ function windowMs(forMs: number | 'auto', neededMs: Known<number>): number {
   return forMs === 'auto' ? Math.min(valueOf(neededMs) ?? 3_000, autoLimitMs) : forMs;
 }
 
-function endOfGrant(now: Look): readonly [RenewalSample['outcome'], string] | undefined {
+function endOfGrant(now: Poll): readonly [RenewalSample['outcome'], string] | undefined {
   switch (now.kind) {
     case 'same':
       return undefined;
@@ -70,8 +70,8 @@ type Heard =
   | { readonly kind: 'connected'; readonly socket: string; readonly packets: number }
   | { readonly kind: 'disconnected' | 'unknown'; readonly reason: string };
 
-async function connectionOf(world: InspectWorld, sessionId: bigint): Promise<Heard> {
-  const connections = await readConnections(world.target, world.timeoutMs);
+async function connectionOf(context: InspectContext, sessionId: bigint): Promise<Heard> {
+  const connections = await readConnections(context.target, context.timeoutMs);
   const found = valueOf(connections)?.get(sessionId);
   if (found?.packetsReceived !== undefined) {
     const socket = `${found.address} ${found.member}`;

@@ -111,8 +111,8 @@ function leaseOf(meant: Text | undefined, decoded: Decoded, input: SnapshotInput
 function decode({ record, recognized }: SnapshotInput): Decoded {
   const decoded = recognized.convention.decode(record);
   if (recognized.recognition.convention !== unrecognised) return decoded;
-  const hole = { kind: 'unknown', reason: 'no lock layout recognised' } as const;
-  return { ...decoded, state: 'unknown', holders: hole, waiters: hole, fence: hole };
+  const gap = { kind: 'unknown', reason: 'no lock layout recognised' } as const;
+  return { ...decoded, state: 'unknown', holders: gap, waiters: gap, fence: gap };
 }
 
 function withSession(holder: Holder, input: SnapshotInput): Holder {

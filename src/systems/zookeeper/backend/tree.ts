@@ -41,7 +41,7 @@ export async function* walk(
   let failure: unknown;
   const visit = async (path: string): Promise<void> => {
     await options.admit();
-    const node = await look(session, path, options);
+    const node = await poll(session, path, options);
     if (node === undefined) return;
     for (const child of node.children) {
       if (options.descend(node, child)) frontier.push(childPath(path, child));
@@ -69,7 +69,7 @@ export async function* walk(
 }
 
 /** One node's children; undefined when it vanished or may not be listed (then it is counted). */
-async function look(
+async function poll(
   session: Session,
   path: string,
   options: WalkOptions,

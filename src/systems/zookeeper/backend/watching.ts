@@ -31,7 +31,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
     if (seen === 'nothing' && snapshot.mode === 'semaphore' && forAnyPermit) {
       return { ...waiter, watches: childrenWatched };
     }
-    if (seen === undefined) return { ...waiter, watches: holeOf(watches) };
+    if (seen === undefined) return { ...waiter, watches: gapOf(watches) };
     if (seen === 'nothing') {
       stranded.push({
         code: 'stranded-waiter',
@@ -66,7 +66,7 @@ const childrenWatched = unknown(
   'it waits for any permit to go, by a watch on the children, and ZooKeeper lists watches of nodes only',
 );
 
-function holeOf(watches: Known<Watches>): Known<never> {
+function gapOf(watches: Known<Watches>): Known<never> {
   if (watches.kind === 'known') return unknown('it belongs to no session');
   return unknown(watches.reason, watches.remedy);
 }
@@ -81,9 +81,9 @@ function watchOf(
   queue: WatchedQueue,
 ): Text | 'nothing' | undefined {
   const { watches, chroot } = queue;
-  const told = valueOf(watches);
-  if (told === undefined || session === undefined || session === 0n) return undefined;
-  const paths = told.get(session) ?? new Set<string>();
+  const reported = valueOf(watches);
+  if (reported === undefined || session === undefined || session === 0n) return undefined;
+  const paths = reported.get(session) ?? new Set<string>();
   const at = contendersOf(queue);
   const parent = rawPath(at.parent);
   const watched = (path: string): boolean => paths.has(chroot + path);

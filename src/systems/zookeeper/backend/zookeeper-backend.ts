@@ -11,7 +11,7 @@ import { readAuditFacts } from '../audit/read-facts.ts';
 import { Connection, memberTimeoutMs } from './connection.ts';
 import { followLocks } from './follow.ts';
 import { presentContenders } from './history.ts';
-import { inspectLock, type InspectedLock, type InspectWorld } from './inspect.ts';
+import { inspectLock, type InspectedLock, type InspectContext } from './inspect.ts';
 import { listLocks } from './list.ts';
 import { previewRelease } from './preview.ts';
 import { probeEnsemble } from './probe.ts';
@@ -36,24 +36,24 @@ export function openZooKeeperBackend(target: Target, options: BackendOptions): P
     options.onlyConventions,
     options.lockPatterns,
   );
-  const world = async (signal: AbortSignal): Promise<InspectWorld> => {
+  const context = async (signal: AbortSignal): Promise<InspectContext> => {
     if (signal.aborted) throw new Interrupted({ definite: true });
     const served = await untilAborted(connection.served(), signal);
     return { ...served, target, conventions, timeoutMs: memberTimeoutMs };
   };
   const inspect = async (ref: LockRef, signal: AbortSignal): Promise<InspectedLock | undefined> =>
-    untilAborted(inspectLock(await world(signal), ref), signal);
+    untilAborted(inspectLock(await context(signal), ref), signal);
   return Promise.resolve({
     kind: 'zookeeper',
     columns: zookeeperColumns,
     cleaning,
     display: displayTarget(target),
     probe: async (signal) =>
-      untilAborted(probeEnsemble(target, await world(signal), memberTimeoutMs), signal),
+      untilAborted(probeEnsemble(target, await context(signal), memberTimeoutMs), signal),
     list(query, signal) {
       const tally: ListTally = { read: 0, others: 0, hidden: 0, holes: [] };
       const locks = async function* () {
-        const { session, server } = await world(signal);
+        const { session, server } = await context(signal);
         const admit = rateLimiter(query.ratePerSecond, signal);
         yield* listLocks({ session, server, conventions, admit }, query, tally, signal);
       };
@@ -63,8 +63,8 @@ export function openZooKeeperBackend(target: Target, options: BackendOptions): P
       followLocks(
         {
           ...{ target, conventions, requestTimeoutMs: options.requestTimeoutMs },
-          world: async (signal) => {
-            const { session, server } = await world(signal);
+          context: async (signal) => {
+            const { session, server } = await context(signal);
             return { session, server, conventions, admit: () => Promise.resolve() };
           },
         },
@@ -73,14 +73,14 @@ export function openZooKeeperBackend(target: Target, options: BackendOptions): P
     inspect: async (ref, signal) => (await inspect(ref, signal))?.lock,
     history: (ref, signal) => presentContenders(() => inspect(ref, signal)),
     sample: async (seen, forMs, signal, onProgress) =>
-      sampleSession(await world(signal), seen, forMs, signal, onProgress),
+      sampleSession(await context(signal), seen, forMs, signal, onProgress),
     preview: (seen, how) => previewRelease(conventions, seen, how),
     preflight: async (seen, _how, signal) =>
-      untilAborted(preflightRelease(await world(signal), seen), signal),
+      untilAborted(preflightRelease(await context(signal), seen), signal),
     release: (seen, how, signal) =>
       releaseNode({ open: () => connection.session(), conventions }, seen, how, signal),
     auditFacts: async (...[locks, signal, user]) =>
-      readAuditFacts(await world(signal), locks, signal, user),
+      readAuditFacts(await context(signal), locks, signal, user),
     close: () => connection.close(),
   });
 }

@@ -8,7 +8,7 @@ const defaultPort = 8080;
 const maxBodyBytes = 64 * 1024 * 1024;
 
 /** The JSON object of `/commands/<name>` on member `index`, or why there is none. */
-export async function askAdminServer(
+export async function queryAdminServer(
   target: Target,
   index: number,
   command: string,

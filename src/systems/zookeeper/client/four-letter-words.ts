@@ -17,12 +17,12 @@ export async function fourLetterWord(
   word: string,
   timeoutMs: number,
 ): Promise<Known<string>> {
-  const reply = await askWord(target, index, word, timeoutMs);
+  const reply = await sendFourLetterWord(target, index, word, timeoutMs);
   return reply.kind === 'answer' ? known(reply.text) : unknown(reply.reason);
 }
 
 /** Asks one member; never throws. */
-export async function askWord(
+export async function sendFourLetterWord(
   target: Target,
   index: number,
   word: string,
@@ -30,7 +30,7 @@ export async function askWord(
 ): Promise<WordReply> {
   const endpoint = target.endpoints[index];
   if (endpoint === undefined) return { kind: 'silent', reason: 'no such member' };
-  const answer = await ask(endpoint, word, timeoutMs);
+  const answer = await request(endpoint, word, timeoutMs);
   if (answer.kind === 'unknown') return { kind: 'silent', reason: answer.reason };
   return classifyAnswer(word, answer.value);
 }
@@ -46,7 +46,7 @@ export function classifyAnswer(word: string, text: string): WordReply {
   return { kind: 'answer', text };
 }
 
-function ask(endpoint: Endpoint, word: string, timeoutMs: number): Promise<Known<string>> {
+function request(endpoint: Endpoint, word: string, timeoutMs: number): Promise<Known<string>> {
   return new Promise((resolve) => {
     let text = '';
     const socket = connect({ host: endpoint.host, port: endpoint.port });

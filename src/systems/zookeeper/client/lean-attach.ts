@@ -65,7 +65,7 @@ function open(
     socket.setNoDelay(true);
     const frames = new JuteFrames();
     let connection: LeanConnection | undefined;
-    let asked = false;
+    let requested = false;
     const refuse = (why: TargetError): void => {
       clearTimeout(timer);
       socket.destroy();
@@ -73,14 +73,14 @@ function open(
     };
     const timer = setTimeout(() => {
       const why = `${displayEndpoint(endpoint)} did not answer within ${Math.round(timeoutMs)} ms`;
-      refuse(asked ? silent(target, why) : unreachable(target, why));
+      refuse(requested ? silent(target, why) : unreachable(target, why));
     }, timeoutMs);
     socket.on('connect', () => {
-      asked = true;
+      requested = true;
       socket.write(connectRequest(attachment));
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (asked) return;
+      if (requested) return;
       const { code, message } = error;
       refuse(
         unreachable(target, code === 'ECONNREFUSED' ? 'connection refused' : (code ?? message)),

@@ -6,7 +6,7 @@
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { askAdminServer } from './admin-server.ts';
+import { queryAdminServer } from './admin-server.ts';
 import type { MemberConnection } from './member-connection.ts';
 import { fourLetterWord, parseConnections, parseWatches } from './four-letter-words.ts';
 
@@ -18,8 +18,8 @@ export async function readConnections(
   target: Target,
   timeoutMs: number,
 ): Promise<Known<ReadonlyMap<bigint, MemberConnection>>> {
-  const answers = await askEveryMember(target, async (index) => {
-    const admin = await askAdminServer(target, index, 'connections', timeoutMs);
+  const answers = await queryEveryMember(target, async (index) => {
+    const admin = await queryAdminServer(target, index, 'connections', timeoutMs);
     if (admin.kind !== 'unknown') return known(fromAdmin(admin.value, memberName(target, index)));
     const cons = await fourLetterWord(target, index, 'cons', timeoutMs);
     if (cons.kind === 'unknown') return unknown(`${reasonOf(admin)}; ${reasonOf(cons)}`, remedy);
@@ -30,8 +30,8 @@ export async function readConnections(
 
 /** Which session watches which path, over all members. */
 export async function readWatches(target: Target, timeoutMs: number): Promise<Known<Watches>> {
-  const answers = await askEveryMember(target, async (index) => {
-    const admin = await askAdminServer(target, index, 'watches_by_path', timeoutMs);
+  const answers = await queryEveryMember(target, async (index) => {
+    const admin = await queryAdminServer(target, index, 'watches_by_path', timeoutMs);
     if (admin.kind !== 'unknown') return known(watchesFromAdmin(admin.value));
     const words = await fourLetterWord(target, index, 'wchp', timeoutMs);
     if (words.kind === 'unknown') return unknown(`${reasonOf(admin)}; ${reasonOf(words)}`, remedy);
@@ -59,11 +59,11 @@ export function memberName(target: Target, index: number): string {
   return endpoint === undefined ? '?' : displayEndpoint(endpoint);
 }
 
-async function askEveryMember<T>(
+async function queryEveryMember<T>(
   target: Target,
-  ask: (index: number) => Promise<Known<T>>,
+  request: (index: number) => Promise<Known<T>>,
 ): Promise<readonly Known<T>[]> {
-  return Promise.all(target.endpoints.map((_, index) => ask(index)));
+  return Promise.all(target.endpoints.map((_, index) => request(index)));
 }
 
 /** All members: known. Some: partial, a missing entry proves nothing. None: unknown. */

@@ -2,11 +2,11 @@
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import { askAdminServer } from './admin-server.ts';
+import { queryAdminServer } from './admin-server.ts';
 import { fourLetterWord } from './four-letter-words.ts';
 
 /** Whom to ask, and for how long. */
-export interface Asked {
+export interface Requested {
   readonly target: Target;
   readonly index: number;
   readonly timeoutMs: number;
@@ -15,16 +15,16 @@ export interface Asked {
 type Words = ReadonlyMap<string, Text>;
 
 /** Both ways of asking about one thing: what each answered. */
-export interface BothWays<T> {
+export interface BothSources<T> {
   readonly admin: Known<T>;
   readonly word: Known<T>;
 }
 
 /** `monitor` of the AdminServer, and `mntr`. Numbers by name, without `zk_`. */
-export async function readMonitor(asked: Asked): Promise<BothWays<ReadonlyMap<string, number>>> {
-  const { target, index, timeoutMs } = asked;
+export async function readMonitor(requested: Requested): Promise<BothSources<ReadonlyMap<string, number>>> {
+  const { target, index, timeoutMs } = requested;
   const [admin, word] = await Promise.all([
-    askAdminServer(target, index, 'monitor', timeoutMs),
+    queryAdminServer(target, index, 'monitor', timeoutMs),
     fourLetterWord(target, index, 'mntr', timeoutMs),
   ]);
   return {
@@ -36,10 +36,10 @@ export async function readMonitor(asked: Asked): Promise<BothWays<ReadonlyMap<st
 }
 
 /** `conf`, else `configuration` of the AdminServer, which tells less; by the names of `conf`. */
-export async function readSettings({ target, index, timeoutMs }: Asked): Promise<Known<Words>> {
+export async function readSettings({ target, index, timeoutMs }: Requested): Promise<Known<Words>> {
   const word = await fourLetterWord(target, index, 'conf', timeoutMs);
   if (word.kind !== 'unknown') return known(new Map(pairs(word.value, '=').map(toWords)));
-  const admin = await askAdminServer(target, index, 'configuration', timeoutMs);
+  const admin = await queryAdminServer(target, index, 'configuration', timeoutMs);
   if (admin.kind !== 'unknown') {
     return known(
       new Map(
@@ -54,8 +54,8 @@ export async function readSettings({ target, index, timeoutMs }: Asked): Promise
 }
 
 /** Only those that begin with `zookeeper.`, and no passwords. */
-export async function readProperties({ target, index, timeoutMs }: Asked): Promise<Known<Words>> {
-  const admin = await askAdminServer(target, index, 'system_properties', timeoutMs);
+export async function readProperties({ target, index, timeoutMs }: Requested): Promise<Known<Words>> {
+  const admin = await queryAdminServer(target, index, 'system_properties', timeoutMs);
   if (admin.kind === 'unknown') {
     return unknown(
       admin.reason,

@@ -10,11 +10,11 @@ import type {
 } from '../../../locks/conventions/convention.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';
 import { decodeQueue } from './queue.ts';
-import type { OwnZooKeeper } from '../../../locks/conventions/custom/description.ts';
+import type { CustomZooKeeper } from '../../../locks/conventions/custom/description.ts';
 import { readOwner, withOwners } from '../../../locks/conventions/custom/owner.ts';
 import { matchTemplate } from '../../../locks/conventions/custom/template.ts';
 
-export function ownZooKeeper(description: OwnZooKeeper): ZooKeeperConvention {
+export function customZooKeeper(description: CustomZooKeeper): ZooKeeperConvention {
   const { id, title, confidence, type, warnings, neverRelease } = description;
   const contender = (name: Text): ContenderName | undefined => readContender(description, name);
   return {
@@ -39,7 +39,7 @@ export function ownZooKeeper(description: OwnZooKeeper): ZooKeeperConvention {
 }
 
 /** `job-0000000007`: the template, then the sequence: ten characters, or eleven of a far negative one. */
-function readContender({ contender }: OwnZooKeeper, name: Text): ContenderName | undefined {
+function readContender({ contender }: CustomZooKeeper, name: Text): ContenderName | undefined {
   if (contender === undefined) return undefined;
   for (const length of [10, 11]) {
     const sequence = parseSequence(name.slice(-length));
@@ -51,12 +51,12 @@ function readContender({ contender }: OwnZooKeeper, name: Text): ContenderName |
   return undefined;
 }
 
-function isLeafAt({ key }: OwnZooKeeper, record: ZooKeeperRecord): boolean {
+function isLeafAt({ key }: CustomZooKeeper, record: ZooKeeperRecord): boolean {
   return record.children.length === 0 && matchTemplate(key, record.path) !== undefined;
 }
 
 function fits(
-  description: OwnZooKeeper,
+  description: CustomZooKeeper,
   record: ZooKeeperRecord,
   contender: ZooKeeperConvention['contender'],
 ): boolean {
@@ -72,7 +72,7 @@ function fits(
 }
 
 function decode(
-  { type, owner }: OwnZooKeeper,
+  { type, owner }: CustomZooKeeper,
   record: ZooKeeperRecord,
   contender: ZooKeeperConvention['contender'],
 ): Decoded {

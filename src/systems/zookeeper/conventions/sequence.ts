@@ -38,12 +38,12 @@ export function hasWrapped(sequence: number): boolean {
 export function inSequenceOrder<T extends { readonly sequence: number }>(
   items: readonly T[],
 ): readonly T[] {
-  let [least, most] = [Infinity, -Infinity];
+  let [min, max] = [Infinity, -Infinity];
   for (const { sequence } of items) {
-    least = Math.min(least, sequence);
-    most = Math.max(most, sequence);
+    min = Math.min(min, sequence);
+    max = Math.max(max, sequence);
   }
-  const overEnd = most - least > span / 2;
+  const overEnd = max - min > span / 2;
   const rank = ({ sequence }: T): number =>
     overEnd && sequence < span / 2 ? sequence + span : sequence;
   return [...items].sort((a, b) => rank(a) - rank(b));

@@ -1,8 +1,8 @@
 /** One or three ZooKeeper servers with AdminServer: their zoo.cfg and when they are ready. */
 import { join } from 'node:path';
-import type { LabPlan, LabSite, ServerPlan } from '../../../lab/plan.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { findJava, findZooKeeperJars, requireProgram, type ZooKeeperProgram } from '../../../lab/programs.ts';
-import { askZooKeeper } from '../../../lab/wire.ts';
+import { queryZooKeeper } from '../../../lab/wire.ts';
 
 interface Member {
   readonly number: number;
@@ -12,22 +12,22 @@ interface Member {
   readonly electionPort: number;
 }
 
-export async function planZooKeeper(site: LabSite): Promise<LabPlan> {
-  const found = requireProgram(findZooKeeperJars(site.env), 'ZooKeeper', 'zookeeper');
-  const java = requireProgram(findJava(site.env), 'Java, which ZooKeeper needs,', 'zookeeper');
+export async function planZooKeeper(deployment: LabDeployment): Promise<LabPlan> {
+  const found = requireProgram(findZooKeeperJars(deployment.env), 'ZooKeeper', 'zookeeper');
+  const java = requireProgram(findJava(deployment.env), 'Java, which ZooKeeper needs,', 'zookeeper');
   const members: Member[] = [];
-  for (let number = 1; number <= site.spec.members; number += 1) {
+  for (let number = 1; number <= deployment.spec.members; number += 1) {
     members.push({
       number,
-      port: await site.port(),
-      adminPort: await site.port(),
-      peerPort: await site.port(),
-      electionPort: await site.port(),
+      port: await deployment.port(),
+      adminPort: await deployment.port(),
+      peerPort: await deployment.port(),
+      electionPort: await deployment.port(),
     });
   }
   return {
     target: targetOf(members),
-    servers: members.map((member) => planMember(site, { ...found, java }, members, member)),
+    servers: members.map((member) => planMember(deployment, { ...found, java }, members, member)),
   };
 }
 
@@ -38,13 +38,13 @@ function targetOf(members: readonly Member[]): string {
 }
 
 function planMember(
-  site: LabSite,
+  deployment: LabDeployment,
   { java, classPath }: ZooKeeperProgram,
   members: readonly Member[],
   member: Member,
 ): ServerPlan {
   const name = `zookeeper-${member.number}`;
-  const home = join(site.folder, name);
+  const home = join(deployment.folder, name);
   const dataDir = join(home, 'data');
   const configFile = join(home, 'zoo.cfg');
   return {
@@ -61,11 +61,11 @@ function planMember(
     args: [...javaFlags(home), '-cp', classPath, mainClass, configFile],
     env: java.env,
     files: {
-      [configFile]: configuration(site, members, member, dataDir),
+      [configFile]: configuration(deployment, members, member, dataDir),
       ...(members.length > 1 ? { [join(dataDir, 'myid')]: `${member.number}\n` } : {}),
     },
     // `ruok` says imok before a server serves; srvr is on the whitelist that every server has.
-    isReady: async () => (await askZooKeeper(member.port, 'srvr')).includes('\nMode: '),
+    isReady: async () => (await queryZooKeeper(member.port, 'srvr')).includes('\nMode: '),
   };
 }
 
@@ -81,12 +81,12 @@ function javaFlags(home: string): readonly string[] {
 }
 
 function configuration(
-  site: LabSite,
+  deployment: LabDeployment,
   members: readonly Member[],
   member: Member,
   dataDir: string,
 ): string {
-  const { '4lw': fourLetterWords = 'on', ...options } = site.spec.options;
+  const { '4lw': fourLetterWords = 'on', ...options } = deployment.spec.options;
   const settings: Record<string, string> = {
     tickTime: '500',
     // Ticks. Generous: a busy machine with two cores starts three Javas at once.

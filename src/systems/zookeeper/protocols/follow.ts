@@ -14,7 +14,7 @@ import { contendersOf, marksItsRelease } from './contenders.ts';
 import type { LeaseSession } from './lease.ts';
 import type { SessionTrack } from './sessions.ts';
 
-const patienceMs = 5000;
+const timeoutMs = 5000;
 /** A release deletes its node at once after it wrote to it. */
 const promptMs = 1000;
 
@@ -112,7 +112,7 @@ export class LockFollower {
 
   /** A connection that broke, or an election, is no reason to give up: reading changes nothing. */
   #readPatiently(): Promise<void> {
-    return this.#session.persist(() => this.#readOnce(), performance.now() + patienceMs);
+    return this.#session.persist(() => this.#readOnce(), performance.now() + timeoutMs);
   }
 
   async #readOnce(): Promise<void> {

@@ -3,7 +3,7 @@
  * after a sync, past grants and their ends by following each lock from the first time it is asked
  * about. Whether a session ran out is told by the members' own lists of connections.
  */
-import { askWord } from '../client/four-letter-words.ts';
+import { sendFourLetterWord } from '../client/four-letter-words.ts';
 import { InternalError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { Target } from '../../../domain/target.ts';
@@ -92,7 +92,7 @@ class ZooKeeperObserver implements LockObserver {
 
   async surroundings(): Promise<Surroundings> {
     const addresses = await this.clientAddresses();
-    const reply = await askWord(this.#target, 0, 'srvr', answerWithinMs);
+    const reply = await sendFourLetterWord(this.#target, 0, 'srvr', answerWithinMs);
     const nodes = reply.kind === 'answer' ? /^Node count: (\d+)/m.exec(reply.text)?.[1] : undefined;
     return {
       clients: addresses === undefined ? undefined : { count: addresses.length, as: 'connections' },

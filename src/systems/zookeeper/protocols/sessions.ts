@@ -26,13 +26,13 @@ export interface Track {
   /** End of the look that first showed the sign. */
   readonly signSinceMs: number;
   /** Begin of the last look. */
-  readonly lastLookMs: number;
+  readonly lastPollMs: number;
   /** The longest that the same sign was seen since the last exchange that was seen. */
   readonly silentMs: number;
 }
 
 /** When a look was made: what it shows was so at some moment in between. */
-export interface Look {
+export interface Poll {
   readonly begunMs: number;
   readonly endedMs: number;
 }
@@ -48,7 +48,7 @@ export interface FollowedSession {
 
 type Connections = ReadonlyMap<bigint, MemberConnection>;
 
-const lookEveryMs = 200;
+const pollIntervalMs = 200;
 /** A member still lists the connection of a session for a moment after the session's end. */
 const afterglowMs = 100;
 
@@ -59,7 +59,7 @@ export class SessionTrack {
   /** When the node of a session was seen gone: a look after that tells nothing of its end. */
   readonly #goneMs = new Map<bigint, number>();
   #timer: NodeJS.Timeout | undefined;
-  #looks: Promise<unknown> = Promise.resolve();
+  #polls: Promise<unknown> = Promise.resolve();
 
   constructor(target: Target, timeoutMs: number) {
     this.#target = target;
@@ -71,7 +71,7 @@ export class SessionTrack {
     const fresh = sessions.filter(({ session }) => !this.#followed.has(session));
     if (fresh.length === 0) return;
     for (const one of fresh) this.#followed.set(one.session, one);
-    this.#timer ??= setInterval(() => void this.connections(), lookEveryMs);
+    this.#timer ??= setInterval(() => void this.connections(), pollIntervalMs);
     await this.connections();
   }
 
@@ -103,7 +103,7 @@ export class SessionTrack {
 
   /** One look; every session followed is brought up to date. Looks are made one after the other. */
   connections(): Promise<Known<Connections>> {
-    const look = this.#looks.then(async () => {
+    const poll = this.#polls.then(async () => {
       const begunMs = performance.now();
       const connections = await readConnections(this.#target, this.#timeoutMs);
       if (connections.kind !== 'unknown') {
@@ -112,8 +112,8 @@ export class SessionTrack {
       }
       return connections;
     });
-    this.#looks = look;
-    return look;
+    this.#polls = poll;
+    return poll;
   }
 
   close(): void {
@@ -128,16 +128,16 @@ export class SessionTrack {
     return connections.kind !== 'unknown' && connections.value.has(session);
   }
 
-  #note(connections: Connections, complete: boolean, look: Look): void {
+  #note(connections: Connections, complete: boolean, poll: Poll): void {
     for (const [session, before] of this.#followed) {
       const connection = connections.get(session);
       // It may be connected to a member that did not tell.
       if (connection === undefined && !complete) continue;
-      if (look.begunMs > (this.#goneMs.get(session) ?? Infinity)) continue;
+      if (poll.begunMs > (this.#goneMs.get(session) ?? Infinity)) continue;
       if (!('session' in before)) {
-        this.#followed.set(session, nextTrack(before, connection, look));
+        this.#followed.set(session, nextTrack(before, connection, poll));
       } else if (connection !== undefined) {
-        this.#followed.set(session, firstTrack(before, connections, connection, look));
+        this.#followed.set(session, firstTrack(before, connections, connection, poll));
       }
     }
   }
@@ -157,7 +157,7 @@ export function firstTrack(
   followed: FollowedSession,
   connections: ReadonlyMap<bigint, SeenConnection>,
   connection: SeenConnection,
-  { begunMs, endedMs }: Look,
+  { begunMs, endedMs }: Poll,
 ): Track {
   const { timeoutMs, member, lastResponseMs } = connection;
   const bounds = [begunMs - (timeoutMs ?? Infinity), followed.heardAfterMs ?? -Infinity];
@@ -171,7 +171,7 @@ export function firstTrack(
     sign: signOf(connection),
     heardAfterMs: Math.max(...bounds),
     signSinceMs: endedMs,
-    lastLookMs: begunMs,
+    lastPollMs: begunMs,
     silentMs: 0,
   };
 }
@@ -180,17 +180,17 @@ export function firstTrack(
 export function nextTrack(
   before: Track,
   connection: SeenConnection | undefined,
-  { begunMs: lastLookMs, endedMs: signSinceMs }: Look,
+  { begunMs: lastPollMs, endedMs: signSinceMs }: Poll,
 ): Track {
   const sign = connection === undefined ? undefined : signOf(connection);
   if (sign === before.sign) {
-    const silentMs = Math.max(before.silentMs, lastLookMs - before.signSinceMs);
-    return { ...before, lastLookMs, silentMs };
+    const silentMs = Math.max(before.silentMs, lastPollMs - before.signSinceMs);
+    return { ...before, lastPollMs, silentMs };
   }
-  if (connection === undefined) return { ...before, sign, signSinceMs, lastLookMs };
+  if (connection === undefined) return { ...before, sign, signSinceMs, lastPollMs };
   const { timeoutMs } = connection;
-  const heardAfterMs = before.lastLookMs;
-  return { timeoutMs, sign, heardAfterMs, signSinceMs, lastLookMs, silentMs: 0 };
+  const heardAfterMs = before.lastPollMs;
+  return { timeoutMs, sign, heardAfterMs, signSinceMs, lastPollMs, silentMs: 0 };
 }
 
 function signOf({ packetsReceived, lastResponseMs }: SeenConnection): string {
@@ -205,8 +205,8 @@ export function fateOf(track: Track | undefined, goneMs: number): SessionEnd {
   if (track?.timeoutMs === undefined) {
     return { fate: 'unknown', seen: 'its session was gone before anybody looked' };
   }
-  const { timeoutMs, heardAfterMs, silentMs, lastLookMs } = track;
-  const unseenMs = goneMs - lastLookMs;
+  const { timeoutMs, heardAfterMs, silentMs, lastPollMs } = track;
+  const unseenMs = goneMs - lastPollMs;
   const seen =
     `its session of ${timeoutMs} ms is gone; seen silent for ${Math.round(silentMs)} ms, ` +
     `and last looked at ${Math.round(unseenMs)} ms before`;

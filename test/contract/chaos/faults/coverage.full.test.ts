@@ -15,7 +15,7 @@ const titles = z.array(z.object({ name: z.string() }));
 
 /** `FAULT on BACKEND` of every test there is. */
 async function tested(): Promise<ReadonlySet<string>> {
-  const which = ['test/contract/faults/', 'test/soak/fault', 'test/soak/worker-faults'];
+  const which = ['test/contract/chaos/faults/', 'test/soak/fault', 'test/soak/worker-faults'];
   const args = [vitest, 'list', '--config', 'test/vitest.config.ts', ...which, '--json'];
   const run = promisify(execFile);
   const { stdout } = await run(process.execPath, args, { cwd: root, maxBuffer: 2 ** 24 });

@@ -9,8 +9,8 @@ const lab = useLab({ system: 'redis-sentinel' });
 
 test.each(['to-server', 'to-worker', 'both'])(
   'a cut %s is proven while the worker itself sends nothing',
-  async (way) => {
-    const stage = await openFaultStage(redisFenced, lab.target, { way });
+  async (direction) => {
+    const stage = await openFaultStage(redisFenced, lab.target, { way: direction });
     try {
       const active = await cut.begin(stage.context);
       expect(unproven(active.evidence)).toEqual([]);

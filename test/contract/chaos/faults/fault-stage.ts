@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Actor } from '../../../../src/chaos/workers/actor.ts';
-import type { SiteServers } from '../../../../src/chaos/drivers/driver.ts';
+import type { DeploymentServers } from '../../../../src/chaos/drivers/driver.ts';
 import { FaultLog } from '../../../../src/chaos/run/fault-log.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../../src/chaos/faults/fault.ts';
 import { Recorder } from '../../../../src/history/recorder.ts';
@@ -33,7 +33,7 @@ export async function openFaultStage(
   protocol: LockProtocol,
   targetUrl: string,
   options: FaultContext['options'],
-  site?: SiteServers,
+  deployment?: DeploymentServers,
 ): Promise<FaultStage> {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-faults-'));
   const target = parseTarget(targetUrl);
@@ -49,7 +49,7 @@ export async function openFaultStage(
   const pool = createWorkerPool();
   const clientName = `${prefix}-A`;
   // Servers take their time, and no lease is to run out meanwhile.
-  const leaseMs = site === undefined ? 4000 : 30_000;
+  const leaseMs = deployment === undefined ? 4000 : 30_000;
   const renewEveryMs = 300;
   const init = {
     type: 'init',
@@ -88,7 +88,7 @@ export async function openFaultStage(
     leaseMs,
     resource: 'orders',
   });
-  const scene = {
+  const logContext = {
     protocol,
     target,
     prefix,
@@ -96,15 +96,15 @@ export async function openFaultStage(
     observer,
     folder,
     renewEveryMs,
-    servers: site,
-    lookAway: <T>(work: () => Promise<T>) => work(),
+    servers: deployment,
+    withoutPolling: <T>(work: () => Promise<T>) => work(),
   };
   const { signal } = new AbortController();
   return {
     actor,
     journal,
     context: {
-      ...scene,
+      ...logContext,
       id: 'A-fault',
       worker: handle,
       get owner() {
@@ -118,7 +118,7 @@ export async function openFaultStage(
       willDo: () => Promise.resolve(),
       signal,
     },
-    log: (fault) => new FaultLog({ recorder, journal, scene, signal, findFault: () => fault }),
+    log: (fault) => new FaultLog({ recorder, journal, context: logContext, signal, findFault: () => fault }),
     step: ({ name }) => ({
       kind: 'fault',
       id: `A-${name}`,

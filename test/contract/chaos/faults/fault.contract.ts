@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Fault, FaultContext } from '../../../../src/chaos/faults/fault.ts';
-import { openProbe } from '../../../../src/chaos/faults/canary-client.ts';
+import { openCanaryClient } from '../../../../src/chaos/faults/canary-client.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
@@ -42,8 +42,8 @@ export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: Fau
     afterEach(() => stage.close());
 
     const isReached = async (): Promise<boolean> => {
-      const probe = await openProbe({ ...stage.context, id: 'after' }, 2000);
-      const answered = await probe.ask();
+      const probe = await openCanaryClient({ ...stage.context, id: 'after' }, 2000);
+      const answered = await probe.request();
       await probe.close();
       return answered;
     };

@@ -12,7 +12,7 @@ import { crashPrimary } from '../../../../src/systems/redis/faults/crash-primary
 import { pauseWrites } from '../../../../src/systems/redis/faults/pause-writes.ts';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
 import { parseTarget } from '../../../../src/domain/target.ts';
-import { askRedis } from '../../../../src/lab/wire.ts';
+import { queryRedis } from '../../../../src/lab/wire.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
 import {
   killing,
@@ -134,7 +134,7 @@ test('heal starts a server only after the command that ends it, which outlived i
 test('no primary dies that would lose its data, and none that a sentinel watches is held up', async () => {
   const data = own().servers.filter(({ commanded }) => commanded);
   const onDisk = async (yes: 'yes' | 'no'): Promise<void> => {
-    for (const { port } of data) await askRedis(port, [['CONFIG', 'SET', 'appendonly', yes]]);
+    for (const { port } of data) await queryRedis(port, [['CONFIG', 'SET', 'appendonly', yes]]);
   };
   const journal = openJournal();
   const driver = liveDriver(parseTarget(own().target), meansOf(['crash-primary']));

@@ -9,7 +9,7 @@ import { restartOlder, createRestartOlder } from '../../../../src/systems/redis/
 import { order } from '../../../../src/systems/redis/faults/redis-servers.ts';
 import { setMemory } from '../../../../src/systems/redis/faults/one-redis.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
-import { askRedis } from '../../../../src/lab/wire.ts';
+import { queryRedis } from '../../../../src/lab/wire.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { redisPort } from '../../../helpers/redis.ts';
 import { describeLostPrimary } from './replication.ts';
@@ -28,14 +28,14 @@ describeServerFault(lab, redisFenced, {
   mutants: {
     'does nothing': createRestartEmpty(nothing),
     'only flushes the data': createRestartEmpty(async () => {
-      await askRedis(redisPort(lab), [['FLUSHALL']]);
+      await queryRedis(redisPort(lab), [['FLUSHALL']]);
     }),
   },
 });
 
 describeServerFault(durable, redisFenced, {
   fault: keepDataFault,
-  leastEvidence: 1,
+  minEvidence: 1,
   mutants: {},
 });
 
@@ -53,7 +53,7 @@ describeServerFault(cluster, redisFenced, {
 
 describeServerFault(cluster, redisFenced, {
   fault: crashPrimary,
-  leastEvidence: 3,
+  minEvidence: 3,
   mutants: {
     'does nothing': createCrashPrimary({ kill: nothing }, impatientMs),
     'lets it hand over instead': createCrashPrimary({

@@ -14,7 +14,7 @@ export interface ServerFaultFacts {
   /** What a scenario must do first, before the lock is taken. */
   readonly before?: Fault;
   /** Items of evidence, at least; default 2: the fault and what it did to the lock. */
-  readonly leastEvidence?: number;
+  readonly minEvidence?: number;
   /** The fault with a broken injector, by what is wrong with it. */
   readonly mutants: Readonly<Record<string, Fault>>;
 }
@@ -22,7 +22,7 @@ export interface ServerFaultFacts {
 export function describeServerFault(
   lab: LabHandle,
   protocol: LockProtocol,
-  { fault, options = {}, before, leastEvidence = 2, mutants }: ServerFaultFacts,
+  { fault, options = {}, before, minEvidence = 2, mutants }: ServerFaultFacts,
 ): void {
   describe(`${fault.name} on ${lab.system}`, () => {
     let stage: FaultStage;
@@ -42,7 +42,7 @@ export function describeServerFault(
       const willDo = (what: string) => Promise.resolve(void journaled.push(what));
       const active = await fault.begin({ ...stage.context, willDo });
       expect(unproven(active.evidence)).toEqual([]);
-      expect(active.evidence.length).toBeGreaterThanOrEqual(leastEvidence);
+      expect(active.evidence.length).toBeGreaterThanOrEqual(minEvidence);
       expect(journaled).toHaveLength(1);
       const ended = await active.end();
       expect(unproven(ended)).toEqual([]);

@@ -1,7 +1,7 @@
 /** A holder is called dead only when a renewal is overdue, and alive only when it renewed. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
-import { askRedis } from '../../../../src/lab/wire.ts';
+import { queryRedis } from '../../../../src/lab/wire.ts';
 import { fencepost, startFencepost } from '../../../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../../../helpers/redis.ts';
 import { useLab } from '../../../helpers/servers.ts';
@@ -165,7 +165,7 @@ describe('etcd', () => {
 describe('several Redis servers', () => {
   const redlock = useLab({ system: 'redlock', members: 3 });
   const on = (index: number, ...command: string[]) =>
-    askRedis(redlock.lab.servers[index]?.port ?? 0, [command]);
+    queryRedis(redlock.lab.servers[index]?.port ?? 0, [command]);
   const take = (name: string) =>
     Promise.all(
       [0, 1, 2].map((index) => on(index, 'SET', name, token, 'EX', `${60 + index * 10}`)),

@@ -1,7 +1,7 @@
 /**
  * The guards of a release on real servers: each row makes one fact true and names what the plan says
  * of it. That each guard refuses by itself, and what only the operator decides, is in guards.test.ts
- * of test/unit/release.
+ * of test/unit/locks/release.
  */
 import type { Redis } from 'ioredis';
 import type { Etcd3, Lease } from 'etcd3';

@@ -41,7 +41,7 @@ export function newTally(): Tally {
 export interface Quota {
   readonly what: string;
   readonly of: number;
-  readonly least: number;
+  readonly min: number;
 }
 
 /**
@@ -52,18 +52,18 @@ export function quotas(tally: Tally, rounds: number): readonly Quota[] {
   const reusedNames = (tally.reusedNames / tally.rounds) * rounds;
   const { released, gone, changedHands, refusedByServer, savedByServer } = tally;
   return [
-    { what: 'rounds won by the release', of: released, least: rounds / 5 },
-    { what: 'rounds lost by the release', of: gone + changedHands, least: rounds / 5 },
-    { what: 'rounds refused by the server itself', of: refusedByServer, least: rounds / 20 },
-    { what: 'takeovers before the release', of: changedHands, least: reusedNames / 20 },
-    { what: 'takeovers between look and write', of: savedByServer, least: reusedNames / 200 },
+    { what: 'rounds won by the release', of: released, min: rounds / 5 },
+    { what: 'rounds lost by the release', of: gone + changedHands, min: rounds / 5 },
+    { what: 'rounds refused by the server itself', of: refusedByServer, min: rounds / 20 },
+    { what: 'takeovers before the release', of: changedHands, min: reusedNames / 20 },
+    { what: 'takeovers between look and write', of: savedByServer, min: reusedNames / 200 },
   ];
 }
 
 /** Nothing went wrong, but too little could have. */
 export function lacksMoments(tally: Tally, rounds: number): boolean {
   const clean = tally.foreign === 0 && tally.other.length === 0;
-  return clean && quotas(tally, rounds).some(({ of, least }) => of < least);
+  return clean && quotas(tally, rounds).some(({ of, min }) => of < min);
 }
 
 export function tellRace(name: string, tally: Tally, seed: string): void {

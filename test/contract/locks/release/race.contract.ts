@@ -85,8 +85,8 @@ export function describeReleaseRace(
       expect(tally.foreign).toBe(0);
       expect(tally.altered).toBe(0);
       expect(tally.rounds).toBe(stretches * rounds);
-      for (const { what, of, least } of quotas(tally, rounds)) {
-        expect(of, what).toBeGreaterThanOrEqual(least);
+      for (const { what, of, min } of quotas(tally, rounds)) {
+        expect(of, what).toBeGreaterThanOrEqual(min);
       }
     }, 1_200_000);
 

@@ -1,7 +1,7 @@
 /** Accounts that may read a part, and sessions whose token runs out under a long watch. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { EtcdLink } from '../../../../src/systems/etcd/client/connection.ts';
+import { EtcdConnection } from '../../../../src/systems/etcd/client/connection.ts';
 import { openWatch } from '../../../../src/systems/etcd/client/watch.ts';
 import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
@@ -81,17 +81,17 @@ describe('a token that runs out', () => {
   const untilOver = (): Promise<void> => elapsed(tokenTtlMs + 2_000);
 
   test('under a watch does not end it', async () => {
-    const link = new EtcdLink(parseTarget(as('locks')), options);
+    const connection = new EtcdConnection(parseTarget(as('locks')), options);
     try {
       const watched = { from: Buffer.from('/locks/w'), end: undefined, previous: false };
-      const watch = await openWatch(link, { ...watched, startRevision: 0n }, forever);
+      const watch = await openWatch(connection, { ...watched, startRevision: 0n }, forever);
       expect(await watch.next(5_000)).toMatchObject({ kind: 'created' });
       await untilOver();
       await raw.kv.put({ key: Buffer.from('/locks/w'), value: Buffer.from('x') });
       expect(await watch.next(5_000)).toMatchObject({ kind: 'events', events: [{ type: 'Put' }] });
       watch.close();
     } finally {
-      link.close();
+      connection.close();
     }
   });
 

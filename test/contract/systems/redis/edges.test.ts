@@ -304,10 +304,10 @@ describe('a reply that never came', () => {
     }
   }
   const losingTheReply: Parameters<typeof relay>[1] = (bytes, connection) => {
-    if (isRelease(bytes)) connection.swallowReplies();
+    if (isRelease(bytes)) connection.dropReplies();
   };
   const goingSilent: Parameters<typeof relay>[1] = (bytes, connection) => {
-    if (isRelease(bytes)) connection.swallowAllReplies();
+    if (isRelease(bytes)) connection.dropAllReplies();
   };
 
   test('a plain lock that is gone afterwards is not claimed as released, and nothing is sent twice', async () => {

@@ -129,7 +129,7 @@ describe('executing a release', () => {
     const [{ port }] = parseTarget(lab.target).endpoints;
     const between = await relay(port, (bytes, controls) => {
       // The release script is the only request that names DEL.
-      if (bytes.includes("'DEL'")) controls.swallowReplies();
+      if (bytes.includes("'DEL'")) controls.dropReplies();
     });
     try {
       await withBackend(`redis://127.0.0.1:${between.port}`, async (backend) => {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { displayTarget, ownDatabaseAt } from '../../../../src/domain/target.ts';
+import { displayTarget, runDatabaseAt } from '../../../../src/domain/target.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import { noLockAtAll } from '../../../../src/systems/sql/protocols/lease.ts';
 import { startResourceServer } from '../../../../src/chaos/resource/resource-server.ts';
@@ -27,7 +27,7 @@ export function describeSqlProtocols(name: string, url: () => string | undefined
     });
     const target = () => {
       if (server === undefined) throw new Error('the database runs only inside tests and hooks');
-      return ownDatabaseAt(server.endpoint);
+      return runDatabaseAt(server.endpoint);
     };
 
     describeProtocol({

@@ -31,7 +31,7 @@ afterAll(async () => {
 });
 
 /** Through a session of its own, which may read everything and change nothing. */
-async function lookAt(url: string): Promise<LockDetail> {
+async function inspect(url: string): Promise<LockDetail> {
   const backend = await openTarget(url);
   try {
     const seen = await backend.inspect({ name: parseText('/locks/a') }, forever);
@@ -48,7 +48,7 @@ const strandedIn = ({ notes }: LockDetail): readonly string[] =>
 describe('a waiter', () => {
   test('is stranded although another session watches what it waits for', async () => {
     await observer.watch(paths[0]);
-    const seen = await lookAt(lab.target);
+    const seen = await inspect(lab.target);
     expect(strandedIn(seen)).toEqual([expect.stringContaining('lock-0000000001')]);
     expect(seen.waiters).toMatchObject({
       list: [{ owner: 'w2', watches: { kind: 'known', value: 'nothing' } }],
@@ -58,7 +58,7 @@ describe('a waiter', () => {
   test('that watches what it waits for is not, whoever else watches', async () => {
     await observer.watch(paths[0]);
     await waiter.watch(paths[0]);
-    const seen = await lookAt(lab.target);
+    const seen = await inspect(lab.target);
     expect(strandedIn(seen)).toEqual([]);
     expect(seen.waiters).toMatchObject({
       list: [{ watches: { kind: 'known', value: 'lock-0000000000' } }],
@@ -67,9 +67,9 @@ describe('a waiter', () => {
 
   test('is judged by four-letter words where no AdminServer is named', async () => {
     const url = lab.target.replace(/\?.*$/, '');
-    expect(strandedIn(await lookAt(url))).toHaveLength(1);
+    expect(strandedIn(await inspect(url))).toHaveLength(1);
     await waiter.watch(paths[0]);
-    expect(strandedIn(await lookAt(url))).toEqual([]);
+    expect(strandedIn(await inspect(url))).toEqual([]);
   });
 });
 
@@ -82,7 +82,7 @@ describe('with four-letter words off and no AdminServer named', () => {
     await raw.makePath('/locks/a');
     await raw.create('/locks/a/lock-', 'w1', 'ephemeral-sequential');
     await raw.create('/locks/a/lock-', 'w2', 'ephemeral-sequential');
-    const seen = await lookAt(url);
+    const seen = await inspect(url);
     await raw.close();
     expect(strandedIn(seen)).toEqual([]);
     expect(seen.waiters).toMatchObject({

@@ -191,8 +191,8 @@ describe('the fault tests', () => {
     problems: [],
     schedulerLagMs: 0,
   });
-  const covered = (arm: CellReport['main']) =>
-    point('fault-tests', scenario, { runs: [run('passed', 1, arm)] });
+  const covered = (execution: CellReport['main']) =>
+    point('fault-tests', scenario, { runs: [run('passed', 1, execution)] });
 
   test('are answered when every kind of fault was shown', () => {
     for (const failover of ['lose-primary', 'change-leader', 'failover']) {

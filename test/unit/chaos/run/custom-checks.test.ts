@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Probes } from '../../../../src/chaos/run/custom-checks.ts';
+import { CustomChecks } from '../../../../src/chaos/run/custom-checks.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
 import { invariantLevels } from '../../../../src/history/invariants/registry.ts';
 import { UsageError } from '../../../../src/domain/errors.ts';
@@ -35,9 +35,9 @@ afterAll(() => {
 
 const row = { n: '3' };
 
-function probes(invariant: string): Probes {
+function customChecks(invariant: string): CustomChecks {
   const scenario = parseScenario(text(invariant), `${tmpdir()}/own.yaml`, invariantLevels);
-  return new Probes(scenario, {
+  return new CustomChecks(scenario, {
     query: (sql) =>
       sql === 'bad'
         ? Promise.reject(new UsageError('the database refused the query', { code: 'bad-query' }))
@@ -48,8 +48,8 @@ function probes(invariant: string): Probes {
 }
 
 async function verdictOf(invariant: string): Promise<string> {
-  const asked = probes(invariant);
-  await asked.ask('after', 'at the end');
+  const asked = customChecks(invariant);
+  await asked.request('after', 'at the end');
   return asked.results().map(({ verdict, note }) => `${verdict}: ${note}`)[0] ?? 'none';
 }
 
@@ -74,15 +74,15 @@ describe("an invariant of the user's own", () => {
   });
 
   test('that does not hold before is no steady state, and one that holds is', async () => {
-    const wrong = probes('sql: { name: x, query: some, rows: 0 }');
+    const wrong = customChecks('sql: { name: x, query: some, rows: 0 }');
     expect(await wrong.steadyState()).toEqual(['no steady state: x: 2 rows, not 0']);
-    expect(await probes('sql: { name: x, query: some, rows: 2 }').steadyState()).toEqual([]);
+    expect(await customChecks('sql: { name: x, query: some, rows: 2 }').steadyState()).toEqual([]);
   });
 
   test('is violated by one wrong answer on the way, wherever it was', async () => {
-    const one = probes('sql: { name: x, query: some, rows: 0, when: [during] }');
-    await one.ask('during', 'after step A-acquire');
-    await one.ask('after', 'at the end');
+    const one = customChecks('sql: { name: x, query: some, rows: 0, when: [during] }');
+    await one.request('during', 'after step A-acquire');
+    await one.request('after', 'at the end');
     expect(one.results()).toMatchObject([
       { verdict: 'violated', exercised: 1, note: 'after step A-acquire: 2 rows, not 0' },
     ]);
@@ -95,6 +95,6 @@ describe("an invariant of the user's own", () => {
     ['http: { name: x, url: "ftp://h/" }', 'does not fit'],
     ['comand: { name: x, run: [sh] }', 'there is no invariant'],
   ])('%s is refused', (invariant, word) => {
-    expect(() => probes(invariant)).toThrow(word);
+    expect(() => customChecks(invariant)).toThrow(word);
   });
 });

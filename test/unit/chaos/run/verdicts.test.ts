@@ -11,7 +11,7 @@ import {
 } from '../../../../src/chaos/run/verdicts.ts';
 import {
   reasonCodes,
-  type ArmReport,
+  type ExecutionReport,
   type ControlReport,
   type InvariantReport,
 } from '../../../../src/domain/run/run-report.ts';
@@ -30,7 +30,7 @@ function invariant(verdict: Verdict, expected: Verdict = 'held'): InvariantRepor
   };
 }
 
-function arm(...invariants: readonly InvariantReport[]): ArmReport {
+function execution(...invariants: readonly InvariantReport[]): ExecutionReport {
   return {
     arm: 'main',
     folder: '.',
@@ -48,48 +48,48 @@ const red: ControlReport = { mutate: 'resource-accepts-any', result: 'went-red',
 
 describe('the outcome of a cell', () => {
   test('is a pass only when every invariant held and nothing is missing', () => {
-    expect(cellOutcome(arm(invariant('held')), [])).toBe('passed');
-    expect(cellOutcome(arm(invariant('held')), ['the pause is not proven'])).toBe('inconclusive');
-    expect(cellOutcome(arm(invariant('not-exercised')), [])).toBe('inconclusive');
-    expect(cellOutcome(arm(invariant('inconclusive')), [])).toBe('inconclusive');
+    expect(cellOutcome(execution(invariant('held')), [])).toBe('passed');
+    expect(cellOutcome(execution(invariant('held')), ['the pause is not proven'])).toBe('inconclusive');
+    expect(cellOutcome(execution(invariant('not-exercised')), [])).toBe('inconclusive');
+    expect(cellOutcome(execution(invariant('inconclusive')), [])).toBe('inconclusive');
   });
 
   test('is a failure for a violation, also when evidence is missing', () => {
-    expect(cellOutcome(arm(invariant('violated')), ['a fault is not proven'])).toBe('failed');
+    expect(cellOutcome(execution(invariant('violated')), ['a fault is not proven'])).toBe('failed');
   });
 
   test('proves nothing, not even a violation, when the clock was set by which leases end', () => {
     const problems = ['the clock of ci-7 was set by 936 ms'];
-    const set = (main: ArmReport): ArmReport => ({ ...main, problems, clockStepMs: 936 });
-    expect(cellOutcome(set(arm(invariant('violated'))), problems)).toBe('inconclusive');
+    const set = (main: ExecutionReport): ExecutionReport => ({ ...main, problems, clockStepMs: 936 });
+    expect(cellOutcome(set(execution(invariant('violated'))), problems)).toBe('inconclusive');
     const control = {
       mutate: 'resource-accepts-any',
       expect: { 'no-stale-write-accepted': 'violated' },
     } as const;
-    expect(judgeControl(control, set(arm(invariant('violated'))))).toMatchObject({
+    expect(judgeControl(control, set(execution(invariant('violated'))))).toMatchObject({
       result: 'inconclusive',
       note: problems[0],
     });
   });
 
   test('turns round for a protocol known to break', () => {
-    expect(cellOutcome(arm(invariant('violated', 'violated')), [])).toBe('passed');
-    expect(cellOutcome(arm(invariant('held', 'violated')), [])).toBe('failed');
-    const unproven = { ...arm(invariant('held', 'violated')), problems: ['a fault is not proven'] };
+    expect(cellOutcome(execution(invariant('violated', 'violated')), [])).toBe('passed');
+    expect(cellOutcome(execution(invariant('held', 'violated')), [])).toBe('failed');
+    const unproven = { ...execution(invariant('held', 'violated')), problems: ['a fault is not proven'] };
     expect(cellOutcome(unproven, unproven.problems)).toBe('inconclusive');
-    expect(cellOutcome(arm(invariant('inconclusive', 'violated')), [])).toBe('inconclusive');
+    expect(cellOutcome(execution(invariant('inconclusive', 'violated')), [])).toBe('inconclusive');
   });
 
   test('that was ended early is no pass, and keeps a violation that was proven before', () => {
     const deadline = { outcome: 'inconclusive', problem: 'the deadline was over' } as const;
-    const cut = { ...arm(), problems: [deadline.problem], cutShort: deadline.problem };
+    const cut = { ...execution(), problems: [deadline.problem], cutShort: deadline.problem };
     expect(judgeCell(cut, [], deadline)).toEqual({
       outcome: 'inconclusive',
       problems: [deadline.problem],
     });
     expect(judgeCell(undefined, [], deadline).outcome).toBe('inconclusive');
-    expect(judgeCell(arm(invariant('held')), [red], deadline).outcome).toBe('inconclusive');
-    const violated = arm(invariant('violated'));
+    expect(judgeCell(execution(invariant('held')), [red], deadline).outcome).toBe('inconclusive');
+    const violated = execution(invariant('violated'));
     expect(judgeCell(violated, [], deadline).outcome).toBe('failed');
     const pressed = { outcome: 'interrupted', problem: 'interrupted' } as const;
     expect(judgeCell(violated, [], pressed).outcome).toBe('interrupted');
@@ -97,7 +97,7 @@ describe('the outcome of a cell', () => {
 
   test('does not count what is for the report only', () => {
     const told = { ...invariant('violated'), reportOnly: true };
-    expect(cellOutcome(arm(invariant('held'), told), [])).toBe('passed');
+    expect(cellOutcome(execution(invariant('held'), told), [])).toBe('passed');
   });
 });
 
@@ -108,16 +108,16 @@ describe('controls', () => {
   } as const;
 
   test('are red by the name they declared, or the judge saw nothing', () => {
-    expect(judgeControl(spec, arm(invariant('violated'))).result).toBe('went-red');
-    expect(judgeControl(spec, arm(invariant('held'))).result).toBe('stayed-green');
-    expect(judgeControl(spec, arm(invariant('inconclusive'))).result).toBe('inconclusive');
+    expect(judgeControl(spec, execution(invariant('violated'))).result).toBe('went-red');
+    expect(judgeControl(spec, execution(invariant('held'))).result).toBe('stayed-green');
+    expect(judgeControl(spec, execution(invariant('inconclusive'))).result).toBe('inconclusive');
     const other = { ...invariant('violated'), invariant: 'takeover' };
-    expect(judgeControl(spec, arm(other)).result).toBe('inconclusive');
+    expect(judgeControl(spec, execution(other)).result).toBe('inconclusive');
   });
 
   test('must show one red in every cell', () => {
     const prevented: ControlReport = { mutate: 'x', result: 'prevented', note: 'own node' };
-    const main = arm(invariant('held'));
+    const main = execution(invariant('held'));
     expect(controlProblems(main, [red, prevented])).toEqual([]);
     expect(controlProblems(main, [prevented])).toHaveLength(1);
     expect(controlProblems(main, [])).toHaveLength(1);
@@ -126,7 +126,7 @@ describe('controls', () => {
   });
 
   test('are not needed where an expected violation was found', () => {
-    expect(controlProblems(arm(invariant('violated', 'violated')), [])).toEqual([]);
+    expect(controlProblems(execution(invariant('violated', 'violated')), [])).toEqual([]);
   });
 });
 
@@ -152,7 +152,7 @@ describe('the exit code', () => {
 describe('reason codes', () => {
   const retried = (verdict: Verdict): readonly string[] =>
     reasonCodes.flatMap((code) =>
-      retryReasons({ ...arm(invariant(verdict)), reasons: [code] }, undefined),
+      retryReasons({ ...execution(invariant(verdict)), reasons: [code] }, undefined),
     );
 
   test('only lag and a clock step cause a retry, and never after a violation', () => {

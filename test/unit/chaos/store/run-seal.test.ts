@@ -13,12 +13,12 @@ let folder: string;
 const inRun = (path: string): string => join(folder, path);
 
 /** Every arm that the report of this test has. */
-const arms = hostileReport.cells.flatMap(({ main, controls }) =>
-  [main, ...controls.map(({ arm }) => arm)].flatMap((arm) => (arm === undefined ? [] : [arm])),
+const executions = hostileReport.cells.flatMap(({ main, controls }) =>
+  [main, ...controls.map(({ arm: execution }) => execution)].flatMap((execution) => (execution === undefined ? [] : [execution])),
 );
 const files = [
   'plan.json',
-  ...arms.flatMap(({ folder: arm }) => [`${arm}/history.jsonl`, `${arm}/faults.jsonl`]),
+  ...executions.flatMap(({ folder: execution }) => [`${execution}/history.jsonl`, `${execution}/faults.jsonl`]),
 ];
 
 function store(report: RunReport): void {

@@ -25,9 +25,9 @@ describe('a scenario with a worker of the user', () => {
     ['mutation', /control release-without-owner-check needs "mutation"/],
   ])('is refused with step and reason without "%s"', async (honour, says) => {
     const protocol = await openProtocol('redis-fenced', 'redis');
-    const honours = all.filter((each) => each !== honour);
+    const capabilities = all.filter((each) => each !== honour);
     expect(() => {
-      requireHonoured(scenario, protocol, honours, true);
+      requireHonoured(scenario, protocol, capabilities, true);
     }).toThrow(says);
   });
 
@@ -40,14 +40,14 @@ describe('a scenario with a worker of the user', () => {
   });
 
   test('needs no broken variant without controls, nor where the layout has none', async () => {
-    const honours = all.filter((each) => each !== 'mutation');
+    const capabilities = all.filter((each) => each !== 'mutation');
     const redis = await openProtocol('redis-fenced', 'redis');
     expect(() => {
-      requireHonoured(scenario, redis, honours, false);
+      requireHonoured(scenario, redis, capabilities, false);
     }).not.toThrow();
     const zookeeper = await openProtocol('zookeeper-sequential', 'zookeeper');
     expect(() => {
-      requireHonoured(scenario, zookeeper, honours, true);
+      requireHonoured(scenario, zookeeper, capabilities, true);
     }).not.toThrow();
   });
 });

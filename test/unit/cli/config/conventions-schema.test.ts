@@ -4,13 +4,13 @@ import { describe, expect, test } from 'vitest';
 import { builtInConventions } from '../../../../src/cli/config/catalogue.ts';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
 import { toConventions } from '../../../../src/cli/config/custom-conventions.ts';
-import type { OwnConventions } from '../../../../src/locks/conventions/convention-set.ts';
+import type { CustomConventions } from '../../../../src/locks/conventions/convention-set.ts';
 import type { EtcdKey, RedisRecord } from '../../../../src/locks/conventions/convention.ts';
 import { InputFileError } from '../../../../src/domain/errors.ts';
 import { known, valueOf } from '../../../../src/domain/known.ts';
 import { bytesToText, parseText } from '../../../../src/domain/text.ts';
 
-function load(body: string): OwnConventions {
+function load(body: string): CustomConventions {
   const text = `version: 1\nconventions:\n${body}`;
   return toConventions(parseConventions(text, 'c.yaml', () => ['plain']));
 }

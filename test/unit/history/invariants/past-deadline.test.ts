@@ -5,12 +5,12 @@ import { resultOf } from './verdicts.ts';
 
 const name = 'no-step-past-deadline';
 /** Asked at 0, told at 600; the lease of 1000 ms ends at 1000, not at 1600. */
-const toldLate = () => new HistoryBuilder().granted('A', [0, 600], 1n);
+const reportedLate = () => new HistoryBuilder().granted('A', [0, 600], 1n);
 const keptBack = { complete: { code: 'self-check', accepted: undefined } } as const;
 
 describe('no step past the deadline', () => {
   test('is violated by a step that a client begins which counts from the reply', () => {
-    const history = toldLate().write('A', [1300, 1310], 1n, 'accepted', {
+    const history = reportedLate().write('A', [1300, 1310], 1n, 'accepted', {
       complete: { validUntilNs: 1_600_000_000n },
     });
     expect(resultOf(history, name)).toMatchObject({ verdict: 'violated', witness: [0, 1, 2] });
@@ -28,20 +28,20 @@ describe('no step past the deadline', () => {
   });
 
   test('holds where the step that was due was not begun', () => {
-    const history = toldLate()
+    const history = reportedLate()
       .write('A', [900, 910], 1n, 'accepted')
       .op('write', 'A', [1300, 1300], 'fail', keptBack);
     expect(resultOf(history, name)).toMatchObject({ verdict: 'held', exercised: 1 });
   });
 
   test('is not put to the test by steps on time', () => {
-    const history = toldLate().write('A', [1000, 1010], 1n, 'accepted');
+    const history = reportedLate().write('A', [1000, 1010], 1n, 'accepted');
     expect(resultOf(history, name).verdict).toBe('not-exercised');
   });
 
   test('counts from the last renewal that was answered by then', () => {
     const renewed = (replyMs: number) =>
-      toldLate()
+      reportedLate()
         .op('renew', 'A', [800, replyMs], 'ok', { complete: { grantedTtlMs: 1000 } })
         .write('A', [1300, 1310], 1n, 'accepted');
     expect(resultOf(renewed(820), name).verdict).toBe('not-exercised');
@@ -49,7 +49,7 @@ describe('no step past the deadline', () => {
   });
 
   test('takes the margin off', () => {
-    const history = toldLate().write('A', [900, 910], 1n, 'accepted');
+    const history = reportedLate().write('A', [900, 910], 1n, 'accepted');
     const options = { marginMs: 200 };
     expect(resultOf(history, name, { options }).verdict).toBe('violated');
     expect(resultOf(history, name, { options: { marginMs: 50 } }).verdict).toBe('not-exercised');

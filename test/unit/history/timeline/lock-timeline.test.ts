@@ -11,11 +11,11 @@ import {
 const lock = 'orders:42';
 
 function told(...events: readonly object[]): LockTimeline {
-  return toldWith({}, [], ...events);
+  return reportedWith({}, [], ...events);
 }
 
 /** The events, and rows in the log of the resource. */
-function toldWith(
+function reportedWith(
   more: object,
   rows: readonly ResourceRow[],
   ...events: readonly object[]
@@ -139,7 +139,7 @@ describe('the log of the resource', () => {
   ];
 
   test('settles a lost reply, and shows the work of which its worker wrote nothing', () => {
-    const { entries, overlaps } = toldWith({ startedAt }, rows, ...events);
+    const { entries, overlaps } = reportedWith({ startedAt }, rows, ...events);
     expect(overlaps).toMatchObject([{ fromNs: 1510e6, toNs: 4000e6, counted: 0, refused: 1 }]);
     expect(entries).toContainEqual({
       atNs: 4000e6,
@@ -155,7 +155,7 @@ describe('the log of the resource', () => {
     ['the log tells no fence', { fence: '2' }, { owner: 'o-B' }],
     ['the events tell none', {}, { fence: 2n, owner: 'o-B' }],
   ])('tells an attempt once where %s', (_, fenced, logged) => {
-    const { entries } = toldWith(
+    const { entries } = reportedWith(
       { startedAt },
       [row(1700, { accepted: true, ...logged })],
       ...operation('B', 'acquire', 1500, 1510, { leaseMs: 1000 }, fenced),
@@ -165,7 +165,7 @@ describe('the log of the resource', () => {
   });
 
   test('has no place among events that tell no time of day', () => {
-    const { entries, overlaps } = toldWith({}, rows, ...events);
+    const { entries, overlaps } = reportedWith({}, rows, ...events);
     expect(entries.at(-1)).toMatchObject({ atNs: undefined, flag: true });
     expect(overlaps).toEqual([]);
   });

@@ -8,9 +8,9 @@ import { EventMetrics } from '../../../../src/locks/metrics/event-metrics.ts';
 import { LockGroups, otherGroup } from '../../../../src/locks/metrics/lock-groups.ts';
 import { ResourceMetrics } from '../../../../src/locks/metrics/resource-metrics.ts';
 import { WatchMetrics, type ForcedRelease } from '../../../../src/locks/metrics/watch-metrics.ts';
-import { compareLooks } from '../../../../src/locks/watch/changes.ts';
+import { comparePolls } from '../../../../src/locks/watch/changes.ts';
 import { nothingSeen, type Memory } from '../../../../src/locks/watch/observation.ts';
-import { lockOf, lookAt, type LockFacts } from '../../../helpers/looks.ts';
+import { lockOf, inspect, type LockFacts } from '../../../helpers/looks.ts';
 
 const rulesFile = new URL('../../../../prometheus/fencepost.rules.yml', import.meta.url).pathname;
 const alertsFile = new URL('../../../fixtures/fencepost.rules.test.yml', import.meta.url).pathname;
@@ -33,8 +33,8 @@ beforeEach(() => {
 });
 
 function look(atMs: number, ...locks: readonly LockFacts[]): void {
-  const seen = lookAt(atMs, locks.map(lockOf));
-  const step = compareLooks(memory, seen);
+  const seen = inspect(atMs, locks.map(lockOf));
+  const step = comparePolls(memory, seen);
   memory = step.memory;
   watched.take(seen, step.changes, memory);
 }

@@ -8,9 +8,9 @@ import { knownFences } from '../../../../src/locks/recordings/known-fences.ts';
 import { readRecording, type Recording } from '../../../../src/locks/recordings/read-recording.ts';
 import { recordedLock } from '../../../../src/locks/recordings/recorded-holds.ts';
 import { Recorder, type RecorderOptions } from '../../../../src/locks/recordings/recorder.ts';
-import { compareLooks, type Change } from '../../../../src/locks/watch/changes.ts';
+import { comparePolls, type Change } from '../../../../src/locks/watch/changes.ts';
 import { nothingSeen, type Memory, type Observation } from '../../../../src/locks/watch/observation.ts';
-import { lockOf, lookAt, type LockFacts } from '../../../helpers/looks.ts';
+import { lockOf, inspect, type LockFacts } from '../../../helpers/looks.ts';
 
 const target = 'redis://127.0.0.1:6379';
 const facts = { tool: 'fencepost test', targets: [target] };
@@ -45,8 +45,8 @@ function changesFrom(
 ): readonly Change[] {
   let memory = before;
   return sights.flatMap((sight, at) => {
-    const look: Observation = lookAt(startMs + at * 1000, sight === 'gone' ? [] : [lockOf(sight)]);
-    const step = compareLooks(memory, look);
+    const look: Observation = inspect(startMs + at * 1000, sight === 'gone' ? [] : [lockOf(sight)]);
+    const step = comparePolls(memory, look);
     memory = step.memory;
     return step.changes;
   });
@@ -106,8 +106,8 @@ describe('one recorder', () => {
   test('a fence that fell is told, and a gap is told without being a fault', async () => {
     const recorder = await record();
     add(recorder, changesOver({ fence: 9n }, { owners: ['B'], fence: 3n }));
-    const gap = lookAt(5000, [], { gap: { sinceMs: 2000, reason: 'it was down' } });
-    add(recorder, compareLooks(nothingSeen, gap).changes);
+    const gap = inspect(5000, [], { gap: { sinceMs: 2000, reason: 'it was down' } });
+    add(recorder, comparePolls(nothingSeen, gap).changes);
     await recorder.close();
     const recording = await read();
     expect(recordedLock(recording).anomalies).toMatchObject([
@@ -179,7 +179,7 @@ describe('bounded size', () => {
     const limitBytes = 64 * 1024;
     const recorder = await record({ limitBytes });
     const quiet = lockOf({ name: 'quiet', owners: ['Q'], fence: 5n });
-    recorder.add(compareLooks(nothingSeen, lookAt(0, [quiet])).changes, new Date().toISOString());
+    recorder.add(comparePolls(nothingSeen, inspect(0, [quiet])).changes, new Date().toISOString());
     for (let round = 0; round < 12; round += 1) {
       const owners = Array.from({ length: 60 }, (_, at) => `owner-${round}-${at}`);
       add(recorder, changesOver(...owners.map((owner) => ({ owners: [owner], name: 'busy' }))));

@@ -2,7 +2,7 @@
 import { known, unknown } from '../../../../src/domain/known.ts';
 import type { RenewalSample } from '../../../../src/domain/lock/lease.ts';
 import type { IdentityRecord, LockDetail, OwnerEvidence } from '../../../../src/domain/lock/lock.ts';
-import type { Probe } from '../../../../src/domain/lock/server-info.ts';
+import type { ServerInfo } from '../../../../src/domain/lock/server-info.ts';
 import type { ReleasePreview } from '../../../../src/domain/lock/release.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type { GuardInput, ReleaseRequest } from '../../../../src/locks/release/guard.ts';
@@ -10,7 +10,7 @@ import type { GuardInput, ReleaseRequest } from '../../../../src/locks/release/g
 const server = { endpoint: '10.0.0.4:6379', role: known('primary') };
 const can = { can: true } as const;
 
-const probe: Probe = {
+const probe: ServerInfo = {
   version: known('Redis 7.0.15'),
   topology: known('standalone'),
   clusterId: known('3f9c'),
@@ -101,7 +101,7 @@ const request: ReleaseRequest = {
 };
 
 export interface InputChange {
-  readonly probe?: Partial<Probe>;
+  readonly probe?: Partial<ServerInfo>;
   readonly detail?: Partial<LockDetail>;
   readonly preview?: Partial<ReleasePreview>;
   readonly request?: Partial<ReleaseRequest>;

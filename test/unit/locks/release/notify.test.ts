@@ -10,7 +10,7 @@ import { guardInput } from './guard-input.ts';
 const about = { target: 'redis://10.0.0.4:6379', clusterId: '3f9c', reason: 'INC-4711' };
 const fence = { kind: 'token', token: 41n, source: 'counter' } as const;
 const never = new AbortController().signal;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 function notice(): FloorNotice {
   const { detail, preview } = guardInput({ detail: { fence } });
@@ -41,7 +41,7 @@ describe('the floor that a resource is told of', () => {
 describe('the command that tells it', () => {
   test('gets one JSON document on stdin, its tokens as decimal strings', async () => {
     // What the command prints is told only when it fails.
-    const told = await notify('cat; exit 3', notice(), patienceMs, never);
+    const told = await notify('cat; exit 3', notice(), timeoutMs, never);
     if (told.told) throw new Error('exit code 3 is no yes');
     const [why, document = ''] = told.reason.split(/: (.*)/s);
     expect(why).toBe('exit code 3');
@@ -55,26 +55,26 @@ describe('the command that tells it', () => {
           process.exit(1);
         });'`,
       notice(),
-      patienceMs,
+      timeoutMs,
       never,
     );
     expect(whole).toMatchObject({ told: false, reason: 'exit code 1: 1 string 41 42 INC-4711' });
   });
 
   test('says yes by exit code 0, whether it reads its input or not', async () => {
-    expect(await notify('cat > /dev/null', notice(), patienceMs, never)).toEqual({
+    expect(await notify('cat > /dev/null', notice(), timeoutMs, never)).toEqual({
       told: true,
       floor: 42n,
     });
-    expect(await notify('exec 0<&-; true', notice(), patienceMs, never)).toMatchObject({
+    expect(await notify('exec 0<&-; true', notice(), timeoutMs, never)).toMatchObject({
       told: true,
     });
   });
 
   test('that fails, is not found or prints control characters is told safely', async () => {
-    const failed = await notify(`printf '\\033[2Jno\\n' >&2; exit 7`, notice(), patienceMs, never);
+    const failed = await notify(`printf '\\033[2Jno\\n' >&2; exit 7`, notice(), timeoutMs, never);
     expect(failed).toMatchObject({ told: false, reason: 'exit code 7: \\x1b[2Jno' });
-    const missing = await notify('/no/such/command', notice(), patienceMs, never);
+    const missing = await notify('/no/such/command', notice(), timeoutMs, never);
     expect(missing).toMatchObject({ told: false });
     expect(missing).toHaveProperty('reason', expect.stringContaining('exit code 127'));
   });
@@ -91,14 +91,14 @@ describe('the command that tells it', () => {
 
   test('is not begun after Ctrl-C', async () => {
     const file = join(tmpdir(), `fencepost-told-${process.pid}`);
-    const telling = notify(`touch "${file}"`, notice(), patienceMs, AbortSignal.abort());
+    const telling = notify(`touch "${file}"`, notice(), timeoutMs, AbortSignal.abort());
     await expect(telling).rejects.toMatchObject({ code: 'interrupted', definite: true });
     expect(existsSync(file)).toBe(false);
   });
 
   test('is ended by Ctrl-C', async () => {
     const abort = new AbortController();
-    const telling = notify('sleep 600 | cat', notice(), patienceMs, abort.signal);
+    const telling = notify('sleep 600 | cat', notice(), timeoutMs, abort.signal);
     abort.abort('SIGINT');
     await expect(telling).rejects.toMatchObject({ code: 'interrupted' });
   });

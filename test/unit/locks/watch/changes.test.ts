@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { changeSentence } from '../../../../src/locks/watch/change-words.ts';
-import { compareLooks, type Change } from '../../../../src/locks/watch/changes.ts';
+import { comparePolls, type Change } from '../../../../src/locks/watch/changes.ts';
 import { lockKey, nothingSeen, type Observation } from '../../../../src/locks/watch/observation.ts';
-import { lockOf, lookAt, type LockFacts } from '../../../helpers/looks.ts';
+import { lockOf, inspect, type LockFacts } from '../../../helpers/looks.ts';
 
 /** Changes of every look after the first. */
 function changesOver(first: Observation, ...looks: readonly Observation[]): readonly Change[] {
-  let { memory } = compareLooks(nothingSeen, first);
+  let { memory } = comparePolls(nothingSeen, first);
   return looks.flatMap((look) => {
-    const step = compareLooks(memory, look);
+    const step = comparePolls(memory, look);
     memory = step.memory;
     return step.changes;
   });
@@ -17,7 +17,7 @@ function changesOver(first: Observation, ...looks: readonly Observation[]): read
 /** What is said of one lock that looks like this, then like that, one look a second. */
 function saidOf(...sights: readonly (LockFacts | 'gone')[]): readonly string[] {
   const [first, ...more] = sights.map((facts, at) =>
-    lookAt(at * 1000, facts === 'gone' ? [] : [lockOf(facts)]),
+    inspect(at * 1000, facts === 'gone' ? [] : [lockOf(facts)]),
   );
   if (first === undefined) return [];
   return changesOver(first, ...more).map(changeSentence);
@@ -28,21 +28,21 @@ const later = (seconds: number): LockFacts => ({ ttlMs: 30_123 - seconds * 1000 
 
 describe('the first look', () => {
   test('tells every lock as it is, and takes nothing for a change', () => {
-    const look = lookAt(0, [
+    const look = inspect(0, [
       lockOf({ owners: ['A'], fence: 7n }),
       lockOf({ name: 'b', owners: [] }),
     ]);
-    const { changes } = compareLooks(nothingSeen, look);
+    const { changes } = comparePolls(nothingSeen, look);
     expect(changes.map((one) => one.kind)).toEqual(['seen', 'seen']);
     expect(changes.map(changeSentence)).toEqual(['held by A, fence 7', 'free']);
   });
 
   test('warns of a lock without a TTL and of one near its end', () => {
-    const look = lookAt(0, [
+    const look = inspect(0, [
       lockOf({ ttlMs: 'never', state: 'no-ttl' }),
       lockOf({ name: 'b', ttlMs: 9_500, grantedMs: 30_000 }),
     ]);
-    const { changes } = compareLooks(nothingSeen, look);
+    const { changes } = comparePolls(nothingSeen, look);
     expect(changes.map(changeSentence)).toEqual([
       'no-ttl by A',
       'no TTL, held by A: it will never free itself',
@@ -98,17 +98,17 @@ describe('holders', () => {
   });
 
   test('a lock that an incomplete look missed may still be there', () => {
-    const missed = lookAt(1000, [], { complete: false });
-    expect(changesOver(lookAt(0, [lockOf({})]), missed)).toEqual([]);
-    const back = lookAt(2000, [lockOf(later(2))]);
-    expect(changesOver(lookAt(0, [lockOf({})]), missed, back)).toEqual([]);
+    const missed = inspect(1000, [], { complete: false });
+    expect(changesOver(inspect(0, [lockOf({})]), missed)).toEqual([]);
+    const back = inspect(2000, [lockOf(later(2))]);
+    expect(changesOver(inspect(0, [lockOf({})]), missed, back)).toEqual([]);
   });
 
   test('two layouts under one name are two locks', () => {
     const plain = lockOf({ ttlMs: 'session' });
     const recognition = { ...plain.recognition, convention: 'other' };
     const other = { ...lockOf({ owners: ['B'], ttlMs: 'session' }), recognition };
-    expect(changesOver(lookAt(0, [plain, other]), lookAt(1000, [other, plain]))).toEqual([]);
+    expect(changesOver(inspect(0, [plain, other]), inspect(1000, [other, plain]))).toEqual([]);
   });
 });
 
@@ -119,9 +119,9 @@ describe('renewals', () => {
 
   test('the second renewal tells how often they come', () => {
     const looks = [0, 5, 10, 15, 20].map((s) =>
-      lookAt(s * 1000, [lockOf({ ttlMs: 30_123 - (s % 10) * 1000 })]),
+      inspect(s * 1000, [lockOf({ ttlMs: 30_123 - (s % 10) * 1000 })]),
     );
-    expect(changesOver(looks[0] ?? lookAt(0, []), ...looks.slice(1)).map(changeSentence)).toEqual([
+    expect(changesOver(looks[0] ?? inspect(0, []), ...looks.slice(1)).map(changeSentence)).toEqual([
       'renewed to 30s from 25s',
       'renewed to 30s from 25s, 10s after the last',
     ]);
@@ -132,7 +132,7 @@ describe('renewals', () => {
   });
 
   test('one that stays away longer than half again the usual time is missed, once', () => {
-    const at = (s: number, ttlMs: number): Observation => lookAt(s * 1000, [lockOf({ ttlMs })]);
+    const at = (s: number, ttlMs: number): Observation => inspect(s * 1000, [lockOf({ ttlMs })]);
     const renewed = [at(0, 30_123), at(10, 30_123), at(20, 30_123), at(30, 30_123)];
     const silent = [14, 15, 16, 17].map((s) => at(30 + s, 30_123 - s * 1000));
     const said = changesOver(at(-10, 30_123), ...renewed, ...silent).map(changeSentence);
@@ -210,11 +210,11 @@ describe('queues and states', () => {
 
 describe('a gap', () => {
   test('is told first, and what changed meanwhile says that nobody looked', () => {
-    const after = lookAt(9000, [lockOf({ owners: ['B'], ttlMs: 'session' })], {
+    const after = inspect(9000, [lockOf({ owners: ['B'], ttlMs: 'session' })], {
       gap: { sinceMs: 1000, reason: 'connection refused' },
     });
     expect(
-      changesOver(lookAt(0, [lockOf({ ttlMs: 'session' })]), after).map(changeSentence),
+      changesOver(inspect(0, [lockOf({ ttlMs: 'session' })]), after).map(changeSentence),
     ).toEqual([
       'not watched for 8s: connection refused',
       'handed over from A to B (while nobody looked)',
@@ -223,7 +223,7 @@ describe('a gap', () => {
 
   test('no renewal is missed by a cadence that was learnt before it', () => {
     const at = (s: number, ttlMs: number, gap = false): Observation =>
-      lookAt(s * 1000, [lockOf({ ttlMs })], gap ? { gap: { sinceMs: 0, reason: 'x' } } : {});
+      inspect(s * 1000, [lockOf({ ttlMs })], gap ? { gap: { sinceMs: 0, reason: 'x' } } : {});
     const said = changesOver(
       at(0, 30_123),
       ...[10, 20, 30].map((s) => at(s, 30_123)),
@@ -235,8 +235,8 @@ describe('a gap', () => {
 
 test('tokens of locks that are gone are remembered, but not without end', () => {
   const many = Array.from({ length: 10_050 }, (_, at) => lockOf({ name: `l${at}`, fence: 1n }));
-  const first = compareLooks(nothingSeen, lookAt(0, many));
-  const { memory } = compareLooks(first.memory, lookAt(1000, []));
+  const first = comparePolls(nothingSeen, inspect(0, many));
+  const { memory } = comparePolls(first.memory, inspect(1000, []));
   expect(memory.tracks.size).toBe(0);
   expect(memory.gone.size).toBe(10_000);
 });
@@ -247,9 +247,9 @@ describe('a look at some of the locks', () => {
 
   test('leaves the others as they were, and those that were looked for in vain are freed', () => {
     const changes = changesOver(
-      lookAt(0, [a, b]),
-      lookAt(1000, [], some),
-      lookAt(2000, [], { ...some, gone: [lockKey(b)] }),
+      inspect(0, [a, b]),
+      inspect(1000, [], some),
+      inspect(2000, [], { ...some, gone: [lockKey(b)] }),
     );
     expect(changes).toMatchObject([{ kind: 'freed', lock: 'b' }]);
   });
@@ -257,9 +257,9 @@ describe('a look at some of the locks', () => {
   test('that did not ask for the lease leaves it as it was', () => {
     const unread = { ...a, lease: { kind: 'unknown', reason: 'not asked' } } as const;
     const changes = changesOver(
-      lookAt(0, [a]),
-      lookAt(1000, [unread], some),
-      lookAt(5000, [a], some),
+      inspect(0, [a]),
+      inspect(1000, [unread], some),
+      inspect(5000, [a], some),
     );
     expect(changes).toMatchObject([{ kind: 'renewed', lowestTtlMs: 30_123 }]);
   });

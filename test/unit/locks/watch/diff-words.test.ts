@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { compareLooks } from '../../../../src/locks/watch/changes.ts';
-import { diffSentence, isToldInDiff } from '../../../../src/locks/watch/diff-words.ts';
+import { comparePolls } from '../../../../src/locks/watch/changes.ts';
+import { diffSentence, isReportedInDiff } from '../../../../src/locks/watch/diff-words.ts';
 import { nothingSeen } from '../../../../src/locks/watch/observation.ts';
-import { lockOf, lookAt, type LockFacts } from '../../../helpers/looks.ts';
+import { lockOf, inspect, type LockFacts } from '../../../helpers/looks.ts';
 
 /** What is told of one lock between two looks an hour apart. */
 function told(from: LockFacts, to: LockFacts): readonly string[] {
-  const { memory } = compareLooks(nothingSeen, lookAt(0, [lockOf(from)]));
-  const { changes } = compareLooks(memory, lookAt(3_600_000, [lockOf(to)]));
+  const { memory } = comparePolls(nothingSeen, inspect(0, [lockOf(from)]));
+  const { changes } = comparePolls(memory, inspect(3_600_000, [lockOf(to)]));
   return changes.flatMap((one) =>
-    one.kind !== 'gap' && isToldInDiff(one) ? [diffSentence(one)] : [],
+    one.kind !== 'gap' && isReportedInDiff(one) ? [diffSentence(one)] : [],
   );
 }
 

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { displayWidth } from '../../../../src/platform/terminal/width.ts';
-import { compareLooks } from '../../../../src/locks/watch/changes.ts';
+import { comparePolls } from '../../../../src/locks/watch/changes.ts';
 import { liveFrame, type FrameInput } from '../../../../src/locks/watch/live-frame.ts';
 import type { sortOrders } from '../../../../src/locks/watch/live-locks.ts';
 import { arranged, LiveLocks } from '../../../../src/locks/watch/live-locks.ts';
 import { nothingSeen, type Observation } from '../../../../src/locks/watch/observation.ts';
-import { lockOf, lookAt } from '../../../helpers/looks.ts';
+import { lockOf, inspect } from '../../../helpers/looks.ts';
 
 /** What a screen knows after these looks. */
 function after(...looks: readonly Observation[]): LiveLocks {
   const live = new LiveLocks(1);
   let memory = nothingSeen;
   for (const look of looks) {
-    const step = compareLooks(memory, look);
+    const step = comparePolls(memory, look);
     memory = step.memory;
     live.take(0, memory, step.changes);
   }
@@ -49,11 +49,11 @@ const names = (live: LiveLocks, order: (typeof sortOrders)[number], nowMs = 0, f
 
 describe('a frame', () => {
   const live = after(
-    lookAt(0, [
+    inspect(0, [
       lockOf({ name: 'lock:日本語のとても長い名前', waiters: 2 }),
       lockOf({ name: 'lock:b' }),
     ]),
-    lookAt(1000, [
+    inspect(1000, [
       lockOf({ name: 'lock:日本語のとても長い名前', ttlMs: 29_123, waiters: 4 }),
       lockOf({ name: 'lock:b', owners: ['B'], fence: 9n }),
     ]),
@@ -73,7 +73,7 @@ describe('a frame', () => {
 
   test('of any width has lines within it, and columns that never touch', () => {
     const many = after(
-      lookAt(
+      inspect(
         0,
         Array.from({ length: 34 }, (_, at) =>
           lockOf({
@@ -110,7 +110,7 @@ describe('a frame', () => {
 
   test('cuts no name while the owner or the last change can give', () => {
     const name = 'orders:a-long-name-of:42';
-    const looks = lookAt(0, [lockOf({ name, owners: ['an-owner-of-16ch'] })]);
+    const looks = inspect(0, [lockOf({ name, owners: ['an-owner-of-16ch'] })]);
     expect(frameOf(after(looks), 0, { columns: 80 }).join('\n')).toContain(name);
   });
 
@@ -149,13 +149,13 @@ describe('a frame', () => {
 
 describe('the order of locks', () => {
   const live = after(
-    lookAt(0, [
+    inspect(0, [
       lockOf({ name: 'c', ttlMs: 9_000, waiters: 1 }),
       lockOf({ name: 'a', ttlMs: 'never', state: 'no-ttl' }),
       lockOf({ name: 'B', ttlMs: 60_000, waiters: 7 }),
       lockOf({ name: 'd' }),
     ]),
-    lookAt(1000, [lockOf({ name: 'd', owners: ['X'] })], { complete: false }),
+    inspect(1000, [lockOf({ name: 'd', owners: ['X'] })], { complete: false }),
   );
 
   test('is the one asked for, and the name where nothing else decides', () => {
@@ -176,7 +176,7 @@ describe('the order of locks', () => {
 
   test('keeps no more than a bounded number of events', () => {
     const looks = Array.from({ length: 300 }, (_, at) =>
-      lookAt(at * 1000, [lockOf({ owners: [`p${at}`] })]),
+      inspect(at * 1000, [lockOf({ owners: [`p${at}`] })]),
     );
     expect(after(...looks).events).toHaveLength(100);
   });

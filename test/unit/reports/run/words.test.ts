@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ArmReport, CellReport, RunReport } from '../../../../src/domain/run/run-report.ts';
+import type { ExecutionReport, CellReport, RunReport } from '../../../../src/domain/run/run-report.ts';
 import {
   notApplicableLines,
   shortfallText,
@@ -7,7 +7,7 @@ import {
   summaryText,
 } from '../../../../src/reports/run/words.ts';
 
-const arm = (shortfalls: number | undefined): ArmReport => ({
+const execution = (shortfalls: number | undefined): ExecutionReport => ({
   arm: 'main',
   folder: '.',
   tookMs: 0,
@@ -20,7 +20,7 @@ const arm = (shortfalls: number | undefined): ArmReport => ({
   shortfalls,
 });
 
-const cell = (main: ArmReport, control: ArmReport): CellReport => ({
+const cell = (main: ExecutionReport, control: ExecutionReport): CellReport => ({
   scenario: 's',
   title: 't',
   column: 'redis-wait',
@@ -34,21 +34,21 @@ const cell = (main: ArmReport, control: ArmReport): CellReport => ({
 });
 
 test('operations that too few replicas confirmed are added up over a scenario and its controls', () => {
-  expect(shortfallText(cell(arm(2), arm(3)))).toBe('5 operations');
-  expect(shortfallText(cell(arm(0), arm(0)))).toBe('none');
+  expect(shortfallText(cell(execution(2), execution(3)))).toBe('5 operations');
+  expect(shortfallText(cell(execution(0), execution(0)))).toBe('none');
 });
 
 test('a protocol that needs no replica counts none, which is not zero', () => {
-  expect(shortfallText(cell(arm(undefined), arm(undefined)))).toBeUndefined();
+  expect(shortfallText(cell(execution(undefined), execution(undefined)))).toBeUndefined();
 });
 
 describe('which column survives which scenario', () => {
   const ran = (more: Partial<CellReport>): CellReport => ({
-    ...cell(arm(undefined), arm(undefined)),
+    ...cell(execution(undefined), execution(undefined)),
     ...more,
   });
-  const broken: ArmReport = {
-    ...arm(undefined),
+  const broken: ExecutionReport = {
+    ...execution(undefined),
     invariants: [
       {
         invariant: 'mutual-exclusion:service',

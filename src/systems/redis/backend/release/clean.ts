@@ -6,7 +6,7 @@ import type { ReleaseResult } from '../../../../domain/lock/release.ts';
 import { bytesToText, stringToText, type Text, parseText } from '../../../../domain/text.ts';
 import type { Command, RedisConnection, Sender } from '../../client/connection.ts';
 import { readLeftovers, type StoredLeftovers } from './leftovers.ts';
-import { refused, roleProblem, unabortable, wrongWay } from './release.ts';
+import { refused, roleProblem, unabortable, misrouted } from './release.ts';
 import { keyBytes } from './release-command.ts';
 import { asArray, asNumber } from '../../client/replies.ts';
 import { cleanScript } from '../scripts/clean.ts';
@@ -21,7 +21,7 @@ export async function cleanLeftovers(
   signal: AbortSignal,
 ): Promise<ReleaseResult> {
   const stored = readLeftovers(seen);
-  if (stored.database !== connection.database) throw wrongWay('leftovers of another database');
+  if (stored.database !== connection.database) throw misrouted('leftovers of another database');
   const session = await connection.session(signal);
   const otherSide = await roleProblem(session, { runId: stored.runId }, signal);
   if (otherSide !== undefined) return otherSide;
@@ -128,12 +128,12 @@ function interpret(answer: readonly unknown[]): ReleaseResult {
         ? { ...refused(second), reply: base.reply }
         : { ...base, outcome: 'unknown', reason: `refused after ${third} entries: ${second}` };
     case 'cleaned': {
-      const told = asNumber(answer[2], 'the clean script');
-      const woken = told < 0 ? unknown(`the message was refused: ${fourth}`) : known(told);
+      const reported = asNumber(answer[2], 'the clean script');
+      const woken = reported < 0 ? unknown(`the message was refused: ${fourth}`) : known(reported);
       return { ...base, outcome: 'released', woken };
     }
     default:
-      throw wrongWay(`the answer ${base.reply}`);
+      throw misrouted(`the answer ${base.reply}`);
   }
 }
 

@@ -8,12 +8,12 @@ import { readLeftovers } from './leftovers.ts';
 import { cleanNeeds, releaseNeeds, type Needed, type Needs } from '../needed-commands.ts';
 import { planFor, type ReleasePlan } from './preview.ts';
 import { keyBytes } from './release-command.ts';
-import type { ReleaseWorld } from './release.ts';
+import type { ReleaseContext } from './release.ts';
 import { asArray } from '../../client/replies.ts';
 import { preflightScript } from '../scripts/preflight.ts';
 
 export async function preflightRelease(
-  { connection, conventions }: ReleaseWorld,
+  { connection, conventions }: ReleaseContext,
   { identity }: LockSnapshot,
   how: PreviewOptions,
   signal: AbortSignal,

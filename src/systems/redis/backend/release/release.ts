@@ -31,7 +31,7 @@ export function unabortable(): AbortSignal {
   return new AbortController().signal;
 }
 
-export interface ReleaseWorld {
+export interface ReleaseContext {
   /** To the server that has the lock, and takes the write. */
   readonly connection: RedisConnection;
   readonly conventions: RedisConventions;
@@ -48,21 +48,21 @@ interface Reading {
 
 /** @throws {TargetError} when the server cannot be reached: nothing was sent */
 export async function releaseLock(
-  world: ReleaseWorld,
+  context: ReleaseContext,
   seen: LockSnapshot,
   how: ReleaseOptions,
   signal: AbortSignal,
 ): Promise<ReleaseResult> {
-  const { connection, conventions } = world;
+  const { connection, conventions } = context;
   const no = impossible(conventions, seen, how);
   if (no !== undefined) return refused(no.reason, no.remedy);
-  if (seen.identity === undefined) throw wrongWay('a record without identity');
+  if (seen.identity === undefined) throw misrouted('a record without identity');
   const stored = readIdentity(seen.identity.record, conventions);
-  if (stored.database !== connection.database) throw wrongWay('a snapshot of another database');
+  if (stored.database !== connection.database) throw misrouted('a snapshot of another database');
   const session = await connection.session(signal);
   const otherSide = await roleProblem(session, stored, signal);
   if (otherSide !== undefined) return otherSide;
-  const now = await look(world.reading ?? readingBy(session), stored, signal);
+  const now = await poll(context.reading ?? readingBy(session), stored, signal);
   const before = compare(stored, now);
   if (before !== undefined) return before;
   const plan = planFor(stored, now);
@@ -72,13 +72,13 @@ export async function releaseLock(
   }
   if (signal.aborted) throw new Interrupted();
   try {
-    const { reply, by } = await sendOnce(world, session, releaseCommand(plan, how), how.timeoutMs);
-    const result = await interpret(world, stored, asArray(reply, 'the release script'));
+    const { reply, by } = await sendOnce(context, session, releaseCommand(plan, how), how.timeoutMs);
+    const result = await interpret(context, stored, asArray(reply, 'the release script'));
     if (result.outcome !== 'released') return result;
     const replicas = await confirmations(by);
     return replicas === undefined ? result : { ...result, replicas };
   } catch (error) {
-    return await afterError(world, stored, error);
+    return await afterError(context, stored, error);
   }
 }
 
@@ -87,7 +87,7 @@ export async function releaseLock(
  * the same sent to the node that has the key.
  */
 async function sendOnce(
-  { ahead }: ReleaseWorld,
+  { ahead }: ReleaseContext,
   session: Sender,
   command: Command,
   timeoutMs: number,
@@ -147,7 +147,7 @@ export async function roleProblem(
   return undefined;
 }
 
-function readingOf({ reading, connection }: ReleaseWorld): Reading {
+function readingOf({ reading, connection }: ReleaseContext): Reading {
   return reading ?? readingBy(connection);
 }
 
@@ -156,7 +156,7 @@ function readingBy(sender: Sender): Reading {
 }
 
 /** The record and its siblings as they are now: the head of a queue may have changed meanwhile. */
-async function look(
+async function poll(
   { sender, reader }: Reading,
   stored: StoredRecord,
   signal: AbortSignal,
@@ -197,18 +197,18 @@ function content(record: RedisRecord): string {
 }
 
 async function interpret(
-  world: ReleaseWorld,
+  context: ReleaseContext,
   stored: StoredRecord,
   answer: readonly unknown[],
 ): Promise<ReleaseResult> {
   const words = answer.map((one) => String(one));
   const [outcome, second = '', third = '', fourth = ''] = words;
   const reply = stringToText(words.join(' '));
-  if (outcome === 'gone' || outcome === 'changed') return notDeleted(world, stored, outcome, reply);
+  if (outcome === 'gone' || outcome === 'changed') return notDeleted(context, stored, outcome, reply);
   if (outcome === 'refused') {
     return { ...refused(stringToText(second)), reply, fenceRaisedTo: parseFence(third) };
   }
-  if (outcome !== 'released') throw wrongWay(`the answer ${reply}`);
+  if (outcome !== 'released') throw misrouted(`the answer ${reply}`);
   const woken = asNumber(answer[2], 'the release script');
   return {
     outcome: 'released',
@@ -219,7 +219,7 @@ async function interpret(
 }
 
 async function notDeleted(
-  world: ReleaseWorld,
+  context: ReleaseContext,
   stored: StoredRecord,
   outcome: 'gone' | 'changed',
   reply: string,
@@ -227,7 +227,7 @@ async function notDeleted(
   const gone = { outcome: 'already-gone', reply, fenceRaisedTo: undefined } as const;
   if (outcome === 'gone' && stored.convention.grantOf === undefined) return gone;
   // The script stops at the first missing entry. The holder may have others.
-  const now = await look(readingOf(world), stored, unabortable());
+  const now = await poll(readingOf(context), stored, unabortable());
   if (outcome === 'gone' && compare(stored, now)?.outcome === 'already-gone') return gone;
   return { ...gone, outcome: 'changed-hands', now: describe(stored, now) };
 }
@@ -238,12 +238,12 @@ function parseFence(text: string): bigint | undefined {
 
 /** An error of the write: surely without effect, or to be settled by a look. */
 async function afterError(
-  world: ReleaseWorld,
+  context: ReleaseContext,
   stored: StoredRecord,
   error: unknown,
 ): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
-  if (world.ahead !== undefined && redirection(error)?.kind === 'moved') {
+  if (context.ahead !== undefined && redirection(error)?.kind === 'moved') {
     return refused('another node serves its slot by now, and this one did nothing', 'plan again');
   }
   if (error.definite) {
@@ -254,8 +254,8 @@ async function afterError(
   }
   const base = { outcome: 'unknown', reply: error.message, fenceRaisedTo: undefined } as const;
   try {
-    const now = await look(readingOf(world), stored, unabortable());
-    const ours = await ownEntry(readingOf(world).sender, stored, now);
+    const now = await poll(readingOf(context), stored, unabortable());
+    const ours = await ownEntry(readingOf(context).sender, stored, now);
     if (ours) {
       return {
         outcome: 'released',
@@ -310,6 +310,6 @@ export function refused(reason: string, remedy?: string): ReleaseResult & { outc
   };
 }
 
-export function wrongWay(what: string): InternalError {
+export function misrouted(what: string): InternalError {
   return new InternalError(`the release of a Redis lock was given ${what}`, { code: 'internal' });
 }

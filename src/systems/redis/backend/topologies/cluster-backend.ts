@@ -9,7 +9,7 @@ import { groupId } from '../../../../domain/lock/cluster-id.ts';
 import { known, unknown, valueOf } from '../../../../domain/known.ts';
 import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Probe } from '../../../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
 import { displayEndpoint, type Target } from '../../../../domain/target.ts';
 import { textToBytes, type Text } from '../../../../domain/text.ts';
 import type { RedisRecord } from '../../../../locks/conventions/convention.ts';
@@ -28,16 +28,16 @@ import { redirection, tolerated } from '../../client/errors.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { lockHistory } from '../history.ts';
 import { readIdentity } from '../release/identity.ts';
-import { inspectLock, type InspectWorld, candidateKeys } from '../inspect.ts';
+import { inspectLock, type InspectContext, candidateKeys } from '../inspect.ts';
 import { leftoversKey } from '../release/leftovers.ts';
-import { listLocks, type ListWorld } from '../list.ts';
+import { listLocks, type ListContext } from '../list.ts';
 import { mergePages } from './merge-pages.ts';
 import type { Page } from '../page.ts';
 import { previewRelease } from '../release/preview.ts';
 import { probeServer } from '../probe.ts';
 import { RecordReader, type PageRequest } from '../reader.ts';
 import type { RedisConventions } from '../recognise.ts';
-import { releaseLock, type ReleaseWorld } from '../release/release.ts';
+import { releaseLock, type ReleaseContext } from '../release/release.ts';
 import { sampleLease } from '../sample.ts';
 import { readServerFacts, toServerView } from '../server-view.ts';
 import type { SnapshotContext } from '../snapshot.ts';
@@ -56,7 +56,7 @@ export function openClusterBackend(target: Target, options: BackendOptions): Pro
 }
 
 /** What one node is read by: its own pages, and whatever belongs to their locks, wherever it is. */
-interface Site {
+interface Shard {
   readonly connection: RedisConnection;
   readonly sender: ClusterSender;
   readonly reader: RecordReader;
@@ -71,7 +71,7 @@ class ClusterBackend implements Backend {
       preflightClean(await this.#cluster.ownerOf(leftoversKey(seen), signal), seen, signal),
     clean: async (seen, how, signal) => {
       await this.#cluster.refresh(signal);
-      return cleanLeftovers(await this.#siteOf(leftoversKey(seen), signal), seen, how, signal);
+      return cleanLeftovers(await this.#shardOf(leftoversKey(seen), signal), seen, how, signal);
     },
   };
   readonly #cluster: Cluster;
@@ -86,7 +86,7 @@ class ClusterBackend implements Backend {
     return this.#cluster.display;
   }
 
-  async probe(signal: AbortSignal): Promise<Probe> {
+  async probe(signal: AbortSignal): Promise<ServerInfo> {
     const map = await this.#cluster.refresh(signal);
     const [first] = map.primaries;
     const probes = await Promise.all(
@@ -129,7 +129,7 @@ class ClusterBackend implements Backend {
     const share =
       ratePerSecond === undefined ? undefined : ratePerSecond / Math.max(1, map.primaries.length);
     const streams = map.primaries.map((node) =>
-      listLocks(this.#listWorld(node, signal), { ...rest, ratePerSecond: share }, tally, signal),
+      listLocks(this.#listContext(node, signal), { ...rest, ratePerSecond: share }, tally, signal),
     );
     let failed = 0;
     yield* mergePages(streams, (error, index) => {
@@ -163,36 +163,36 @@ class ClusterBackend implements Backend {
       : undefined;
   }
 
-  #listWorld(node: ClusterNode, signal: AbortSignal): ListWorld {
-    const site = this.#site(this.#cluster.at(node.endpoint));
-    const reader = new NodeReader(site.sender, this.#cluster, node);
+  #listContext(node: ClusterNode, signal: AbortSignal): ListContext {
+    const shard = this.#shard(this.#cluster.at(node.endpoint));
+    const reader = new NodeReader(shard.sender, this.#cluster, node);
     return {
-      ...site,
+      ...shard,
       reader,
       conventions: this.#conventions,
-      context: () => this.#context(site, signal),
+      context: () => this.#context(shard, signal),
     };
   }
 
   async inspect(ref: LockRef, signal: AbortSignal): ReturnType<Backend['inspect']> {
-    const { world, home } = await this.#reachableWorld(ref, signal);
-    const seen = await inspectLock(world, ref);
+    const { context, home } = await this.#reachableContext(ref, signal);
+    const seen = await inspectLock(context, ref);
     if (seen === undefined) return undefined;
     const key = seen.identity === undefined ? (seen.key ?? home) : this.#keyOf(seen);
-    if (slotOf(key) === slotOf(home)) return withMove(seen, world.sender.aheadAt(key));
+    if (slotOf(key) === slotOf(home)) return withMove(seen, context.sender.aheadAt(key));
     // Found under a key of another slot than the name's: then another node answers for it.
-    const there = await this.#world(key, signal);
+    const there = await this.#backendContext(key, signal);
     const again = await inspectLock(there, ref);
     return again && withMove(again, there.sender.aheadAt(key));
   }
 
   history(ref: LockRef, signal: AbortSignal): ReturnType<Backend['history']> {
-    return lockHistory(async () => (await this.#reachableWorld(ref, signal)).world, ref);
+    return lockHistory(async () => (await this.#reachableContext(ref, signal)).context, ref);
   }
 
   async sample(...args: Parameters<Backend['sample']>): ReturnType<Backend['sample']> {
     const [seen, forMs, signal, onProgress] = args;
-    const { connection, reader } = await this.#siteOf(this.#keyOf(seen), signal);
+    const { connection, reader } = await this.#shardOf(this.#keyOf(seen), signal);
     const conventions = this.#conventions;
     return sampleLease({ connection, reader, conventions, signal }, seen, forMs, onProgress);
   }
@@ -210,14 +210,14 @@ class ClusterBackend implements Backend {
   async release(...args: Parameters<Backend['release']>): ReturnType<Backend['release']> {
     const [seen, how, signal] = args;
     await this.#cluster.refresh(signal);
-    const { connection, sender, reader } = await this.#siteOf(this.#keyOf(seen), signal);
-    const world: ReleaseWorld = {
+    const { connection, sender, reader } = await this.#shardOf(this.#keyOf(seen), signal);
+    const context: ReleaseContext = {
       connection,
       conventions: this.#conventions,
       reading: { sender, reader },
       ahead: (to) => this.#cluster.atAnnounced(to, connection),
     };
-    return releaseLock(world, seen, how, signal);
+    return releaseLock(context, seen, how, signal);
   }
 
   async auditFacts(...[locks, signal, user]: AuditArguments): Promise<ClusterFacts> {
@@ -239,43 +239,43 @@ class ClusterBackend implements Backend {
     return (grantOf(record, convention, holder) ?? record).key;
   }
 
-  async #siteOf(key: Text, signal: AbortSignal): Promise<Site> {
-    return this.#site(await this.#cluster.ownerOf(key, signal));
+  async #shardOf(key: Text, signal: AbortSignal): Promise<Shard> {
+    return this.#shard(await this.#cluster.ownerOf(key, signal));
   }
 
-  #site(connection: RedisConnection): Site {
+  #shard(connection: RedisConnection): Shard {
     const sender = new ClusterSender(this.#cluster, connection);
     return { connection, sender, reader: new RecordReader(sender, slotOf) };
   }
 
   /** The node of the first key that the name can refer to and that is reachable. */
-  async #reachableWorld(
+  async #reachableContext(
     ref: LockRef,
     signal: AbortSignal,
-  ): Promise<{ world: InspectWorld & Site; home: Text }> {
+  ): Promise<{ context: InspectContext & Shard; home: Text }> {
     const map = await this.#cluster.map(signal);
     const failures = new Map<string | undefined, Error>();
     for (const home of candidateKeys(ref, this.#conventions)) {
       const node = map.ownerOf(slotOf(home))?.id;
-      const world = failures.get(node) ?? (await this.#world(home, signal).catch(tolerated));
-      if (!(world instanceof Error)) return { world, home };
-      failures.set(node, world);
+      const context = failures.get(node) ?? (await this.#backendContext(home, signal).catch(tolerated));
+      if (!(context instanceof Error)) return { context, home };
+      failures.set(node, context);
     }
     throw [...failures.values()][0] ?? new Interrupted();
   }
 
-  async #world(name: Text, signal: AbortSignal): Promise<InspectWorld & Site> {
+  async #backendContext(name: Text, signal: AbortSignal): Promise<InspectContext & Shard> {
     await this.#cluster.map(signal);
-    const site = await this.#siteOf(name, signal);
+    const shard = await this.#shardOf(name, signal);
     return {
-      ...site,
+      ...shard,
       conventions: this.#conventions,
-      context: await this.#context(site, signal),
+      context: await this.#context(shard, signal),
       signal,
     };
   }
 
-  async #context({ connection }: Site, signal: AbortSignal): Promise<SnapshotContext> {
+  async #context({ connection }: Shard, signal: AbortSignal): Promise<SnapshotContext> {
     const facts = await readServerFacts(connection, { signal });
     return {
       database: 0,
@@ -328,7 +328,7 @@ function withMove(seen: LockDetail, node: string | undefined): LockDetail {
 }
 
 /** CLUSTER SLOTS leaves out replicas that fail, and nodes without slots. */
-function clusterIdOf({ nodes }: ClusterMap): Probe['clusterId'] {
+function clusterIdOf({ nodes }: ClusterMap): ServerInfo['clusterId'] {
   if (nodes.length === 0) return unknown('no node serves a slot');
   const ids = nodes.map(({ id }) => id);
   return known(groupId('nodes', ids));

@@ -9,18 +9,18 @@ export async function* mergePages<T>(
   onFailure: (error: unknown, stream: number) => void,
 ): AsyncGenerator<T> {
   const pending = new Map<number, Promise<Step<T>>>();
-  const ask = (index: number): void => {
+  const request = (index: number): void => {
     const stream = streams[index];
     if (stream !== undefined) pending.set(index, step(stream, index));
   };
-  for (const index of streams.keys()) ask(index);
+  for (const index of streams.keys()) request(index);
   try {
     while (pending.size > 0) {
       const next = await Promise.race(pending.values());
       pending.delete(next.index);
       if (next.kind === 'failed') onFailure(next.error, next.index);
       if (next.kind !== 'page') continue;
-      ask(next.index);
+      request(next.index);
       yield next.page;
     }
   } finally {

@@ -7,7 +7,7 @@ import type { FenceRecord } from '../../../../domain/lock/fence.ts';
 import { unknown, type Known } from '../../../../domain/known.ts';
 import type { RenewalSample } from '../../../../domain/lock/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Probe } from '../../../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
 import type { ReleasePreview, ReleaseResult, Preflight } from '../../../../domain/lock/release.ts';
 import type { RedlockFacts } from '../../audit/group-facts.ts';
 import { displayTarget, type Target } from '../../../../domain/target.ts';
@@ -19,7 +19,7 @@ import { applicationOf, type AuditArguments } from '../../audit/read-application
 import { readRedlockFacts } from '../../audit/read-groups.ts';
 import { RedisConnection } from '../../client/connection.ts';
 import { tolerated } from '../../client/errors.ts';
-import { toDetail, type InspectWorld } from '../inspect.ts';
+import { toDetail, type InspectContext } from '../inspect.ts';
 import { listLocks } from '../list.ts';
 import { clockOffset, probeServer } from '../probe.ts';
 import { RecordReader } from '../reader.ts';
@@ -42,7 +42,7 @@ import {
   readRedlockIdentity,
   type NodeView,
 } from './redlock-view.ts';
-import { joinProbes, refuseTwice, withUnproven, type AnsweringServer } from './redlock-servers.ts';
+import { mergeServerInfo, refuseTwice, withUnproven, type AnsweringServer } from './redlock-servers.ts';
 import { releaseLock } from '../release/release.ts';
 import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from '../sample.ts';
@@ -90,10 +90,10 @@ class RedlockBackend implements Backend {
     });
   }
 
-  async probe(signal: AbortSignal): Promise<Probe> {
+  async probe(signal: AbortSignal): Promise<ServerInfo> {
     const probes = await this.#each(({ connection }) => probeServer(connection, signal));
     const endpoints = this.#members.map(({ endpoint }) => endpoint);
-    const joined = joinProbes(this.display, endpoints, probes);
+    const joined = mergeServerInfo(this.display, endpoints, probes);
     if (joined !== undefined) return joined;
     throw probes[0] instanceof Error ? probes[0] : new Interrupted();
   }
@@ -162,8 +162,8 @@ class RedlockBackend implements Backend {
   ): AsyncGenerator<readonly LockSnapshot[]> {
     const { connection, reader } = member;
     const context = (): Promise<SnapshotContext> => contextOf(member, signal);
-    const world = { sender: connection, reader, conventions: this.#conventions, context };
-    return listLocks(world, query, tally, signal);
+    const backendContext = { sender: connection, reader, conventions: this.#conventions, context };
+    return listLocks(backendContext, query, tally, signal);
   }
 
   #byKey({ name, convention }: LockRef): LockRef & { readonly key: Text } {
@@ -196,7 +196,7 @@ class RedlockBackend implements Backend {
 
   #sources(
     contexts: readonly (SnapshotContext | FencepostError)[],
-    how: Pick<InspectWorld, 'signal' | 'listing'>,
+    how: Pick<InspectContext, 'signal' | 'listing'>,
   ): readonly Source[] {
     const conventions = this.#conventions;
     return this.#members.map(({ endpoint, connection: sender, reader }, index) => {
@@ -204,7 +204,7 @@ class RedlockBackend implements Backend {
       const failed = context instanceof FencepostError;
       return {
         endpoint,
-        world: failed ? context : { sender, reader, conventions, context, ...how },
+        context: failed ? context : { sender, reader, conventions, context, ...how },
       };
     });
   }
@@ -235,7 +235,7 @@ class RedlockBackend implements Backend {
     const own = readings.filter(({ view }) => view.endpoint === endpoint);
     const [copy] = [...own, ...readings].flatMap((one) => one.copy ?? []);
     if (copy === undefined) return undefined;
-    const { evidence, facts } = await toDetail(copy.world, copy.found, ref);
+    const { evidence, facts } = await toDetail(copy.context, copy.found, ref);
     const clocks = await this.#each(({ connection }) => clockOffset(connection, { signal }));
     return {
       ...withUnproven(lock, answering(contexts)),
@@ -312,8 +312,8 @@ class RedlockBackend implements Backend {
         const { endpoint, connection } = member;
         const grant = grants.find((one) => one.endpoint === endpoint);
         try {
-          const world = { connection, conventions: this.#conventions };
-          const result = grant && (await releaseLock(world, grantOn(seen, grant), how, signal));
+          const backendContext = { connection, conventions: this.#conventions };
+          const result = grant && (await releaseLock(backendContext, grantOn(seen, grant), how, signal));
           if (result !== undefined && result.outcome !== 'changed-hands')
             return { endpoint, result };
           return untouched(
@@ -335,8 +335,8 @@ class RedlockBackend implements Backend {
     const checks = grants.flatMap((grant) => {
       const connection = this.#memberAt(grant.endpoint)?.connection;
       if (connection === undefined) return [];
-      const world = { connection, conventions: this.#conventions };
-      return [preflightRelease(world, grantOn(seen, grant), how, signal)];
+      const backendContext = { connection, conventions: this.#conventions };
+      return [preflightRelease(backendContext, grantOn(seen, grant), how, signal)];
     });
     return joinPreflights(nodes, await Promise.all(checks));
   }
@@ -358,8 +358,8 @@ class RedlockBackend implements Backend {
     return this.#members.find((member) => member.endpoint === endpoint);
   }
 
-  #each<T>(ask: (member: Member, index: number) => Promise<T>): Promise<(T | FencepostError)[]> {
-    return Promise.all(this.#members.map((member, index) => ask(member, index).catch(tolerated)));
+  #each<T>(request: (member: Member, index: number) => Promise<T>): Promise<(T | FencepostError)[]> {
+    return Promise.all(this.#members.map((member, index) => request(member, index).catch(tolerated)));
   }
 }
 

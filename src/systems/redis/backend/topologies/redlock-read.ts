@@ -3,7 +3,7 @@ import { FencepostError, UsageError } from '../../../../domain/errors.ts';
 import { valueOf } from '../../../../domain/known.ts';
 import { markMaybeData, type LockRef, type LockSnapshot } from '../../../../domain/lock/lock.ts';
 import { tolerated } from '../../client/errors.ts';
-import { findLock, type Found, type InspectWorld } from '../inspect.ts';
+import { findLock, type Found, type InspectContext } from '../inspect.ts';
 import type { NodeView } from './redlock-view.ts';
 import { toSnapshot, ownersOf, type SnapshotContext } from '../snapshot.ts';
 import type { RedisConnection } from '../../client/connection.ts';
@@ -23,12 +23,12 @@ export interface Member {
 /** A server, or the reason why it cannot be read. */
 export interface Source {
   readonly endpoint: string;
-  readonly world: InspectWorld | FencepostError;
+  readonly context: InspectContext | FencepostError;
 }
 
 export interface Reading {
   readonly view: NodeView;
-  readonly copy?: { readonly world: InspectWorld; readonly found: Found };
+  readonly copy?: { readonly context: InspectContext; readonly found: Found };
   readonly error?: FencepostError;
 }
 
@@ -50,25 +50,25 @@ export async function readCopies(
     : readCopies(sources, { ...ref, key: keys.has(ref.name) ? ref.name : first });
 }
 
-async function readCopy({ endpoint, world }: Source, ref: LockRef): Promise<Reading> {
+async function readCopy({ endpoint, context }: Source, ref: LockRef): Promise<Reading> {
   try {
-    if (world instanceof FencepostError) throw world;
-    const found = await findLock(world, ref);
+    if (context instanceof FencepostError) throw context;
+    const found = await findLock(context, ref);
     if (found === undefined) return { view: { kind: 'lacks', endpoint } };
     const { record, recognised, notes } = found;
-    const read = toSnapshot(world.context, record, recognised, { notes, holder: ref.holder });
-    const lock = mayBeData(world, found) ? markMaybeData(read) : read;
+    const read = toSnapshot(context.context, record, recognised, { notes, holder: ref.holder });
+    const lock = mayBeData(context, found) ? markMaybeData(read) : read;
     // A counter or a queue without its lock is not a copy.
     if (record.type === 'none' && valueOf(lock.holders)?.length === 0)
       return { view: { kind: 'lacks', endpoint } };
-    return { view: { kind: 'has', endpoint, lock }, copy: { world, found } };
+    return { view: { kind: 'has', endpoint, lock }, copy: { context, found } };
   } catch (caught) {
     const error = tolerated(caught);
     return { view: { kind: 'unread', endpoint, why: error.message }, error };
   }
 }
 
-function mayBeData({ listing }: InspectWorld, { record, recognised }: Found): boolean {
+function mayBeData({ listing }: InspectContext, { record, recognised }: Found): boolean {
   if (listing === undefined || recognised === undefined) return false;
   return !isLock(record, recognised, listing.isLockName);
 }
@@ -84,8 +84,8 @@ export async function hasOwner(
   const planned = firstGrant(seen)[0]?.identity;
   if (planned === undefined) return false;
   const { key } = readIdentity(planned.record, conventions).record;
-  const world = { sender, reader, conventions, context: await contextOf(member, signal), signal };
-  const { view, error } = await readCopy({ endpoint, world }, { ...seen.ref, key });
+  const context = { sender, reader, conventions, context: await contextOf(member, signal), signal };
+  const { view, error } = await readCopy({ endpoint, context }, { ...seen.ref, key });
   if (error !== undefined) throw error;
   if (view.kind !== 'has') return false;
   const owner = seen.ref.holder ?? ownersOf(seen)[0];

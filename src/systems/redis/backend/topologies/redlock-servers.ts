@@ -7,7 +7,7 @@ import { groupId } from '../../../../domain/lock/cluster-id.ts';
 import { FencepostError, UsageError } from '../../../../domain/errors.ts';
 import { known, unknown, valueOf } from '../../../../domain/known.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Probe } from '../../../../domain/lock/server-info.ts';
+import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
 
 /** One that answered. */
 export interface AnsweringServer {
@@ -62,11 +62,11 @@ export function withUnproven(
  * What the servers answered, as of one target. Undefined when none did.
  * @throws {UsageError} as `refuseTwice`
  */
-export function joinProbes(
+export function mergeServerInfo(
   display: string,
   endpoints: readonly string[],
-  probes: readonly (Probe | FencepostError)[],
-): Probe | undefined {
+  probes: readonly (ServerInfo | FencepostError)[],
+): ServerInfo | undefined {
   const living = probes.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
   const [first] = living;
   if (first === undefined) return undefined;
@@ -102,6 +102,6 @@ export function joinProbes(
     clockOffsetMs:
       offsets.length === 0
         ? first.clockOffsetMs
-        : known(offsets.reduce((most, one) => (Math.abs(one) > Math.abs(most) ? one : most))),
+        : known(offsets.reduce((max, one) => (Math.abs(one) > Math.abs(max) ? one : max))),
   };
 }

@@ -1,10 +1,10 @@
 /** One PostgreSQL server: its initialization, settings and readiness check. */
 import { basename, dirname, join } from 'node:path';
 import type { Environment } from '../../../../lab/folders.ts';
-import type { LabPlan, LabSite } from '../../../../lab/plan.ts';
+import type { LabPlan, LabDeployment } from '../../../../lab/plan.ts';
 import { findPostgres, requireProgram } from '../../../../lab/programs.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';
-import { askSocket } from '../../../../lab/wire.ts';
+import { querySocket } from '../../../../lab/wire.ts';
 
 /**
  * initdb runs in the server's process group, so the lab can be removed at any point of its start.
@@ -30,15 +30,15 @@ export function mirrorsPostgres(env: Environment): boolean {
   return process.getuid?.() === 0 && findPostgres(env)?.tree !== undefined;
 }
 
-export async function planPostgres(site: LabSite): Promise<LabPlan> {
-  const found = requireProgram(findPostgres(site.env), 'PostgreSQL', 'postgres');
+export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> {
+  const found = requireProgram(findPostgres(deployment.env), 'PostgreSQL', 'postgres');
   const account = await unprivilegedAccount();
-  const program = account === undefined ? found : shareProgram(found, site.folder);
-  const port = await site.port();
+  const program = account === undefined ? found : shareProgram(found, deployment.folder);
+  const port = await deployment.port();
   const name = 'postgres-1';
-  const home = join(site.folder, name);
+  const home = join(deployment.folder, name);
   const dataDir = join(home, 'data');
-  const { password, ...options } = site.spec.options;
+  const { password, ...options } = deployment.spec.options;
   const settings = Object.entries({
     ...defaultSettings,
     ...options,
@@ -46,7 +46,7 @@ export async function planPostgres(site: LabSite): Promise<LabPlan> {
     port: String(port),
     unix_socket_directories: '',
     // Appears in the title of every child process; see `processesOf`.
-    cluster_name: basename(site.folder),
+    cluster_name: basename(deployment.folder),
   }).flatMap(([setting, value]) => ['-c', `${setting}=${value}`]);
   return {
     target: `postgres://postgres@127.0.0.1:${port}/postgres`,
@@ -77,5 +77,5 @@ export async function planPostgres(site: LabSite): Promise<LabPlan> {
 /** A ready server answers a StartupMessage with `R` (authentication), a starting one with `E`. */
 async function acceptsConnections(port: number): Promise<boolean> {
   const startupMessage = '\0\0\0\x17\0\x03\0\0user\0postgres\0\0';
-  return (await askSocket(port, startupMessage, () => true)).startsWith('R');
+  return (await querySocket(port, startupMessage, () => true)).startsWith('R');
 }

@@ -57,11 +57,11 @@ export interface ReleaseArena {
   close(): Promise<void>;
 }
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** Repeats one attempt at a lock as fast as it answers. @throws {Error} when it stays held for a minute */
 export async function keepTrying(name: string, attempt: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + timeoutMs;
   while (!(await attempt())) {
     if (performance.now() > deadline) throw new Error(`${name} never became free`);
   }

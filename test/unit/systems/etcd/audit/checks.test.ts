@@ -154,18 +154,18 @@ describe('every check of etcd', () => {
   });
 
   test.each(ids)('%s is unknown when everything was refused', (id) => {
-    const hole = unknown('it was refused', 'needs it');
+    const gap = unknown('it was refused', 'needs it');
     const refused: Partial<EtcdFacts> = {
-      peers: hole,
-      members: [{ member: 'h:1', status: hole, metrics: hole, leases: hole }],
-      alarms: hole,
-      openToAll: hole,
-      leaseKeys: hole,
-      wideRoles: hole,
-      account: hole,
-      mayWrite: hole,
+      peers: gap,
+      members: [{ member: 'h:1', status: gap, metrics: gap, leases: gap }],
+      alarms: gap,
+      openToAll: gap,
+      leaseKeys: gap,
+      wideRoles: gap,
+      account: gap,
+      mayWrite: gap,
     };
-    expect(judge(id, etcdFacts(refused, hole))).toMatchObject({ state: 'unknown' });
+    expect(judge(id, etcdFacts(refused, gap))).toMatchObject({ state: 'unknown' });
   });
 });
 

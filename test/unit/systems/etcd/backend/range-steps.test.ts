@@ -7,7 +7,7 @@ import { RangeSteps } from '../../../../../src/systems/etcd/backend/range-steps.
 class Store {
   readonly keys: readonly Buffer[];
   walked = 0;
-  asked = 0;
+  requested = 0;
 
   constructor(keys: Iterable<string>) {
     const unique = new Set([...keys].map((key) => Buffer.from(key, 'latin1').toString('hex')));
@@ -20,7 +20,7 @@ class Store {
       (key) => key.compare(from) >= 0 && (open || (end !== undefined && key.compare(end) < 0)),
     );
     this.walked += found.length;
-    this.asked += 1;
+    this.requested += 1;
     return found;
   }
 
@@ -68,12 +68,12 @@ describe('reading a range in steps', () => {
     expect(store.read(everyKey, 50)).toHaveLength(5000);
     // In pages of the rest it would be 50 times the keys.
     expect(store.walked / 5000).toBeLessThan(12);
-    expect(store.asked).toBeLessThan(3 * (5000 / 50));
+    expect(store.requested).toBeLessThan(3 * (5000 / 50));
   });
 
   test('a short range is read at once', () => {
     const store = numbered(40, (n) => `lock-${n}`);
     expect(store.read(prefixRange(Buffer.from('lock-')), 50)).toHaveLength(40);
-    expect(store.asked).toBe(1);
+    expect(store.requested).toBe(1);
   });
 });

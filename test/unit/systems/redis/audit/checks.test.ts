@@ -43,7 +43,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
     'a lock that is renewed to less than a second',
     {
       redis: {
-        shortLocks: known([{ name: stringToText('job:lock'), mostMs: 400, renewed: true }]),
+        shortLocks: known([{ name: stringToText('job:lock'), maxMs: 400, renewed: true }]),
       },
     },
     'job:lock renewed to 400 ms',
