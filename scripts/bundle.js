@@ -16,7 +16,7 @@ const importableModules = [
   'src/chaos/run/runner.ts',
   'src/chaos/scenario/schema.ts',
   'src/history/invariants/registry.ts',
-  'src/domain/target.ts',
+  'src/systems/registry.ts',
   'src/lab/kill.ts',
   'src/lab/start-lab.ts',
 ];

@@ -5,7 +5,11 @@ import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { LockGroup, Threshold } from '../domain/audit/profile.ts';
 import type { EtcdFacts } from '../systems/etcd/audit/facts.ts';
 import type { RedisFacts } from '../systems/redis/audit/facts.ts';
-import type { ClusterFacts, RedlockFacts, SentinelFacts } from '../systems/redis/audit/group-facts.ts';
+import type {
+  ClusterFacts,
+  RedlockFacts,
+  SentinelFacts,
+} from '../systems/redis/audit/group-facts.ts';
 import type { ServerFacts, SingleFacts } from '../domain/audit/server-facts.ts';
 import type { Text } from '../domain/text.ts';
 import type { ZooKeeperFacts } from '../systems/zookeeper/audit/facts.ts';

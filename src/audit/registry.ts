@@ -27,15 +27,32 @@ import {
   oneLeader,
   supportedVersions,
 } from '../systems/etcd/audit/members.ts';
-import { alarms, applyLag, databaseSize, diskLatency, keptHistory } from '../systems/etcd/audit/storage.ts';
+import {
+  alarms,
+  applyLag,
+  databaseSize,
+  diskLatency,
+  keptHistory,
+} from '../systems/etcd/audit/storage.ts';
 import { openAccess } from '../systems/redis/audit/access.ts';
 import { persistence, replicasToWrite } from '../systems/redis/audit/durability.ts';
 import { immortalLocks, longTtl } from '../systems/redis/audit/locks.ts';
-import { evictedKeys, evictionPolicy, memoryHeadroom, sharedInstance } from '../systems/redis/audit/memory.ts';
+import {
+  evictedKeys,
+  evictionPolicy,
+  memoryHeadroom,
+  sharedInstance,
+} from '../systems/redis/audit/memory.ts';
 import { fenced, leftovers, ownersNamed, tokens } from '../systems/redis/audit/owners.ts';
 import { forkTime, idleConnections, slowCommands } from '../systems/redis/audit/pauses.ts';
 import { boundedNames, fineLocks, holdsInLease, scoped, spreadTags, tagsTogether } from './keys.ts';
-import { allSlots, noReadsWhenDown, oneSlot, replicated, restingSlots } from '../systems/redis/audit/cluster.ts';
+import {
+  allSlots,
+  noReadsWhenDown,
+  oneSlot,
+  replicated,
+  restingSlots,
+} from '../systems/redis/audit/cluster.ts';
 import { shortTtl, steadyClock } from '../systems/redis/audit/clock.ts';
 import { lastingFences } from '../systems/redis/audit/fence-keys.ts';
 import { judgeEveryNode } from '../systems/redis/audit/group.ts';
@@ -65,7 +82,12 @@ import {
   strandedWaiters,
 } from '../systems/zookeeper/audit/locks.ts';
 import { ensembleSize, everyMemberServes, synced } from '../systems/zookeeper/audit/members.ts';
-import { clampedTimeouts, connectionRoom, latency, sessionLength } from '../systems/zookeeper/audit/sessions.ts';
+import {
+  clampedTimeouts,
+  connectionRoom,
+  latency,
+  sessionLength,
+} from '../systems/zookeeper/audit/sessions.ts';
 
 /** A check with the kinds of service that it is about. */
 export interface RegisteredCheck extends CheckDescription {
@@ -184,7 +206,10 @@ export const allChecks: readonly RegisteredCheck[] = [
   ...anyChecks.map(ofEveryKind),
   ...[scoped, boundedNames].map((check) => ({ ...ofEveryKind(check), requested: 'keys' as const })),
   ...[spreadTags, tagsTogether].map((check) => ({ ...ofRedis(check), requested: 'keys' as const })),
-  ...[fineLocks, holdsInLease].map((check) => ({ ...ofEveryKind(check), requested: 'keys' as const })),
+  ...[fineLocks, holdsInLease].map((check) => ({
+    ...ofEveryKind(check),
+    requested: 'keys' as const,
+  })),
 ];
 
 /** Those that an audit of this kind of service runs by itself. */

@@ -2,7 +2,12 @@
  * How bad a finding is depends on what the locks are for: two holders of a cache lock cost a query,
  * two holders of an order cost an order. What is not declared is unknown, never harmless.
  */
-import { severities, type Judgement, type Severity, type Weights } from '../domain/audit/audit-report.ts';
+import {
+  severities,
+  type Judgement,
+  type Severity,
+  type Weights,
+} from '../domain/audit/audit-report.ts';
 import { valueOf, type Known } from '../domain/known.ts';
 import type { LockGroup } from '../domain/audit/profile.ts';
 import type { ServerKind } from '../domain/audit/server-facts.ts';

@@ -5,10 +5,11 @@
 import { contextNamed, type ContextsFile } from './config/contexts-file.ts';
 import type { Context } from './config/contexts-schema.ts';
 import { UsageError, type FencepostError } from '../domain/errors.ts';
-import { displayEndpoint, parseTarget, type Target } from '../domain/target.ts';
+import { displayEndpoint, type Target } from '../domain/target.ts';
 import { contextPassword, contextsOf, type ConfigOption } from './contexts.ts';
 import type { Io } from './io.ts';
 import { givenPassword, withPassword, type PasswordOptions } from './passwords.ts';
+import { parseTarget } from '../systems/registry.ts';
 
 export interface ChoiceOptions extends PasswordOptions, ConfigOption {
   readonly target?: readonly string[];

@@ -63,7 +63,8 @@ export function processIo(argv: readonly string[]): Io {
     abort.abort(closed ?? error);
   });
   const stderr = outputStream(process.stderr, redact, (error) => {
-    if (error.code !== 'EPIPE') lost ??= { stream: 'standard error', error, reportedElsewhere: false };
+    if (error.code !== 'EPIPE')
+      lost ??= { stream: 'standard error', error, reportedElsewhere: false };
   });
   let requested = false;
   let undoing = 0;

@@ -19,6 +19,7 @@ import {
 import type { Io } from './io.ts';
 import { durationValue, listValue, wordsValue } from './option-values.ts';
 import type { PasswordOptions } from './passwords.ts';
+import { openBackend } from '../systems/registry.ts';
 
 /** What commander hands to the action of a command with target options. */
 export interface TargetOptions extends ChoiceOptions {
@@ -203,7 +204,6 @@ async function open(
   const only = context?.conventions;
   if (only !== undefined) await checkPatterns(only, conventions);
   const lockPatterns = options.pattern ?? context?.patterns;
-  const { openBackend } = await import('../locks/registry.ts');
   return openBackend(target, {
     connectTimeoutMs: options.connectTimeout,
     requestTimeoutMs: options.timeout,

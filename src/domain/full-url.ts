@@ -1,5 +1,5 @@
 /** A target as a URL that connects to it again once its password is given: for journals and workers. */
-import { displayEndpoint, sentinelParams, targetUrl, tlsParams, type Target } from './target.ts';
+import { displayEndpoint, targetUrl, tlsParams, type Target } from './target.ts';
 
 /**
  * All of the target but its password, its options too. For programs: a word alone before the `@`
@@ -11,13 +11,10 @@ export function urlWithoutPassword(target: Target): string {
     const value = target.tls?.[field];
     if (value !== undefined) options.set(name, value);
   }
-  if (target.adminPorts.length > 0) options.set('admin', target.adminPorts.join(','));
   for (const { announced, reachable } of target.natMap) {
     options.append('nat', `${displayEndpoint(announced)}~${displayEndpoint(reachable)}`);
   }
-  const { username, passwordFile } = target.sentinelAccount ?? {};
-  if (username !== undefined) options.set(sentinelParams.user, username);
-  if (passwordFile !== undefined) options.set(sentinelParams.passwordFile, passwordFile);
+  for (const [name, value] of Object.entries(target.options)) options.set(name, value);
   const url = targetUrl(target, encodeURIComponent(target.username ?? ''));
   return options.size === 0 ? url : `${url}?${options.toString()}`;
 }

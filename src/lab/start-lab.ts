@@ -50,7 +50,9 @@ export interface StartOptions {
   readonly signal?: AbortSignal;
 }
 
-const planners: Readonly<Record<LabSpec['system'], (deployment: LabDeployment) => Promise<LabPlan>>> = {
+const planners: Readonly<
+  Record<LabSpec['system'], (deployment: LabDeployment) => Promise<LabPlan>>
+> = {
   redis: planRedis,
   'redis-sentinel': planRedisSentinel,
   'redis-cluster': planRedisCluster,

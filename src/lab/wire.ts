@@ -49,7 +49,12 @@ export function queryRedis(
       `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`,
   );
   // Not ended by QUIT: a sentinel does not know it.
-  return querySocket(port, encoded.join(''), (answer) => holdsReplies(answer, commands.length), tls);
+  return querySocket(
+    port,
+    encoded.join(''),
+    (answer) => holdsReplies(answer, commands.length),
+    tls,
+  );
 }
 
 /** Whether the text (a character a byte) holds so many complete replies. */

@@ -4,7 +4,7 @@
  */
 import type { CustomConventions } from './conventions/convention-set.ts';
 import type { ColumnMeanings } from '../domain/lock/column-meanings.ts';
-import type { BackendKind } from '../domain/target.ts';
+import type { Target, TargetKind } from '../domain/target.ts';
 import type { FenceRecord } from '../domain/lock/fence.ts';
 import type { Known } from '../domain/known.ts';
 import type { Cleaning } from '../domain/lock/leftovers.ts';
@@ -146,7 +146,7 @@ export interface LockFollower {
 /** Holds connections. Every method honours its signal and has its own deadline besides. */
 export interface Backend {
   /** For display only: nothing outside registry.ts decides by it. */
-  readonly kind: BackendKind;
+  readonly kind: TargetKind;
   /** Target as it may be printed. */
   readonly display: string;
   /** What the columns of a listing are read from here. */
@@ -214,3 +214,5 @@ export interface BackendOptions {
   /** Names that make a plain record a lock. Default: the words lock, mutex, lease and leader. */
   readonly lockPatterns?: readonly string[];
 }
+
+export type OpenBackend = (target: Target, options: BackendOptions) => Backend | Promise<Backend>;

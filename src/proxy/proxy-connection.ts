@@ -167,7 +167,9 @@ export class ProxyConnection {
     this.#order[direction] = this.#order[direction].then(async () => {
       await waitUntil(due);
       if (this.#tap !== undefined) {
-        await (direction === 'to-server' ? this.#tap.fromClient(frame) : this.#tap.fromServer(frame));
+        await (direction === 'to-server'
+          ? this.#tap.fromClient(frame)
+          : this.#tap.fromServer(frame));
       } else if (this.#write(direction, frame)) sent?.();
     });
   }

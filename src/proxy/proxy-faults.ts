@@ -222,19 +222,25 @@ export class ProxyFaults {
    */
   #cutEvidence(cut: Cut): Evidence {
     const since = (direction: Direction): { forwarded: number; dropped: number } => ({
-      forwarded: this.#state.counters[direction].bytesForwarded - cut.before[direction].bytesForwarded,
+      forwarded:
+        this.#state.counters[direction].bytesForwarded - cut.before[direction].bytesForwarded,
       dropped: this.#state.counters[direction].bytesDropped - cut.before[direction].bytesDropped,
     });
     const cutDirections = cut.way === 'both' ? directions : [cut.way];
-    const openDirections = directions.filter((direction) => !cutDirections.some((other) => other === direction));
+    const openDirections = directions.filter(
+      (direction) => !cutDirections.some((other) => other === direction),
+    );
     const stopped = cutDirections.every((direction) => since(direction).forwarded === 0);
     const tried = cutDirections.some((direction) => since(direction).dropped > 0);
     const passed = openDirections.every(
-      (direction) => since(direction).dropped === 0 && (direction === 'to-worker' || since(direction).forwarded > 0),
+      (direction) =>
+        since(direction).dropped === 0 &&
+        (direction === 'to-worker' || since(direction).forwarded > 0),
     );
     const fact = directions
       .map(
-        (direction) => `${direction}: ${since(direction).forwarded} bytes forwarded, ${since(direction).dropped} dropped`,
+        (direction) =>
+          `${direction}: ${since(direction).forwarded} bytes forwarded, ${since(direction).dropped} dropped`,
       )
       .join('; ');
     return {

@@ -10,13 +10,7 @@ import { listenOnLoopback } from './listen.ts';
 import { Halves } from './half-open.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { ProxyFaults } from './proxy-faults.ts';
-import type {
-  ArmedDrop,
-  Direction,
-  DropRule,
-  TcpProxyOptions,
-  WorkerProxy,
-} from './proxy.ts';
+import type { ArmedDrop, Direction, DropRule, TcpProxyOptions, WorkerProxy } from './proxy.ts';
 
 /** Listens on a free port of 127.0.0.1. */
 export async function startTcpProxy(

@@ -1,15 +1,61 @@
-/** The systems that application tests support. A client library is loaded on first use. */
+/** The list of lock systems. Only `cli/` imports it, and passes down what a command needs. */
 import type { ServiceRegistry } from '../chaos/app/services.ts';
-import { parseTarget } from '../domain/target.ts';
+import { InternalError } from '../domain/errors.ts';
+import { loadFeature } from '../domain/feature.ts';
+import { parseTargetUrl } from '../domain/parse-target.ts';
+import type { Target, TargetKind } from '../domain/target.ts';
+import type { Backend, BackendOptions } from '../locks/backend.ts';
+import { etcd } from './etcd/system.ts';
+import { redis } from './redis/system.ts';
+import { postgres } from './sql/postgres/system.ts';
+import { runDatabase } from './sql/system.ts';
+import type { LockSystem } from './system.ts';
+import { zookeeper } from './zookeeper/system.ts';
+
+const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, runDatabase];
+
+export const systems: readonly LockSystem[] = registered;
+
+/** Adds a system that is defined outside src/. Call it before the command line runs. */
+export function registerSystem(system: LockSystem): void {
+  registered.push(system);
+}
+
+/** Every topology of every system. */
+export function targetKinds(): readonly TargetKind[] {
+  return systems.flatMap(({ schemes }) => schemes.map(({ kind }) => kind));
+}
+
+export function systemOf(kind: TargetKind): LockSystem {
+  const system = systems.find(({ schemes }) => schemes.some((scheme) => scheme.kind === kind));
+  if (system !== undefined) return system;
+  throw new InternalError(`no system has the topology "${kind}"`, { code: 'unknown-system' });
+}
+
+/** @throws {UsageError} `bad-target` */
+export function parseTarget(url: string): Target {
+  return parseTargetUrl(
+    url,
+    systems.flatMap(({ schemes }) => schemes),
+  );
+}
+
+/** Loads the client library that the target needs. Nothing is sent until the first request. */
+export async function openBackend(target: Target, options: BackendOptions): Promise<Backend> {
+  const { backend, title } = systemOf(target.kind);
+  return (await loadFeature(backend, `inspect ${title}`))(target, options);
+}
 
 export const appServices: ServiceRegistry = {
   locks: {
     redis: async (target) => (await import('./redis/app/app-service.ts')).openRedis(target),
     etcd: async (target) => (await import('./etcd/app/app-service.ts')).openEtcd(target),
-    zookeeper: async (target) => (await import('./zookeeper/app/app-service.ts')).openZooKeeper(target),
+    zookeeper: async (target) =>
+      (await import('./zookeeper/app/app-service.ts')).openZooKeeper(target),
   },
   dependencies: {
     redis: async (url) => (await import('./redis/app/app-service.ts')).openRedis(parseTarget(url)),
-    postgres: async (url) => (await import('./sql/postgres/app/app-service.ts')).openPostgresService(url),
+    postgres: async (url) =>
+      (await import('./sql/postgres/app/app-service.ts')).openPostgresService(url),
   },
 };

@@ -6,7 +6,12 @@ import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 import { writeLine } from '../../src/history/format/write-history.ts';
-import type { Action, CompleteEvent, HistoryEvent, InvokeEvent } from '../../src/domain/run/event.ts';
+import type {
+  Action,
+  CompleteEvent,
+  HistoryEvent,
+  InvokeEvent,
+} from '../../src/domain/run/event.ts';
 
 const locks = 100;
 /** Nanoseconds between two events. */

@@ -1,12 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { parseTarget } from '../../src/domain/target.ts';
-import { openBackend } from '../../src/locks/registry.ts';
 import { parseText } from '../../src/domain/text.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { deadPort } from '../helpers/tcp.ts';
 import { until } from '../helpers/until.ts';
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { useReleaseStage } from './release-stage.ts';
+import { parseTarget, openBackend } from '../../src/systems/registry.ts';
 
 const stage = useReleaseStage();
 const forever = new AbortController().signal;

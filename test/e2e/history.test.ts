@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { parseTarget } from '../../src/domain/target.ts';
 import { parseText } from '../../src/domain/text.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { Recorder } from '../../src/locks/recordings/recorder.ts';
@@ -11,6 +10,7 @@ import type { Change } from '../../src/locks/watch/changes.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
+import { parseTarget } from '../../src/systems/registry.ts';
 
 const redis = useLab({ system: 'redis' });
 

@@ -4,13 +4,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseTarget } from '../../src/domain/target.ts';
 import { parseText } from '../../src/domain/text.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { fencepost, startFencepost } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
+import { parseTarget } from '../../src/systems/registry.ts';
 
 const redis = useLab({ system: 'redis' });
 const resource = 'order/42';

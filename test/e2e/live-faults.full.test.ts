@@ -6,7 +6,13 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
-import { customEtcd, ownSentinel, upOf, useOwnServers, writeContext } from '../helpers/own-servers.ts';
+import {
+  customEtcd,
+  ownSentinel,
+  upOf,
+  useOwnServers,
+  writeContext,
+} from '../helpers/own-servers.ts';
 import { until } from '../helpers/until.ts';
 
 let folder: string;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { parseTarget } from '../../src/domain/target.ts';
 import { until } from '../helpers/until.ts';
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { useLab } from '../helpers/servers.ts';
 import { briefly, checked, nextToken, token, unwatched, useReleaseStage } from './release-stage.ts';
+import { parseTarget } from '../../src/systems/registry.ts';
 
 const stage = useReleaseStage({ options: { 'repl-diskless-sync-delay': '0' } });
 const other = useLab({ system: 'redis', options: { 'repl-diskless-sync-delay': '0' } });

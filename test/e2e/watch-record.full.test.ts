@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fencedKeys } from '../../src/systems/redis/conventions/fenced-layout.ts';
-import { parseTarget } from '../../src/domain/target.ts';
 import { parseText } from '../../src/domain/text.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { fencepost, startFencepost } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
+import { parseTarget } from '../../src/systems/registry.ts';
 
 const redis = useLab({ system: 'redis' });
 const lock = 'orders:42';

@@ -3,7 +3,10 @@ import type { AuditFacts } from '../../src/audit/check.ts';
 import { known, unknown, type Known } from '../../src/domain/known.ts';
 import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
 import { stringToText, type Text } from '../../src/domain/text.ts';
-import type { ZooKeeperFacts, ZooKeeperMemberFacts } from '../../src/systems/zookeeper/audit/facts.ts';
+import type {
+  ZooKeeperFacts,
+  ZooKeeperMemberFacts,
+} from '../../src/systems/zookeeper/audit/facts.ts';
 import { lock, lockSample } from './audit-facts.ts';
 
 const soundMonitor: Readonly<Record<string, number>> = {

@@ -1,6 +1,10 @@
 /** The release race at length on etcd: each layout on one member and on three. */
 import { describe } from 'vitest';
-import { openEtcdArena, queueLayout, singleKeyLayout } from '../contract/locks/release/arenas/etcd-arenas.ts';
+import {
+  openEtcdArena,
+  queueLayout,
+  singleKeyLayout,
+} from '../contract/locks/release/arenas/etcd-arenas.ts';
 import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
 import { soakRace } from '../contract/locks/release/race-rounds.ts';
 import { useLab } from '../helpers/servers.ts';

@@ -13,7 +13,10 @@ import { redlockFenced } from '../../src/systems/redis/protocols/redlock.ts';
 import { describeIntervention } from '../contract/chaos/faults/interventions.ts';
 import { describeKillConnections } from '../contract/chaos/faults/kill-connections.ts';
 import { describeLostPrimary } from '../contract/chaos/faults/replication.ts';
-import { describeServerFault, type ServerFaultFacts } from '../contract/chaos/faults/server-faults.ts';
+import {
+  describeServerFault,
+  type ServerFaultFacts,
+} from '../contract/chaos/faults/server-faults.ts';
 import { describeWorkerFaults } from '../contract/chaos/faults/worker-faults.ts';
 import { useLab, type LabHandle } from '../helpers/servers.ts';
 

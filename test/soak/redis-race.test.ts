@@ -6,7 +6,10 @@ import { describe } from 'vitest';
 import { openRedisArena } from '../contract/locks/release/arenas/redis-arenas.ts';
 import { describeReleaseRace } from '../contract/locks/release/race.contract.ts';
 import { soakRace } from '../contract/locks/release/race-rounds.ts';
-import { describeRedisTopologyRaces, redisLayouts } from '../contract/systems/redis/redis-topology-races.ts';
+import {
+  describeRedisTopologyRaces,
+  redisLayouts,
+} from '../contract/systems/redis/redis-topology-races.ts';
 import { useLab } from '../helpers/servers.ts';
 
 describe('one server', () => {

@@ -6,12 +6,12 @@ import type { Column } from '../../src/chaos/run/plan.ts';
 import { parseScenario } from '../../src/chaos/scenario/schema.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { UsageError } from '../../src/domain/errors.ts';
-import { serviceKinds } from '../../src/domain/target.ts';
 import { textOf } from '../helpers/documents.ts';
+import { targetKinds } from '../../src/systems/registry.ts';
 
 const root = new URL('../../', import.meta.url);
 const columns: readonly Column[] = [
-  ...serviceKinds.map((kind) => ({ name: kind, kind, protocol: undefined })),
+  ...targetKinds().map((kind) => ({ name: kind, kind, protocol: undefined })),
   { name: 'none', kind: 'sql', protocol: 'none' },
 ];
 

@@ -1,6 +1,11 @@
 /** What each source of a point says: checks of kept audits, verdicts of kept runs, and people. */
 import { severities } from '../../domain/audit/audit-report.ts';
-import type { Answer, KeptAudit, PointSources, SourceResult } from '../../domain/audit/checklist.ts';
+import type {
+  Answer,
+  KeptAudit,
+  PointSources,
+  SourceResult,
+} from '../../domain/audit/checklist.ts';
 import { isPast } from '../../domain/day.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';

@@ -1,7 +1,7 @@
 /** Starts or connects to the lock service and the dependencies of an application. */
 import { lockChannel } from '../../domain/run/app-report.ts';
 import { InternalError } from '../../domain/errors.ts';
-import { parseTarget, type Target } from '../../domain/target.ts';
+import type { Target } from '../../domain/target.ts';
 import { installServers } from '../../lab/install/install.ts';
 import { parseLabSpec, parseLabSystem } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
@@ -16,6 +16,7 @@ import {
 } from './file/templates.ts';
 import { httpServer, httpStub } from './http-service.ts';
 import type { LockService, Service, ServiceRegistry } from './services.ts';
+import { parseTarget } from '../../systems/registry.ts';
 
 export interface EnvironmentRequest {
   readonly file: AppFile;

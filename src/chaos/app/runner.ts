@@ -87,7 +87,11 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
 }
 
 /** Rethrows an error that is not a result of the test. */
-function problemOf(error: unknown, { told: reported }: EarlyEnd, { baseline }: TestState): AppProblem {
+function problemOf(
+  error: unknown,
+  { told: reported }: EarlyEnd,
+  { baseline }: TestState,
+): AppProblem {
   if (reported !== undefined) {
     const cause = reported.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
     return { code: 'not-finished', message: `the test ${cause}` };

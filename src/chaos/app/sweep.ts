@@ -1,6 +1,11 @@
 /** Runs the trials of a test, one at a time: each point, then the pairs, then the confirmations. */
 import { amount } from '../../domain/amount.ts';
-import { pointText, trialId, type PausePoint, type TrialReport } from '../../domain/run/app-report.ts';
+import {
+  pointText,
+  trialId,
+  type PausePoint,
+  type TrialReport,
+} from '../../domain/run/app-report.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';

@@ -1,5 +1,5 @@
 /** Where the lock service of a run comes from: throwaway servers, or a live target. */
-import type { BackendKind, Endpoint, Target } from '../../domain/target.ts';
+import type { TargetKind, Endpoint, Target } from '../../domain/target.ts';
 import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 
@@ -51,7 +51,7 @@ export interface Driver {
    * @throws {TargetError} when the servers cannot be started, or are not those that the user named
    */
   open(
-    kind: BackendKind,
+    kind: TargetKind,
     members: number,
     signal: AbortSignal,
     journal: Pick<UndoJournal, 'will' | 'done'>,

@@ -1,13 +1,14 @@
 /** Driver of throwaway servers: one lab for each cell, gone with it. */
-import { parseTarget, type BackendKind } from '../../domain/target.ts';
+import type { TargetKind } from '../../domain/target.ts';
 import type { Lab, LabTopology } from '../../lab/lab.ts';
 import { defaultMembers } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
 import { moveAddress, type MovedAddress } from './moved-address.ts';
+import { parseTarget } from '../../systems/registry.ts';
 
 /** What the lab starts, by kind of target. Sentinel and Cluster always come with replicas. */
-const topologies: Readonly<Record<BackendKind, LabTopology>> = {
+const topologies: Readonly<Record<TargetKind, LabTopology>> = {
   redis: 'redis',
   'redis-sentinel': 'redis-sentinel',
   'redis-cluster': 'redis-cluster',
@@ -20,7 +21,7 @@ const topologies: Readonly<Record<BackendKind, LabTopology>> = {
 export function labDriver(env: Readonly<Record<string, string | undefined>>): Driver {
   return {
     async open(kind, min, signal) {
-      const system = topologies[kind];
+      const system = topologies[kind] ?? 'redis';
       const members = Math.max(defaultMembers(system), min);
       const lab = await startLab({ system, members, tls: false, options: {} }, { env, signal });
       const moved: MovedAddress[] = [];

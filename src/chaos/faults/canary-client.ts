@@ -5,10 +5,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
-import { parseTarget } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { AcquireRequest } from '../protocol/protocol.ts';
 import type { FaultContext } from './fault.ts';
+import { parseTarget } from '../../systems/registry.ts';
 
 export interface CanaryClient {
   /** Asks once. @returns whether it was answered within the time limit */
@@ -20,7 +20,10 @@ export interface CanaryClient {
 const leaseMs = 60_000;
 
 /** @throws {FaultNotApplied} when the way was not open before the fault */
-export async function openCanaryClient(context: FaultContext, requestTimeoutMs: number): Promise<CanaryClient> {
+export async function openCanaryClient(
+  context: FaultContext,
+  requestTimeoutMs: number,
+): Promise<CanaryClient> {
   const { protocol, proxies, prefix, id, worker } = context;
   const notOpen = (cause: unknown): FaultNotApplied =>
     new FaultNotApplied(`the way of worker ${worker.id} was not open before the fault`, {

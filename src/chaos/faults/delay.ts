@@ -178,7 +178,9 @@ class Asking {
         source: 'counters of the proxies',
         atNs: nowNs(),
         fact: `${direction}: ${bytes === 0 ? 'nothing was ever seen to wait' : `${bytes} bytes seen to wait`}`,
-        proves: isLate ? `what goes ${direction} is held up` : `what goes ${direction} is not held up`,
+        proves: isLate
+          ? `what goes ${direction} is held up`
+          : `what goes ${direction} is not held up`,
         holds: bytes > 0 === isLate,
       };
     });

@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type { HookName } from '../../domain/run/server-command.ts';
-import type { ServiceKind, Target } from '../../domain/target.ts';
+import type { TargetKind, Target } from '../../domain/target.ts';
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import type { LiveMeans } from '../drivers/live-means.ts';
@@ -39,7 +39,7 @@ export interface FaultLogContext {
 /** Where a fault is planned. */
 export interface FaultPlace {
   readonly protocol: LockProtocol;
-  readonly kind: ServiceKind;
+  readonly kind: TargetKind;
   /** What may be done to servers that are not ours; undefined: they are, and end with the run. */
   readonly live: LiveMeans | undefined;
 }

@@ -239,7 +239,15 @@ async function tryOnce(
   const base = { process: id, source: 'worker' } as const;
   const about = { ...base, worker: id, attempt, lock, owner };
   const op = `${id}/acquire-${attempt}`;
-  record({ ...about, kind: 'invoke', atNs: requestedNs, op, action: 'acquire', leaseMs, waitMs: 0 });
+  record({
+    ...about,
+    kind: 'invoke',
+    atNs: requestedNs,
+    op,
+    action: 'acquire',
+    leaseMs,
+    waitMs: 0,
+  });
   if (reply.outcome !== 'ok') {
     const { outcome, code } = reply;
     record({ ...base, kind: 'complete', op, outcome, code });

@@ -1,11 +1,11 @@
 /** Which protocols there are, by id; each is loaded only when a run needs it. */
 import { UsageError } from '../../domain/errors.ts';
-import type { ServiceKind } from '../../domain/target.ts';
+import type { TargetKind } from '../../domain/target.ts';
 import type { LockProtocol } from './protocol.ts';
 
 interface Entry {
   /** Kinds of target it runs on. */
-  readonly targets: readonly ServiceKind[];
+  readonly targets: readonly TargetKind[];
   readonly fenced: boolean;
   readonly load: () => Promise<LockProtocol>;
 }
@@ -57,12 +57,15 @@ const protocols: Readonly<Record<string, Entry>> = {
   'zookeeper-sequential': {
     targets: ['zookeeper'],
     fenced: true,
-    load: async () => (await import('../../systems/zookeeper/protocols/sequential.ts')).zooKeeperSequential,
+    load: async () =>
+      (await import('../../systems/zookeeper/protocols/sequential.ts')).zooKeeperSequential,
   },
   'zookeeper-plain-ephemeral': {
     targets: ['zookeeper'],
     fenced: false,
-    load: async () => (await import('../../systems/zookeeper/protocols/plain-ephemeral.ts')).zooKeeperPlainEphemeral,
+    load: async () =>
+      (await import('../../systems/zookeeper/protocols/plain-ephemeral.ts'))
+        .zooKeeperPlainEphemeral,
   },
   'sql-lease': {
     targets: ['sql'],
@@ -77,14 +80,14 @@ const protocols: Readonly<Record<string, Entry>> = {
 };
 
 /** Every protocol id, for help and matrices. */
-export function protocolIds(kind?: ServiceKind): readonly string[] {
+export function protocolIds(kind?: TargetKind): readonly string[] {
   return Object.entries(protocols)
     .filter(([, entry]) => kind === undefined || entry.targets.includes(kind))
     .map(([id]) => id);
 }
 
 /** Target kinds that protocol `id` runs on; undefined when there is no such protocol. */
-export function protocolTargets(id: string): readonly ServiceKind[] | undefined {
+export function protocolTargets(id: string): readonly TargetKind[] | undefined {
   return Object.hasOwn(protocols, id) ? protocols[id]?.targets : undefined;
 }
 
@@ -92,7 +95,7 @@ export function protocolTargets(id: string): readonly ServiceKind[] | undefined 
  * Loads what a scenario names: `fenced`, `unfenced` or a protocol id, on a kind of target.
  * @throws {UsageError} `unknown-protocol`, or `protocol-target` when it does not run there
  */
-export async function openProtocol(name: string, kind: ServiceKind): Promise<LockProtocol> {
+export async function openProtocol(name: string, kind: TargetKind): Promise<LockProtocol> {
   const id = resolve(name, kind);
   const entry = Object.hasOwn(protocols, id) ? protocols[id] : undefined;
   if (entry === undefined) {
@@ -112,7 +115,7 @@ export async function openProtocol(name: string, kind: ServiceKind): Promise<Loc
   return entry.load();
 }
 
-function resolve(name: string, kind: ServiceKind): string {
+function resolve(name: string, kind: TargetKind): string {
   if (name !== 'fenced' && name !== 'unfenced') return name;
   const found = Object.entries(protocols).find(
     ([, entry]) => entry.targets.includes(kind) && entry.fenced === (name === 'fenced'),

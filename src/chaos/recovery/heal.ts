@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError, UndoFailed } from '../../domain/errors.ts';
-import { parseTarget, Secret, type Target } from '../../domain/target.ts';
+import { Secret, type Target } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import {
   openProcessReader,
@@ -25,6 +25,7 @@ import {
   type JournalState,
   type Undo,
 } from './undo-journal.ts';
+import { parseTarget } from '../../systems/registry.ts';
 
 /** What the journal leaves out. */
 export interface HealSecrets {

@@ -17,7 +17,10 @@ import {
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { z } from 'zod';
-import { openProcessReader, type ProcessIdentity } from '../../platform/processes/process-evidence.ts';
+import {
+  openProcessReader,
+  type ProcessIdentity,
+} from '../../platform/processes/process-evidence.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -61,7 +61,12 @@ const held = (now: string): string =>
 const mine = (now: string): string => `${held(now)} AND owner = ?`;
 
 /** Takes the row if `where` holds, as one statement: the condition is met when the row is written. */
-function take(fence: string, where: string, now: string, { name, owner, lease }: Requested): Statement {
+function take(
+  fence: string,
+  where: string,
+  now: string,
+  { name, owner, lease }: Requested,
+): Statement {
   return {
     sql: `INSERT INTO leases AS l (name, owner, attempt, fence, lease_until)
       VALUES (?, ?, 1, 1, ${now} + ?) ${onConflict(fence, where)}`,

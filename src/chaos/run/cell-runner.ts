@@ -29,7 +29,11 @@ import { findFault as shippedFault } from '../faults/registry.ts';
 import { actsOnServers, serverFaults, serversNeeded } from '../faults/require-faults.ts';
 import { planControl, seedOfRound } from './plan.ts';
 import { type EarlyEnd, interrupted } from './early-end.ts';
-import { archiveExecution, saveExecution, prepareExecutionFolder } from '../store/save-execution.ts';
+import {
+  archiveExecution,
+  saveExecution,
+  prepareExecutionFolder,
+} from '../store/save-execution.ts';
 import { keepLogs } from '../store/run-folder.ts';
 import type { RunContext, RunRequest } from './run-request.ts';
 import { coded, withProblems } from './problems.ts';
@@ -92,14 +96,21 @@ export class CellRunner {
     try {
       signal.throwIfAborted();
       if (this.#failed && this.#request.failFast === true) {
-        return this.#without(cell, deployment, 'inconclusive', 'not begun: another run failed before it');
+        return this.#without(
+          cell,
+          deployment,
+          'inconclusive',
+          'not begun: another run failed before it',
+        );
       }
       deployment = await this.#open(cell);
       const report = await this.#onDeployment(cell, deployment);
-      if (report.outcome !== 'passed') keepLogs(this.#context.folder, cell.folderName, deployment.logs);
+      if (report.outcome !== 'passed')
+        keepLogs(this.#context.folder, cell.folderName, deployment.logs);
       return report;
     } catch (error) {
-      if (deployment !== undefined) keepLogs(this.#context.folder, cell.folderName, deployment.logs);
+      if (deployment !== undefined)
+        keepLogs(this.#context.folder, cell.folderName, deployment.logs);
       const report = this.#notRun(cell, deployment, error);
       if (isRefusal(error) && report.outcome === 'inconclusive') this.refusals.push(error);
       return report;
@@ -167,10 +178,17 @@ export class CellRunner {
       `retrying ${cell.scenario.name} on ${cell.column.name} (${first.arm}) once: ${reasons.join(', ')}`,
     );
     try {
-      const firstAttempt = { folder: archiveExecution(folder, first), reasons, problems: first.problems };
+      const firstAttempt = {
+        folder: archiveExecution(folder, first),
+        reasons,
+        problems: first.problems,
+      };
       return { ...(await this.#laterExecution(cell, deployment, control)), firstAttempt };
     } catch (error) {
-      return withProblems(first, coded('not-started', this.#notRun(cell, deployment, error).problems));
+      return withProblems(
+        first,
+        coded('not-started', this.#notRun(cell, deployment, error).problems),
+      );
     }
   }
 
@@ -212,7 +230,11 @@ export class CellRunner {
   }
 
   /** A control or a retry. It gets new servers if the scenario's faults act on servers. */
-  async #laterExecution(cell: Cell, deployment: Deployment, control: ControlSpec | undefined): Promise<ExecutionReport> {
+  async #laterExecution(
+    cell: Cell,
+    deployment: Deployment,
+    control: ControlSpec | undefined,
+  ): Promise<ExecutionReport> {
     if (!actsOnServers(cell.scenario)) return this.#execution(cell, deployment, control?.mutate);
     const own = await this.#open(cell);
     try {
@@ -227,14 +249,22 @@ export class CellRunner {
     }
   }
 
-  #execution(cell: Cell, deployment: Deployment, mutation: string | undefined): Promise<ExecutionReport> {
+  #execution(
+    cell: Cell,
+    deployment: Deployment,
+    mutation: string | undefined,
+  ): Promise<ExecutionReport> {
     const execute = (): Promise<ExecutionReport> => this.#execute(cell, deployment, mutation);
     return sharesUserState(cell.scenario, this.#request.resourceUrl)
       ? this.#userState(execute)
       : execute();
   }
 
-  #execute(cell: Cell, deployment: Deployment, mutation: string | undefined): Promise<ExecutionReport> {
+  #execute(
+    cell: Cell,
+    deployment: Deployment,
+    mutation: string | undefined,
+  ): Promise<ExecutionReport> {
     return this.#inTurn(async () => {
       this.#end.signal.throwIfAborted();
       await this.#requireLeave();
@@ -309,7 +339,11 @@ export class CellRunner {
     };
   }
 
-  #executionRequest(cell: Cell, deployment: Deployment, mutation: string | undefined): ExecutionRequest {
+  #executionRequest(
+    cell: Cell,
+    deployment: Deployment,
+    mutation: string | undefined,
+  ): ExecutionRequest {
     const { folder, runId } = this.#context;
     const { tool, resourceUrl, controls } = this.#request;
     const { scenario, protocol } = cell;
@@ -360,13 +394,24 @@ export class CellRunner {
   /** @throws what is a fault of ours */
   #notRun(cell: Cell, deployment: Deployment | undefined, error: unknown): CellReport {
     const reported = this.#end.told ?? (error instanceof Interrupted ? interrupted : undefined);
-    if (reported !== undefined) return this.#without(cell, deployment, reported.outcome, reported.problem);
+    if (reported !== undefined)
+      return this.#without(cell, deployment, reported.outcome, reported.problem);
     const unreachable = error instanceof TargetError || error instanceof PermissionError;
     if (!unreachable && !isRefusal(error)) throw error;
-    return this.#without(cell, deployment, unreachable ? 'unreachable' : 'inconclusive', whyNot(error));
+    return this.#without(
+      cell,
+      deployment,
+      unreachable ? 'unreachable' : 'inconclusive',
+      whyNot(error),
+    );
   }
 
-  #without(cell: Cell, deployment: Deployment | undefined, outcome: RunOutcome, problem: string): CellReport {
+  #without(
+    cell: Cell,
+    deployment: Deployment | undefined,
+    outcome: RunOutcome,
+    problem: string,
+  ): CellReport {
     const head = this.#head(cell, deployment);
     const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.told) : [];
     return { ...head, outcome, problems: [problem], reasons, main: undefined, controls: [] };

@@ -2,7 +2,7 @@
 import { UsageError } from '../../domain/errors.ts';
 import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import type { ServiceKind } from '../../domain/target.ts';
+import type { TargetKind } from '../../domain/target.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
 import { openProtocol } from '../protocol/registry.ts';
 import type { LiveMeans } from '../drivers/live-means.ts';
@@ -92,7 +92,7 @@ export async function onColumn(
   }
 }
 
-function requireSpoken({ name, worker }: Scenario, kind: ServiceKind): void {
+function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
   if (worker?.targets?.includes(kind) !== false) return;
   throw new UsageError(`the worker of ${name} does not speak to ${kind}`, {
     code: 'protocol-target',

@@ -5,7 +5,12 @@
  */
 import { execFile } from 'node:child_process';
 import { FencepostError } from '../../domain/errors.ts';
-import type { InvariantSpec, CustomCheck, CustomCheckTime, Scenario } from '../../domain/run/scenario.ts';
+import type {
+  InvariantSpec,
+  CustomCheck,
+  CustomCheckTime,
+  Scenario,
+} from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 
@@ -137,9 +142,7 @@ function runCommand(
 
 function whyEnded(error: Error | null): string {
   const ended = error !== null && 'killed' in error && error.killed === true;
-  return ended
-    ? `after ${timeoutMs} ms, killed`
-    : stringToText(error?.message ?? 'without a code');
+  return ended ? `after ${timeoutMs} ms, killed` : stringToText(error?.message ?? 'without a code');
 }
 
 function lastLine(stderr: string): string {

@@ -5,7 +5,7 @@ import { TargetError, UndoFailed } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { urlWithoutPassword } from '../../domain/full-url.ts';
 import { redactUrl } from '../../domain/redact.ts';
-import { displayTarget, runDatabaseAt } from '../../domain/target.ts';
+import { displayTarget } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { LockObserver } from '../protocol/protocol.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
@@ -29,7 +29,14 @@ import { requestTimeoutMs } from './timing.ts';
 import { RouteCheck } from '../workers/route-check.ts';
 import { usesLock } from '../workers/worker-demands.ts';
 import { createWorkerPool } from '../workers/worker-pool.ts';
-import { queryWorker, checkClocks, findRoute, startActor, type WorkersOfExecution } from '../workers/start-workers.ts';
+import {
+  queryWorker,
+  checkClocks,
+  findRoute,
+  startActor,
+  type WorkersOfExecution,
+} from '../workers/start-workers.ts';
+import { runDatabaseAt } from '../resource/run-database.ts';
 
 export interface Environment {
   readonly recorder: Recorder;
@@ -65,7 +72,8 @@ export async function setUpEnvironment(
   undoing: Undoing,
 ): Promise<Environment> {
   const own = requested.target.kind === 'sql' ? await openResource(requested, undoing) : undefined;
-  const request = own === undefined ? requested : { ...requested, target: runDatabaseAt(own.endpoint) };
+  const request =
+    own === undefined ? requested : { ...requested, target: runDatabaseAt(own.endpoint) };
   const { scenario, protocol } = request;
   // Random: runs never share a key, also with what an earlier one left.
   const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
@@ -137,7 +145,11 @@ async function restoreServers(
   await untilTrue(answers, readyWithinMs, new AbortController().signal);
 }
 
-function routesOf(scenario: Scenario, observer: LockObserver, started: readonly Actor[]): RouteCheck {
+function routesOf(
+  scenario: Scenario,
+  observer: LockObserver,
+  started: readonly Actor[],
+): RouteCheck {
   const actors = started.filter(({ id }) => usesLock(scenario, id));
   return new RouteCheck({ observer, actors, customProgram: scenario.worker !== undefined });
 }

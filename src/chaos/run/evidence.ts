@@ -65,7 +65,12 @@ function faultProblems({ faults }: ExecutionFacts): readonly string[] {
 const keptBack: readonly string[] = ['self-check', 'no-grant', 'nothing-to-send'];
 
 /** Each kind of operation answered ok once; each refusal that the script names, seen. */
-function operationProblems({ scenario, performed, ledger, steps }: ExecutionFacts): readonly string[] {
+function operationProblems({
+  scenario,
+  performed,
+  ledger,
+  steps,
+}: ExecutionFacts): readonly string[] {
   if (steps.some(({ status }) => status === 'not-reached')) return [];
   const problems: string[] = [];
   const refusedOnly = new Set<string>(

@@ -39,7 +39,10 @@ export interface ExecutionResult {
  * it saw by then, and is not judged.
  * @throws {TargetError} the service or resource could not be reached at the start
  */
-export async function runExecution(request: ExecutionRequest, context: ExecutionContext): Promise<ExecutionResult> {
+export async function runExecution(
+  request: ExecutionRequest,
+  context: ExecutionContext,
+): Promise<ExecutionResult> {
   const undoing = new Undoing(context.journal);
   let observed: Observed | undefined;
   let undoFailures: readonly string[] = [];
@@ -86,12 +89,15 @@ async function observe(
   const clock = new ClockMeter();
   const unwell = await environment.customChecks.steadyState();
   const script =
-    unwell.length > 0 ? scriptNotRun(request.scenario) : await playScript(request, context, environment);
+    unwell.length > 0
+      ? scriptNotRun(request.scenario)
+      : await playScript(request, context, environment);
   await environment.faults.endAll();
   await environment.routes.atEnd();
   const schedulerLagMs = lag.stop(silentTimes(environment));
   const clockStepMs = clock.stop();
-  const seenWrong = unwell.length > 0 ? coded('no-steady-state', unwell) : notesOf(environment, request);
+  const seenWrong =
+    unwell.length > 0 ? coded('no-steady-state', unwell) : notesOf(environment, request);
   const unread: string[] = [];
   const { ledger, grantOwners } = await readWitnesses(environment, unread);
   const notes = [...environment.notes, ...seenWrong, ...coded('evidence-missing', unread)];
@@ -209,7 +215,9 @@ function conclude(
   const { recorder, script, schedulerLagMs, clockStepMs } = observed;
   const history = recorder.history();
   const seen = seenIn(request, observed);
-  const specs = [...scenario.invariants, ...scenario.reportOnly].filter((spec) => !isCustomCheck(spec));
+  const specs = [...scenario.invariants, ...scenario.reportOnly].filter(
+    (spec) => !isCustomCheck(spec),
+  );
   const results = [...judge(history, withGranularity(specs, protocol)), ...observed.own];
   const ops = new Map(script.performed.map(({ op, step }) => [op.id, step.id]));
   const describe = (seq: number): string => {

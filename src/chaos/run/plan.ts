@@ -7,7 +7,7 @@ import { UsageError } from '../../domain/errors.ts';
 import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { ControlSpec, Scenario, Step } from '../../domain/run/scenario.ts';
 import { formatSpan, spanMs } from '../../domain/run/span.ts';
-import type { ServiceKind } from '../../domain/target.ts';
+import type { TargetKind } from '../../domain/target.ts';
 import { mutationRoles, type LockProtocol } from '../protocol/protocol.ts';
 import type { Fault } from '../faults/fault.ts';
 import { invariantId } from '../scenario/invariants.ts';
@@ -18,7 +18,7 @@ import { workerMutationOf } from '../workers/worker-mutations.ts';
 /** One column of the matrix: a kind of target, and what `protocol` means there. */
 export interface Column {
   readonly name: string;
-  readonly kind: ServiceKind;
+  readonly kind: TargetKind;
   /** `fenced`, `unfenced` or an id; undefined takes the scenario's word. */
   readonly protocol: string | undefined;
 }

@@ -69,7 +69,9 @@ export function judgeControl(control: ControlSpec, execution: ExecutionReport): 
   const { name, expected, found } = first;
   const verdict = found?.verdict ?? 'inconclusive';
   const result = verdict === 'held' ? 'stayed-green' : 'inconclusive';
-  const why = [found?.note, ...(verdict === 'held' ? [] : execution.problems)].slice(0, 2).join('; ');
+  const why = [found?.note, ...(verdict === 'held' ? [] : execution.problems)]
+    .slice(0, 2)
+    .join('; ');
   return { mutate, result, note: `${name} is ${verdict}, not ${expected}: ${why}`, arm: execution };
 }
 
@@ -129,7 +131,10 @@ export function cellReasons(
   if (ended !== undefined) reasons.push('ended-early');
   else if (controlProblems(main, controls).length > 0) {
     const open = controls.filter(({ result }) => result !== 'went-red');
-    reasons.push('control-not-violated', ...open.flatMap(({ arm: execution }) => execution?.reasons ?? []));
+    reasons.push(
+      'control-not-violated',
+      ...open.flatMap(({ arm: execution }) => execution?.reasons ?? []),
+    );
   }
   return [...new Set(reasons)];
 }

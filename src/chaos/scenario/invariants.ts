@@ -4,9 +4,20 @@
  */
 import { z } from 'zod';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
-import { checkShape, durationShape, entriesOf, spanShape, unknownWord } from '../../platform/files/shapes.ts';
+import {
+  checkShape,
+  durationShape,
+  entriesOf,
+  spanShape,
+  unknownWord,
+} from '../../platform/files/shapes.ts';
 import type { Path, Problem } from '../../platform/files/yaml-source.ts';
-import { isCustomCheckKind, parseCustomCheck, customCheckKinds, type CustomCheckKind } from './custom-check-schema.ts';
+import {
+  isCustomCheckKind,
+  parseCustomCheck,
+  customCheckKinds,
+  type CustomCheckKind,
+} from './custom-check-schema.ts';
 
 /** What a scenario may ask to be checked: names, and the levels of each where it has any. */
 export type InvariantNames = Readonly<Record<string, readonly string[]>>;

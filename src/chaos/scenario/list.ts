@@ -1,7 +1,7 @@
 /** What each scenario is about and what it needs, told without running it: `run --list`. */
 import type { Scenario, Step } from '../../domain/run/scenario.ts';
 import { spanMs } from '../../domain/run/span.ts';
-import { serviceKinds, type ServiceKind } from '../../domain/target.ts';
+import type { TargetKind } from '../../domain/target.ts';
 import { UsageError } from '../../domain/errors.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
 import { onColumn } from '../run/cells.ts';
@@ -9,6 +9,7 @@ import { whateverAllowed, type LiveMeans } from '../drivers/live-means.ts';
 import { serverFaults, serversNeeded } from '../faults/require-faults.ts';
 import { findFault } from '../faults/registry.ts';
 import { invariantId } from './invariants.ts';
+import { targetKinds } from '../../systems/registry.ts';
 
 export interface ListedScenario {
   readonly name: string;
@@ -20,9 +21,9 @@ export interface ListedScenario {
   readonly invariants: readonly string[];
   readonly controls: readonly string[];
   /** Kinds of target that it runs on in a lab. */
-  readonly lab: readonly ServiceKind[];
+  readonly lab: readonly TargetKind[];
   /** Kinds of target that it runs on with servers of your own. */
-  readonly target: readonly ServiceKind[];
+  readonly target: readonly TargetKind[];
   /** Faults that must be allowed there, since they act on the servers. */
   readonly allow: readonly string[];
   /** Fewest servers that a fault or the protocol needs there; 1: whatever the target has. */
@@ -63,9 +64,9 @@ async function listed(scenario: Scenario): Promise<ListedScenario> {
 async function protocolsOf(
   scenario: Scenario,
   live: LiveMeans | undefined,
-): Promise<ReadonlyMap<ServiceKind, LockProtocol>> {
-  const found = new Map<ServiceKind, LockProtocol>();
-  for (const kind of serviceKinds) {
+): Promise<ReadonlyMap<TargetKind, LockProtocol>> {
+  const found = new Map<TargetKind, LockProtocol>();
+  for (const kind of targetKinds()) {
     const column = { name: kind, kind, protocol: undefined };
     const chosen = await onColumn(scenario, column, live);
     if (!(chosen instanceof UsageError)) found.set(kind, chosen.protocol);

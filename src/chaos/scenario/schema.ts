@@ -5,7 +5,6 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import type { AcceptRule, InvariantSpec, Scenario } from '../../domain/run/scenario.ts';
-import { serviceKinds } from '../../domain/target.ts';
 import { mutationRoles } from '../protocol/protocol.ts';
 import { invariantId, parseInvariants, type InvariantNames } from './invariants.ts';
 import { policyInvariant, policyShape, policySpecs } from './policy.ts';
@@ -20,6 +19,7 @@ import {
   type Path,
   type Problem,
 } from '../../platform/files/yaml-source.ts';
+import { targetKinds } from '../../systems/registry.ts';
 
 const scenarioFile: FileKind = {
   code: 'bad-scenario',
@@ -76,7 +76,7 @@ const fileShape = z.strictObject({
   worker: z
     .strictObject({
       command: z.tuple([z.string().min(1)], z.string()),
-      targets: z.array(z.enum(serviceKinds)).min(1).optional(),
+      targets: z.array(z.enum(targetKinds())).min(1).optional(),
     })
     .optional(),
   limits: z.strictObject({ run: waitShape.optional(), fault: waitShape.optional() }).optional(),

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { systemReason, UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import { serviceKinds } from '../../domain/target.ts';
 import type { Column, RunPlan } from '../run/plan.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
+import { targetKinds } from '../../systems/registry.ts';
 
 /** A scenario with the file that it was read from. */
 export interface ScenarioSource {
@@ -25,7 +25,7 @@ const fileShape = z.object({
   repeat: z.int().positive(),
   varySeed: z.boolean().optional(),
   columns: z.array(
-    z.object({ name: z.string(), kind: z.enum(serviceKinds), protocol: z.string().optional() }),
+    z.object({ name: z.string(), kind: z.enum(targetKinds()), protocol: z.string().optional() }),
   ),
   sources: z.array(z.object({ name: z.string(), text: z.string(), folder: z.string().optional() })),
 });

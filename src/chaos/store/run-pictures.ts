@@ -9,7 +9,10 @@ import type { RunPicture } from '../../domain/run/run-picture.ts';
 import type { ExecutionReport } from '../../domain/run/run-report.ts';
 
 /** The picture of one execution, its violations pointed at; undefined when its history is gone or broken. */
-export function pictureOfExecution(runFolder: string, execution: ExecutionReport): RunPicture | undefined {
+export function pictureOfExecution(
+  runFolder: string,
+  execution: ExecutionReport,
+): RunPicture | undefined {
   const file = join(runFolder, execution.folder, 'history.jsonl');
   try {
     const history = parseHistory(readFileSync(file, 'utf8'), file);

@@ -12,8 +12,13 @@ import { runReportShape } from './run-report-schema.ts';
 
 /** The files of a run that its report was made from, relative to the run's folder. */
 function filesOf({ cells }: RunReport): readonly string[] {
-  const executions = cells.flatMap(({ main, controls }) => [main, ...controls.map(({ arm: execution }) => execution)]);
-  const folders = executions.flatMap((execution) => (execution === undefined ? [] : [execution.folder]));
+  const executions = cells.flatMap(({ main, controls }) => [
+    main,
+    ...controls.map(({ arm: execution }) => execution),
+  ]);
+  const folders = executions.flatMap((execution) =>
+    execution === undefined ? [] : [execution.folder],
+  );
   return [
     'plan.json',
     ...folders.flatMap((folder) => [`${folder}/history.jsonl`, `${folder}/faults.jsonl`]),

@@ -13,7 +13,11 @@ import { coded, withProblems } from '../run/problems.ts';
 import { faultLines, writeRunFile } from './run-folder.ts';
 
 /** The report, with a problem more where a file could not be written: the verdict must not go with it. */
-export function saveExecution(runFolder: string, report: ExecutionReport, seen: History): ExecutionReport {
+export function saveExecution(
+  runFolder: string,
+  report: ExecutionReport,
+  seen: History,
+): ExecutionReport {
   const { folder, cutShort } = report;
   const history = cutShort === undefined ? seen : withEnd(seen, cutShort);
   try {

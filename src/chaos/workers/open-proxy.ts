@@ -12,7 +12,12 @@ import {
 } from '../../proxy/framing.ts';
 import { startHttp2Relay } from '../../proxy/http2-relay.ts';
 import { ProxyFaults } from '../../proxy/proxy-faults.ts';
-import type { RequestAction, ServiceProxy, TcpProxyOptions, WorkerProxy } from '../../proxy/proxy.ts';
+import type {
+  RequestAction,
+  ServiceProxy,
+  TcpProxyOptions,
+  WorkerProxy,
+} from '../../proxy/proxy.ts';
 import { startTcpProxy } from '../../proxy/tcp-proxy.ts';
 import type { WorkerTls } from '../../proxy/tls.ts';
 import { WorkerTraffic } from './worker-traffic.ts';

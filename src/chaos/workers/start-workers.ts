@@ -94,7 +94,16 @@ interface Context extends WorkersOfExecution {
 
 /** @throws {TargetError} when the worker does not come up */
 export async function startActor(id: string, sharedContext: Context): Promise<Actor> {
-  const { request, context, undoing, pool, resource, recorder, originNs, way: route } = sharedContext;
+  const {
+    request,
+    context,
+    undoing,
+    pool,
+    resource,
+    recorder,
+    originNs,
+    way: route,
+  } = sharedContext;
   const { lock, prefix } = sharedContext;
   const { scenario, protocol, target } = request;
   const { endpoint } = resource;

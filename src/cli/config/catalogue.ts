@@ -34,7 +34,10 @@ export function allConventions(custom: CustomConventions): readonly KnownConvent
  * and say nothing of why.
  * @throws {UsageError} `unknown-convention`
  */
-export function checkConventionNames(ids: readonly ConventionId[], custom: CustomConventions): void {
+export function checkConventionNames(
+  ids: readonly ConventionId[],
+  custom: CustomConventions,
+): void {
   const known = [...new Set(allConventions(custom).map(({ id }) => id)), unrecognised];
   const wrong = ids.find((id) => !known.includes(id));
   if (wrong === undefined) return;

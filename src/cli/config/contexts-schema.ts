@@ -6,10 +6,16 @@ import { z } from 'zod';
 import { UsageError } from '../../domain/errors.ts';
 import { checkOwnerLink, type OwnerLink } from '../../domain/lock/owner-link.ts';
 import type { HookedServer } from '../../domain/run/server-command.ts';
-import { parseTarget, type Endpoint, type Target } from '../../domain/target.ts';
+import type { Endpoint, Target } from '../../domain/target.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
-import { readYaml, throwProblems, type FileKind, type Problem } from '../../platform/files/yaml-source.ts';
+import {
+  readYaml,
+  throwProblems,
+  type FileKind,
+  type Problem,
+} from '../../platform/files/yaml-source.ts';
 import { problemOf, type LockNames } from './lock-names.ts';
+import { parseTarget } from '../../systems/registry.ts';
 
 /** Where a password is: the file itself holds none. */
 export type PasswordPlace =

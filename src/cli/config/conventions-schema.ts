@@ -15,7 +15,12 @@ import { parseTemplate, type Template } from '../../locks/conventions/custom/tem
 import type { ConventionId } from '../../domain/lock/lock.ts';
 import { parseText, stringToText } from '../../domain/text.ts';
 import { checkShape, durationShape, entriesOf } from '../../platform/files/shapes.ts';
-import { readYaml, throwProblems, type FileKind, type Problem } from '../../platform/files/yaml-source.ts';
+import {
+  readYaml,
+  throwProblems,
+  type FileKind,
+  type Problem,
+} from '../../platform/files/yaml-source.ts';
 
 const conventionsFile: FileKind = { code: 'bad-conventions', consequence: 'nothing was asked' };
 

@@ -7,7 +7,12 @@ import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import { dayStartMs, daysUntil } from '../../domain/day.ts';
 import type { Waiver } from '../../domain/audit/waiver.ts';
 import { checkShape, unknownWord } from '../../platform/files/shapes.ts';
-import { readYaml, throwProblems, type FileKind, type Problem } from '../../platform/files/yaml-source.ts';
+import {
+  readYaml,
+  throwProblems,
+  type FileKind,
+  type Problem,
+} from '../../platform/files/yaml-source.ts';
 
 const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'nothing was asked' };
 

@@ -6,8 +6,11 @@
 import { FencepostError, UsageError } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
 import { seededRandom } from '../../domain/random.ts';
-import { parseTarget } from '../../domain/target.ts';
-import { mutationRoles, type LockProtocol, type MutationRole } from '../../chaos/protocol/protocol.ts';
+import {
+  mutationRoles,
+  type LockProtocol,
+  type MutationRole,
+} from '../../chaos/protocol/protocol.ts';
 import { openProtocol } from '../../chaos/protocol/registry.ts';
 import { ResourceClient } from '../../chaos/resource/resource-client.ts';
 import {
@@ -26,6 +29,7 @@ import { setWallClock } from '../../chaos/workers/worker-clock.ts';
 import { ConnectionQueue } from '../../chaos/workers/worker-queue.ts';
 import { starve } from '../../chaos/workers/worker-starve.ts';
 import { WorkerSession } from '../../chaos/workers/worker-session.ts';
+import { parseTarget } from '../../systems/registry.ts';
 
 let session: WorkerSession | undefined;
 const connections = new ConnectionQueue();

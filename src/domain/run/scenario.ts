@@ -1,5 +1,5 @@
 /** A scenario after validation: what will be done, to whom, and what must hold. Plain data. */
-import type { ServiceKind } from '../target.ts';
+import type { TargetKind } from '../target.ts';
 import type { Verdict } from './verdict.ts';
 
 /** A span that may depend on the granted lease: `factor * lease + addMs`. */
@@ -123,7 +123,7 @@ export interface WorkerProgram {
   /** Folder of the scenario file: the program runs there, so its relative paths start there. */
   readonly folder: string;
   /** The only targets that its client library speaks to. */
-  readonly targets?: readonly ServiceKind[] | undefined;
+  readonly targets?: readonly TargetKind[] | undefined;
 }
 
 export interface Scenario {

@@ -12,7 +12,14 @@ import { count, perLock, type Findings } from './conclude.ts';
 import type { ExactNumber } from '../model/event-table.ts';
 import type { Attempt, Grant, HistoryIndex, LockHistory } from '../model/history.ts';
 import { isBusy } from './false-busy.ts';
-import { areApart, findOverlap, holdOf, recordIdentity, sightings, type Hold } from '../model/holds.ts';
+import {
+  areApart,
+  findOverlap,
+  holdOf,
+  recordIdentity,
+  sightings,
+  type Hold,
+} from '../model/holds.ts';
 import { findCrowd, findIntrusion, permitLimit, sharedHolds } from '../model/shared-holds.ts';
 import {
   findInversion,

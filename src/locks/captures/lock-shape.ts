@@ -7,7 +7,12 @@ import type { Fence } from '../../domain/lock/fence.ts';
 import type { Holder, OwnerPlace, Waiter, Waiters } from '../../domain/lock/holder.ts';
 import type { Known } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lock/lease.ts';
-import type { IdentityRecord, LockIdentity, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
+import type {
+  IdentityRecord,
+  LockIdentity,
+  LockSnapshot,
+  ServerView,
+} from '../../domain/lock/lock.ts';
 import { parseText } from '../../domain/text.ts';
 
 /** A string of the file, made safe to print. */

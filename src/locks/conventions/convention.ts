@@ -7,7 +7,13 @@ import type { Fence } from '../../domain/lock/fence.ts';
 import type { Holder, Waiters } from '../../domain/lock/holder.ts';
 import type { Known } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lock/lease.ts';
-import type { Confidence, ConventionId, LockMode, LockNote, LockState } from '../../domain/lock/lock.ts';
+import type {
+  Confidence,
+  ConventionId,
+  LockMode,
+  LockNote,
+  LockState,
+} from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import type { RenewalSchedule } from './renewal.ts';
 

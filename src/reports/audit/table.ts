@@ -5,7 +5,14 @@ import {
   type AuditResult,
   type ResultState,
 } from '../../domain/audit/audit-report.ts';
-import { countsText, evidenceText, findingText, remedyLines, sorted, stateWords } from './terminal.ts';
+import {
+  countsText,
+  evidenceText,
+  findingText,
+  remedyLines,
+  sorted,
+  stateWords,
+} from './terminal.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
 

@@ -6,21 +6,20 @@ import { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findCheck } from '../../../src/audit/registry.ts';
 import { versionNumber, type LockGroup } from '../../../src/domain/audit/profile.ts';
-import { parseTarget, type Endpoint } from '../../../src/domain/target.ts';
+import type { Endpoint } from '../../../src/domain/target.ts';
 import { stringToText } from '../../../src/domain/text.ts';
 import { soundGroup } from '../../helpers/audit-facts.ts';
 import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
 import { useLab } from '../../helpers/servers.ts';
+import { all, auditOf, judgementsOf, statesOf, testClaims, type AuditLimits } from './stage.ts';
 import {
-  all,
-  auditOf,
-  judgementsOf,
-  statesOf,
-  testClaims,
-  type AuditLimits,
-} from './stage.ts';
-import { enableUsers, grantLease, openTarget as openEtcd, rawEtcd } from '../systems/etcd/etcd-seeder.ts';
+  enableUsers,
+  grantLease,
+  openTarget as openEtcd,
+  rawEtcd,
+} from '../systems/etcd/etcd-seeder.ts';
 import { openTarget as openRedis, rawRedis } from '../systems/redis/redis-seeder.ts';
+import { parseTarget } from '../../../src/systems/registry.ts';
 
 const redis = useLab({ system: 'redis' });
 const three = useLab({ system: 'etcd', members: 3 });

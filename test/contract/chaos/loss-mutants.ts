@@ -12,7 +12,7 @@ import { createLosePrimary } from '../../../src/systems/redis/faults/lose-primar
 import { createMigrateSlot } from '../../../src/systems/redis/faults/migrate-slot.ts';
 import { findFault } from '../../../src/chaos/faults/registry.ts';
 import { createRestartOlder } from '../../../src/systems/redis/faults/restart-older.ts';
-import type { BackendKind } from '../../../src/domain/target.ts';
+import type { TargetKind } from '../../../src/domain/target.ts';
 import { runShipped } from './run-classic.ts';
 
 const nothing = (): Promise<void> => Promise.resolve();
@@ -23,7 +23,7 @@ interface Mutant {
   readonly wrong: string;
   readonly fault: Fault;
   readonly scenario: string;
-  readonly kind: BackendKind;
+  readonly kind: TargetKind;
   /** What the run says of it. */
   readonly told: RegExp;
 }
@@ -99,7 +99,7 @@ const mutants: readonly Mutant[] = [
 ];
 
 /** Registers a test for each mutant of such servers. */
-export function describeLossMutants(kind: BackendKind): void {
+export function describeLossMutants(kind: TargetKind): void {
   let folder: string;
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'fencepost-loss-mutants-'));

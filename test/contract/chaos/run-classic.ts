@@ -10,7 +10,8 @@ import { planScenarios, runScenarios } from '../../../src/chaos/run/runner.ts';
 import { parseScenario } from '../../../src/chaos/scenario/schema.ts';
 import { checkers } from '../../../src/history/invariants/registry.ts';
 import type { CellReport } from '../../../src/domain/run/run-report.ts';
-import { parseTarget, type ServiceKind } from '../../../src/domain/target.ts';
+import type { TargetKind } from '../../../src/domain/target.ts';
+import { parseTarget } from '../../../src/systems/registry.ts';
 
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
 type FindFault = (name: string) => Fault | undefined;
@@ -27,7 +28,7 @@ export function runClassic(
 }
 
 export interface RunPlace {
-  readonly kind: ServiceKind;
+  readonly kind: TargetKind;
   readonly driver: Driver;
   readonly folder: string;
 }

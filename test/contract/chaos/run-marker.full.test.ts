@@ -5,11 +5,12 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { markerName, markTarget, removeMarker } from '../../../src/chaos/run/run-marker.ts';
 import type { OwnerToken } from '../../../src/domain/lock/holder.ts';
-import { parseTarget, type Target } from '../../../src/domain/target.ts';
+import type { Target } from '../../../src/domain/target.ts';
 import { stringToText } from '../../../src/domain/text.ts';
 import { openProtocol } from '../../../src/chaos/protocol/registry.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
+import { parseTarget } from '../../../src/systems/registry.ts';
 
 const journal = { will: () => 1, done: () => undefined };
 

@@ -6,9 +6,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { openResourceProxy, openServiceProxies } from '../../../src/chaos/workers/open-proxy.ts';
 import type { WorkerProxy } from '../../../src/proxy/proxy.ts';
 import { createWorkerPool } from '../../../src/chaos/workers/worker-pool.ts';
-import type { InitMessage, OpMessage, WorkerMessage } from '../../../src/chaos/workers/worker-protocol.ts';
+import type {
+  InitMessage,
+  OpMessage,
+  WorkerMessage,
+} from '../../../src/chaos/workers/worker-protocol.ts';
 import type { WorkerHandle } from '../../../src/chaos/workers/worker.ts';
-import { parseTarget } from '../../../src/domain/target.ts';
 import { openProcessReader } from '../../../src/platform/processes/process-evidence.ts';
 import type { LockObserver } from '../../../src/chaos/protocol/protocol.ts';
 import { redisFenced } from '../../../src/systems/redis/protocols/fenced.ts';
@@ -16,6 +19,7 @@ import { startResourceServer } from '../../../src/chaos/resource/resource-server
 import type { ResourceServer } from '../../../src/chaos/resource/resource.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
+import { parseTarget } from '../../../src/systems/registry.ts';
 
 const leaseMs = 1500;
 const readyTimeoutMs = 10_000;

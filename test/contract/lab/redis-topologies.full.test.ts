@@ -26,7 +26,11 @@ describe.each(cases)(
   ({ system, members, url, tls, options }) => {
     const handle = useLab({ system, members, tls, options });
     const ask = (port: number, ...commands: readonly (readonly string[])[]): Promise<string> =>
-      queryRedis(port, [...('requirepass' in options ? [['AUTH', password]] : []), ...commands], tls);
+      queryRedis(
+        port,
+        [...('requirepass' in options ? [['AUTH', password]] : []), ...commands],
+        tls,
+      );
     const portOf = (name: string): number =>
       handle.lab.servers.find((server) => server.name === name)?.port ?? 0;
 

@@ -1,8 +1,13 @@
 import { expect, test } from 'vitest';
 import { outputRedactor } from '../../../src/cli/output-redactor.ts';
 import { redactUrl } from '../../../src/domain/redact.ts';
-import { parseTarget } from '../../../src/domain/target.ts';
-import { escapeMarkdown, escapeXml, printable, shellQuote } from '../../../src/platform/terminal/escape.ts';
+import {
+  escapeMarkdown,
+  escapeXml,
+  printable,
+  shellQuote,
+} from '../../../src/platform/terminal/escape.ts';
+import { parseTarget } from '../../../src/systems/registry.ts';
 
 test.each([
   'redis://app:s3c/"<\'\\ @ret@h:6379',

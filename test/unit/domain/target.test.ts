@@ -3,8 +3,9 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FencepostError } from '../../../src/domain/errors.ts';
 import { urlWithoutPassword } from '../../../src/domain/full-url.ts';
-import { displayTarget, parseTarget } from '../../../src/domain/target.ts';
+import { displayTarget } from '../../../src/domain/target.ts';
 import { redactUrl } from '../../../src/domain/redact.ts';
+import { parseTarget } from '../../../src/systems/registry.ts';
 
 function refusal(url: string): FencepostError {
   try {
@@ -55,7 +56,7 @@ describe('a target URL', () => {
   test('names the account of the sentinels, and only where there are some', () => {
     const url = 'redis+sentinel://me@a,b/main?sentinel-user=w&sentinel-password-file=%2Frun%2Fs';
     const target = parseTarget(url);
-    expect(target.sentinelAccount).toEqual({ username: 'w', passwordFile: '/run/s' });
+    expect(target.options).toEqual({ 'sentinel-user': 'w', 'sentinel-password-file': '/run/s' });
     expect(parseTarget(urlWithoutPassword(target))).toEqual(target);
     expect(refusal('redis://a?sentinel-user=w').hint).toContain('redis+sentinel://');
   });
@@ -102,7 +103,7 @@ describe('a target URL', () => {
     const target = parseTarget('zk://me:secret@a,[::1]:2182/ch%40root/%3Fx?admin=8081');
     const shown = displayTarget(target);
     expect(shown).toBe('zk://me:***@a:2181,[::1]:2182/ch%40root/%3Fx');
-    expect(parseTarget(shown)).toEqual({ ...target, password: undefined, adminPorts: [] });
+    expect(parseTarget(shown)).toEqual({ ...target, password: undefined, options: {} });
   });
 });
 

@@ -4,13 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { openBackend } from '../../../src/locks/registry.ts';
 import { openServiceProxies } from '../../../src/chaos/workers/open-proxy.ts';
 import { readTlsFiles } from '../../../src/platform/tls-files.ts';
-import { parseTarget } from '../../../src/domain/target.ts';
 import { openProtocol } from '../../../src/chaos/protocol/registry.ts';
 import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
 import { collect, everyLock, forever } from '../../contract/locks/backend/subject.ts';
+import { parseTarget, openBackend } from '../../../src/systems/registry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-tls-files-'));
 afterAll(() => {

@@ -18,7 +18,12 @@ import {
   type HistoryGroup,
   type NamedHistory,
 } from '../../../history/format/related-histories.ts';
-import { checkJson, checkJunit, isNotChecked, renderCheck } from '../../../reports/check-results.ts';
+import {
+  checkJson,
+  checkJunit,
+  isNotChecked,
+  renderCheck,
+} from '../../../reports/check-results.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
@@ -207,7 +212,10 @@ function readOnce(table: EventTable): {
  * What is not exercised on some locks only is no failure; a named invariant that no lock
  * exercises is, and so is a history that puts nothing to the test.
  */
-function verdictOf(results: readonly CheckResult[], requested: readonly Requested[] | undefined): Verdict {
+function verdictOf(
+  results: readonly CheckResult[],
+  requested: readonly Requested[] | undefined,
+): Verdict {
   const [assumptions, ...judged] = results;
   const named = requested !== undefined;
   const wordFor = new Map(

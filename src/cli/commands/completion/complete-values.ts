@@ -3,12 +3,12 @@
  * labs. Asked at a Tab: quick, and silent when it fails.
  */
 import type { Listing } from '../../../locks/backend.ts';
-import { serviceKinds } from '../../../domain/target.ts';
 import { parseText } from '../../../domain/text.ts';
 import type { LabRecord } from '../../../lab/records.ts';
 import type { Wanted } from './complete.ts';
 import type { Io } from '../../io.ts';
 import { openTarget } from '../../target-options.ts';
+import { targetKinds } from '../../../systems/registry.ts';
 
 /** Nobody waits longer for a Tab; what was found by then is offered. */
 const timeoutMs = 1000;
@@ -48,10 +48,11 @@ const sources: Readonly<Record<Exclude<Wanted, 'lock'>, Source>> = {
       .map(({ target }) => target),
   column: async () => {
     const { protocolIds } = await import('../../../chaos/protocol/registry.ts');
-    return [...new Set(['all', ...serviceKinds, ...protocolIds()])];
+    return [...new Set(['all', ...targetKinds(), ...protocolIds()])];
   },
   fault: async () => (await import('../../../chaos/faults/registry.ts')).faultNames,
-  invariant: async () => (await import('../../../history/invariants/registry.ts')).checkers.map(({ name }) => name),
+  invariant: async () =>
+    (await import('../../../history/invariants/registry.ts')).checkers.map(({ name }) => name),
   // Else a duration, which is anybody's.
   duration: () => Promise.resolve(['auto', 'off']),
 };

@@ -6,9 +6,9 @@ import { loadConventions } from '../../config/conventions-file.ts';
 import { addContext } from '../../config/edit-contexts.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { redactUrl } from '../../../domain/redact.ts';
-import { parseTarget } from '../../../domain/target.ts';
 import type { ConfigOption } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
+import { parseTarget } from '../../../systems/registry.ts';
 
 export interface AddContextOptions extends ConfigOption {
   readonly username?: string;

@@ -1,7 +1,10 @@
 /** The work of `conventions`: the catalogue of this machine, built in and own. */
 import { allConventions } from '../../config/catalogue.ts';
 import { loadConventions } from '../../config/conventions-file.ts';
-import { conventionColumns, type ListedConvention } from '../../../reports/locks/conventions-list.ts';
+import {
+  conventionColumns,
+  type ListedConvention,
+} from '../../../reports/locks/conventions-list.ts';
 import type { Io } from '../../io.ts';
 import { writeRows } from '../../listed-rows.ts';
 

@@ -8,7 +8,6 @@ import { valueOf, type Known } from '../../../domain/known.ts';
 import { lockNameTest } from '../../../locks/conventions/lock-names.ts';
 import { defaultLockPatterns } from '../../../domain/glob.ts';
 import { unrecognised, type LockSnapshot } from '../../../domain/lock/lock.ts';
-import { parseTarget } from '../../../domain/target.ts';
 import { parseText } from '../../../domain/text.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
 import { captureOrigin, captureSentence } from '../../../reports/locks/capture.ts';
@@ -21,6 +20,7 @@ import { lineWriter } from '../../output.ts';
 import { openTargets } from '../../target-options.ts';
 import { lockFilter, refuseLiveOptions } from './from.ts';
 import type { ListOptions } from './options.ts';
+import { parseTarget } from '../../../systems/registry.ts';
 
 /** All locks of one target at one time. */
 interface Side {

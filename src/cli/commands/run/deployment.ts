@@ -4,14 +4,17 @@ import type { Driver } from '../../../chaos/drivers/driver.ts';
 import { labDriver } from '../../../chaos/drivers/lab.ts';
 import { liveDriver } from '../../../chaos/drivers/live.ts';
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
-import { readPlanFile, type PlayedPlan, type ScenarioSource } from '../../../chaos/store/plan-file.ts';
+import {
+  readPlanFile,
+  type PlayedPlan,
+  type ScenarioSource,
+} from '../../../chaos/store/plan-file.ts';
 import type { Column } from '../../../chaos/run/plan.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import {
   displayTarget,
-  serviceKinds,
   type Secret,
-  type ServiceKind,
+  type TargetKind,
   type Target,
 } from '../../../domain/target.ts';
 import { protocolIds, protocolTargets } from '../../../chaos/protocol/registry.ts';
@@ -22,6 +25,7 @@ import type { RunOptions } from './options.ts';
 import { meansOf } from './permission.ts';
 import { requirePlaces } from './places.ts';
 import { readScenarios, toScenario } from './scenario-files.ts';
+import { targetKinds } from '../../../systems/registry.ts';
 
 interface ChosenDeployment {
   readonly driver: Driver;
@@ -128,8 +132,8 @@ export async function chooseDeployment(options: RunOptions, io: Io): Promise<Cho
 }
 
 /** @param only the kind of the one target there is; undefined: the lab starts any */
-function columnsOf(list: string, only: ServiceKind | undefined): readonly Column[] {
-  const kinds = only === undefined ? serviceKinds : [only];
+function columnsOf(list: string, only: TargetKind | undefined): readonly Column[] {
+  const kinds = only === undefined ? targetKinds() : [only];
   if (list === 'all') {
     const columns = kinds.map((kind): Column => ({ name: kind, kind, protocol: undefined }));
     // Beside every lock: what conditional writes are worth without any.
@@ -139,7 +143,7 @@ function columnsOf(list: string, only: ServiceKind | undefined): readonly Column
 }
 
 /** `KIND`, `PROTOCOL` on the first kind that it runs on, or `KIND/PROTOCOL`. */
-function columnOf(word: string, kinds: readonly ServiceKind[]): Column {
+function columnOf(word: string, kinds: readonly TargetKind[]): Column {
   const kind = kinds.find((known) => word === known || word.startsWith(`${known}/`));
   if (kind !== undefined && kind === word) return { name: word, kind, protocol: undefined };
   const protocol = kind === undefined ? word : word.slice(kind.length + 1);

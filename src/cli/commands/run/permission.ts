@@ -2,7 +2,6 @@
  * Before a run does anything to servers that are not ours: which faults were allowed on the command
  * line, and what the target itself says to it.
  */
-import { openBackend } from '../../../locks/registry.ts';
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
 import { faultNames, findFault } from '../../../chaos/faults/registry.ts';
 import { serverFaults } from '../../../chaos/faults/require-faults.ts';
@@ -21,6 +20,7 @@ import type { ChosenTarget } from '../../chosen-targets.ts';
 import { contextsOf, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';
+import { openBackend } from '../../../systems/registry.ts';
 
 /**
  * What command line and context allow, before the target is asked.

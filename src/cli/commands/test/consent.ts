@@ -2,11 +2,12 @@
 import type { AppFile } from '../../../chaos/app/file/read.ts';
 import { environmentVariables, expand, variablesIn } from '../../../chaos/app/file/templates.ts';
 import { UsageError } from '../../../domain/errors.ts';
-import { displayTarget, parseTarget, type Target } from '../../../domain/target.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
 import { rulingContext, urlsOfEnvironment, type ChosenTarget } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
 import type { TestOptions } from './options.ts';
+import { parseTarget } from '../../../systems/registry.ts';
 
 export interface ChosenLockService {
   readonly lockSystem: string;

@@ -53,7 +53,10 @@ export async function openEtcd(target: Target): Promise<LockService> {
     store: new EtcdLockStore(connection),
     async erase() {
       const everyKey = { key: Buffer.of(0), range_end: Buffer.of(0) };
-      await connection.write((api, options) => api.kv.deleteRange(everyKey, options), uninterrupted);
+      await connection.write(
+        (api, options) => api.kv.deleteRange(everyKey, options),
+        uninterrupted,
+      );
     },
     close() {
       connection.close();
@@ -88,7 +91,11 @@ class EtcdLockStore implements LockStore {
       const entry = { id: `${createRevision}:${key}`, waiting: entries.length > 0 };
       if (lease === 0n) entries.push({ ...entry, expiry: 'never' });
       else {
-        const { ttlS } = await this.#connection.request(leaseCall, { id: lease, keys: false }, uninterrupted);
+        const { ttlS } = await this.#connection.request(
+          leaseCall,
+          { id: lease, keys: false },
+          uninterrupted,
+        );
         entries.push({ ...entry, expiry: 'server', sessionId: lease, ttlMs: ttlS * 1000 });
       }
     }

@@ -2,7 +2,14 @@
 import { formatDuration } from '../../../domain/duration.ts';
 import { versionNumber, versionWord, type Threshold } from '../../../domain/audit/profile.ts';
 import { limit, type EtcdCheck } from '../../../audit/check.ts';
-import { inForm, judgeBy, judgeEach, judgeTogether, notApplicable, reading } from '../../../audit/readings.ts';
+import {
+  inForm,
+  judgeBy,
+  judgeEach,
+  judgeTogether,
+  notApplicable,
+  reading,
+} from '../../../audit/readings.ts';
 import { everyMember, metrics, statuses } from './readings.ts';
 
 export const clusterSize: EtcdCheck = {

@@ -47,11 +47,16 @@ async function mayRead(connection: EtcdConnection, signal: AbortSignal): Promise
 }
 
 /** Every user may read its own roles. */
-async function rolesMayWrite(connection: EtcdConnection, signal: AbortSignal): Promise<Known<boolean>> {
+async function rolesMayWrite(
+  connection: EtcdConnection,
+  signal: AbortSignal,
+): Promise<Known<boolean>> {
   const name = connection.username;
   if (name === undefined) return known(false);
   try {
-    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), { signal });
+    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), {
+      signal,
+    });
     for (const role of roles) {
       if (role === 'root' || (await permissionsOf(connection, role, signal)).some(writes))
         return known(true);

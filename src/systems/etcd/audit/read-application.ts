@@ -44,10 +44,16 @@ export async function readApplication(
   return known({ user, ...found, harm: harmOf(user, rights.value) });
 }
 
-async function readRights(connection: EtcdConnection, user: Text, signal: AbortSignal): Promise<Known<Rights>> {
+async function readRights(
+  connection: EtcdConnection,
+  user: Text,
+  signal: AbortSignal,
+): Promise<Known<Rights>> {
   try {
     const name = Buffer.from(textToBytes(user)).toString();
-    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), { signal });
+    const { roles } = await connection.read((api, how) => api.auth.userGet({ name }, how), {
+      signal,
+    });
     const permissions: IPermission[] = [];
     for (const role of roles) permissions.push(...(await permissionsOf(connection, role, signal)));
     return known({ root: roles.includes('root'), permissions });

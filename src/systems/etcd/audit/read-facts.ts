@@ -36,7 +36,12 @@ export async function readAuditFacts(
   const { connection, target } = route;
   const at = new Date().toISOString();
   const peers = await orUnknown(readMembers(connection, signal));
-  const { openToAll, account, mayWrite } = await readAccount(connection, target, route.options, signal);
+  const { openToAll, account, mayWrite } = await readAccount(
+    connection,
+    target,
+    route.options,
+    signal,
+  );
   return {
     kind: 'etcd',
     server: connection.member,
@@ -102,7 +107,10 @@ function statusOf(answer: MemberAnswer | undefined): Known<EtcdStatus> {
 type LeaseList = Known<readonly string[]>;
 
 /** Of every member, from its own memory. */
-async function leaseLists(connection: EtcdConnection, signal: AbortSignal): Promise<readonly LeaseList[]> {
+async function leaseLists(
+  connection: EtcdConnection,
+  signal: AbortSignal,
+): Promise<readonly LeaseList[]> {
   const request: Call<readonly string[]> = async (api, how) =>
     (await api.leaseClient.leaseLeases(how)).leases.map(({ ID }) =>
       BigInt.asUintN(64, BigInt(ID)).toString(16),
@@ -154,7 +162,10 @@ const rootNeeded = {
   remedy: 'needs the role root: audit with such a user once, or look at `etcdctl role get ROLE`',
 } as const;
 
-async function readWideRoles(connection: EtcdConnection, signal: AbortSignal): Promise<EtcdFacts['wideRoles']> {
+async function readWideRoles(
+  connection: EtcdConnection,
+  signal: AbortSignal,
+): Promise<EtcdFacts['wideRoles']> {
   const names = await orUnknown(
     connection.read((api, how) => api.auth.roleList(how), { signal }).then(({ roles }) => roles),
   );

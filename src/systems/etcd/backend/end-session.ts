@@ -37,7 +37,10 @@ function unabortable(): AbortSignal {
  * @returns `released`, `foreign-removed`, or `unknown` when the lock was released and what fell with
  *   the session could not be seen in full; each with what became of the session
  */
-export async function endSession(connection: EtcdConnection, of: ReleasedGrant): Promise<ReleaseResult> {
+export async function endSession(
+  connection: EtcdConnection,
+  of: ReleasedGrant,
+): Promise<ReleaseResult> {
   const { released } = of;
   const watching = await watchAfter(connection, of);
   if (watching === undefined) {

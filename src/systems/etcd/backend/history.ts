@@ -58,7 +58,8 @@ class HistoryReader {
 
   /** Where to look: as the lock is laid out now, or in both ways when nothing of it is left. */
   async #layouts(ref: LockRef): Promise<readonly EtcdConvention['layout'][]> {
-    if (ref.convention !== undefined) return [this.#context.conventions.byId(ref.convention).layout];
+    if (ref.convention !== undefined)
+      return [this.#context.conventions.byId(ref.convention).layout];
     const found = await findLock(this.#context, ref, this.#signal);
     const layout = found?.recognised?.convention.layout;
     return layout === undefined ? ['prefix', 'key'] : [layout];

@@ -64,7 +64,9 @@ export async function readLeases(
   const limit = pLimit(inFlight);
   const wanted = [...new Set(leases)].filter((lease) => lease !== 0n);
   const states = await Promise.all(
-    wanted.map((lease) => limit(async () => [lease, await readLease(connection, lease, how)] as const)),
+    wanted.map((lease) =>
+      limit(async () => [lease, await readLease(connection, lease, how)] as const),
+    ),
   );
   return new Map(states);
 }

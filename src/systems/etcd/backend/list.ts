@@ -97,9 +97,13 @@ async function* listRanges(
   const grouper = new Grouper();
   const choose = chooser(backendContext.conventions, query, tally);
   const pace = pacer(query.ratePerSecond, signal);
-  const leases = query.withoutLeases === true ? undefined : new LeaseMemory(backendContext.connection, signal);
+  const leases =
+    query.withoutLeases === true ? undefined : new LeaseMemory(backendContext.connection, signal);
   for (const range of ranges) {
-    const pages = paced(consistentPages(backendContext.connection, range, query, tally, signal), pace);
+    const pages = paced(
+      consistentPages(backendContext.connection, range, query, tally, signal),
+      pace,
+    );
     for await (const page of ahead(pages)) {
       tally.read += page.keys.length;
       const records = page.keys.flatMap((key: EtcdKey) => grouper.add(key));

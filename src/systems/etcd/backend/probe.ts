@@ -7,7 +7,10 @@ import { stringToText } from '../../../domain/text.ts';
 import { seesLeader, type EtcdConnection, type MemberAnswer } from '../client/connection.ts';
 import { readContext } from './server-view.ts';
 
-export async function probeCluster(connection: EtcdConnection, signal: AbortSignal): Promise<ServerInfo> {
+export async function probeCluster(
+  connection: EtcdConnection,
+  signal: AbortSignal,
+): Promise<ServerInfo> {
   const context = await readContext(connection, signal);
   // A read through the quorum: the status above is one member's own view.
   const alarms = await orUnknown(readAlarms(connection, signal));
@@ -47,7 +50,10 @@ export async function orUnknown<T>(work: Promise<T>): Promise<Known<T>> {
 }
 
 /** Names of the alarms that are raised, e.g. `NOSPACE`. */
-export async function readAlarms(connection: EtcdConnection, signal: AbortSignal): Promise<readonly string[]> {
+export async function readAlarms(
+  connection: EtcdConnection,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   const request = { action: 'Get', memberID: '0', alarm: 'None' } as const;
   const reply = await connection.read((api, options) => api.maintenance.alarm(request, options), {
     signal,
@@ -61,7 +67,9 @@ export async function readMembers(
   connection: EtcdConnection,
   signal: AbortSignal,
 ): Promise<readonly IMember[]> {
-  const reply = await connection.read((api, options) => api.cluster.memberList({}, options), { signal });
+  const reply = await connection.read((api, options) => api.cluster.memberList({}, options), {
+    signal,
+  });
   return reply.members;
 }
 

@@ -54,7 +54,12 @@ export async function releaseLock(
     fenceRaisedTo: floor?.raisedTo,
   };
   return how.endSession === true
-    ? endSession(connection, { grant, released, revision: result.revision, timeoutMs: how.timeoutMs })
+    ? endSession(connection, {
+        grant,
+        released,
+        revision: result.revision,
+        timeoutMs: how.timeoutMs,
+      })
     : released;
 }
 
@@ -99,10 +104,13 @@ async function transact(
   const { timeoutMs } = step;
   let reply: ITxnResponse;
   try {
-    reply = await connection.write((api, options) => api.kv.txn(toRequest(step, success), options), {
-      signal: unabortable(),
-      timeoutMs,
-    });
+    reply = await connection.write(
+      (api, options) => api.kv.txn(toRequest(step, success), options),
+      {
+        signal: unabortable(),
+        timeoutMs,
+      },
+    );
   } catch (error) {
     return afterError(connection, step.grant, error);
   }
@@ -185,10 +193,13 @@ async function grantLease(
 ): Promise<bigint | FencepostError> {
   const request = { TTL: String(Math.ceil(ttlMs / 1000)), ID: '0' };
   try {
-    const reply = await connection.write((api, options) => api.leaseClient.leaseGrant(request, options), {
-      signal: unabortable(),
-      timeoutMs,
-    });
+    const reply = await connection.write(
+      (api, options) => api.leaseClient.leaseGrant(request, options),
+      {
+        signal: unabortable(),
+        timeoutMs,
+      },
+    );
     return BigInt(reply.ID);
   } catch (error) {
     // A lease that was granted after all hangs on no key and ends by itself.
@@ -197,7 +208,11 @@ async function grantLease(
   }
 }
 
-async function dropLease(connection: EtcdConnection, lease: bigint, timeoutMs: number): Promise<void> {
+async function dropLease(
+  connection: EtcdConnection,
+  lease: bigint,
+  timeoutMs: number,
+): Promise<void> {
   const request = { ID: String(lease) };
   try {
     await connection.write((api, options) => api.leaseClient.leaseRevoke(request, options), {

@@ -7,24 +7,34 @@ import { leaseCall, statusCall } from '../client/calls.ts';
 import type { SnapshotContext } from './snapshot.ts';
 
 /** Asks the member in use for its status. @throws {FencepostError} when none can be used */
-export async function readContext(connection: EtcdConnection, signal: AbortSignal): Promise<SnapshotContext> {
+export async function readContext(
+  connection: EtcdConnection,
+  signal: AbortSignal,
+): Promise<SnapshotContext> {
   try {
     const { answer, leader } = await connection.request(statusCall, undefined, { signal });
     const { clusterId, memberId } = answer;
-    return { clusterId, server: view(connection, known(leader === memberId ? 'leader' : 'follower')) };
+    return {
+      clusterId,
+      server: view(connection, known(leader === memberId ? 'leader' : 'follower')),
+    };
   } catch (error) {
     if (!(error instanceof FencepostError) || error.code !== 'permission-denied') throw error;
     const role = unknown(
       'this account may not ask for the status of a member',
       'grant the root role, or ask with another account',
     );
-    return { clusterId: await clusterIdBesides(connection, signal), server: view(connection, role) };
+    return {
+      clusterId: await clusterIdBesides(connection, signal),
+      server: view(connection, role),
+    };
   }
 }
 
 /** The answer to anything carries the cluster id. */
 async function clusterIdBesides(connection: EtcdConnection, signal: AbortSignal): Promise<string> {
-  return (await connection.request(leaseCall, { id: 1n, keys: false }, { signal })).answer.clusterId;
+  return (await connection.request(leaseCall, { id: 1n, keys: false }, { signal })).answer
+    .clusterId;
 }
 
 function view(connection: EtcdConnection, role: Known<string>): ServerView {

@@ -5,7 +5,12 @@
  */
 import { setMaxListeners } from 'node:events';
 import type { CallOptions } from '@grpc/grpc-js';
-import { FencepostError, Interrupted, PermissionError, TargetError } from '../../../domain/errors.ts';
+import {
+  FencepostError,
+  Interrupted,
+  PermissionError,
+  TargetError,
+} from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { clientCommonName } from '../../../platform/tls-files.ts';
@@ -187,7 +192,10 @@ export class EtcdConnection {
       return this.#current;
     } catch {
       // None will do: each one's reason is in its answer.
-      throw unusable(this.display, await Promise.all(requested.map(async (one) => (await one).answer)));
+      throw unusable(
+        this.display,
+        await Promise.all(requested.map(async (one) => (await one).answer)),
+      );
     }
   }
 

@@ -75,7 +75,12 @@ class OpenWatch implements Watch {
   #closed = false;
   readonly #wake: Wakeable;
 
-  constructor(connection: EtcdConnection, stream: Stream, request: WatchRequest, signal: AbortSignal) {
+  constructor(
+    connection: EtcdConnection,
+    stream: Stream,
+    request: WatchRequest,
+    signal: AbortSignal,
+  ) {
     this.#stream = stream;
     this.#signal = signal;
     this.#wake = new Wakeable(signal);

@@ -11,7 +11,13 @@ import { definiteCodes } from '../client/errors.ts';
 import { EtcdConnection, type Call } from '../client/connection.ts';
 import { openWatch, type Watch } from '../client/watch.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
-import type { Grant, ProtocolContext, Reply, WireFormat, WireRequest } from '../../../chaos/protocol/protocol.ts';
+import type {
+  Grant,
+  ProtocolContext,
+  Reply,
+  WireFormat,
+  WireRequest,
+} from '../../../chaos/protocol/protocol.ts';
 
 /** Codes of the clients' own refusals and of etcd's: the request surely had no effect. */
 export const etcdDefiniteCodes: readonly string[] = [
@@ -22,7 +28,9 @@ export const etcdDefiniteCodes: readonly string[] = [
 ];
 
 /** Opens the link and makes sure that a member with a leader answers. @throws {FencepostError} */
-export async function openEtcdConnection(context: Omit<ProtocolContext, 'mutation'>): Promise<EtcdConnection> {
+export async function openEtcdConnection(
+  context: Omit<ProtocolContext, 'mutation'>,
+): Promise<EtcdConnection> {
   const { target, requestTimeoutMs } = context;
   const connection = new EtcdConnection(target, { connectTimeoutMs: 2000, requestTimeoutMs });
   try {
@@ -49,7 +57,10 @@ export function bytesOf(token: OwnerToken): Buffer {
 }
 
 /** Sends one call, once. Never rejects for what the service or the way to it did. */
-export async function sendOnce<T>(connection: EtcdConnection, call: Call<T>): Promise<Reply<{ value: T }>> {
+export async function sendOnce<T>(
+  connection: EtcdConnection,
+  call: Call<T>,
+): Promise<Reply<{ value: T }>> {
   try {
     return { outcome: 'ok', value: await connection.write(call, { signal: never }) };
   } catch (error) {
@@ -79,10 +90,15 @@ export interface Granted {
   readonly sentNs: bigint;
 }
 
-export async function grantLease(connection: EtcdConnection, leaseMs: number): Promise<Reply<Granted>> {
+export async function grantLease(
+  connection: EtcdConnection,
+  leaseMs: number,
+): Promise<Reply<Granted>> {
   const sentNs = process.hrtime.bigint();
   const request = { TTL: String(Math.ceil(leaseMs / 1000)), ID: '0' };
-  const sent = await sendOnce(connection, (api, options) => api.leaseClient.leaseGrant(request, options));
+  const sent = await sendOnce(connection, (api, options) =>
+    api.leaseClient.leaseGrant(request, options),
+  );
   if (sent.outcome !== 'ok') return sent;
   const { ID, TTL } = sent.value;
   return { outcome: 'ok', lease: BigInt(ID), ttlMs: Number(TTL) * 1000, sentNs };

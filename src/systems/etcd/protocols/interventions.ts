@@ -11,7 +11,11 @@ import {
   timeLeft,
 } from './client.ts';
 import type { EtcdLayout } from './observer.ts';
-import type { Intervention, InterventionName, ServerShown } from '../../../chaos/protocol/protocol.ts';
+import type {
+  Intervention,
+  InterventionName,
+  ServerShown,
+} from '../../../chaos/protocol/protocol.ts';
 
 interface Held {
   readonly key: Buffer;
@@ -55,7 +59,10 @@ async function keysOf(
   return kvs.map(({ key, value, lease }) => ({ key, value, lease: BigInt(lease) }));
 }
 
-async function removeRecord(connection: EtcdConnection, { key, lease }: Held): Promise<ServerShown> {
+async function removeRecord(
+  connection: EtcdConnection,
+  { key, lease }: Held,
+): Promise<ServerShown> {
   const reply = await connection.write((api, options) => api.kv.deleteRange({ key }, options), {
     signal: never,
   });

@@ -339,7 +339,9 @@ class EtcdLeaseClient implements LockClient {
   async #deleteByName(lock: string): Promise<Reply<object>> {
     const prefix = nameBytes(`${lock}/`);
     const request = { key: prefix, range_end: prefixEnd(prefix) };
-    const sent = await sendOnce(this.#connection, (api, options) => api.kv.deleteRange(request, options));
+    const sent = await sendOnce(this.#connection, (api, options) =>
+      api.kv.deleteRange(request, options),
+    );
     return sent.outcome === 'ok' ? { outcome: 'ok' } : sent;
   }
 

@@ -5,7 +5,11 @@ import type { Endpoint, Target } from '../../../domain/target.ts';
 
 const never = new AbortController().signal;
 
-async function linkTo(target: Target, endpoint: Endpoint, timeoutMs: number): Promise<EtcdConnection> {
+async function linkTo(
+  target: Target,
+  endpoint: Endpoint,
+  timeoutMs: number,
+): Promise<EtcdConnection> {
   // Loads a client that runs on other services do without.
   const { EtcdConnection } = await import('../client/connection.ts');
   const alone: Target = { ...target, endpoints: [endpoint] };

@@ -192,7 +192,9 @@ class EtcdSingleKeyClient implements LockClient {
   /** The broken variant: whoever holds it. */
   async #deleteByName(lock: string): Promise<Reply<object>> {
     const request = { key: nameBytes(lock) };
-    const sent = await sendOnce(this.#connection, (api, options) => api.kv.deleteRange(request, options));
+    const sent = await sendOnce(this.#connection, (api, options) =>
+      api.kv.deleteRange(request, options),
+    );
     return sent.outcome === 'ok' ? { outcome: 'ok' } : sent;
   }
 

@@ -1,5 +1,9 @@
 /** A single Redis server in an application test, as the lock service or as a dependency. */
-import { serviceTimeoutMs, startGatedProxy, type LockService } from '../../../chaos/app/services.ts';
+import {
+  serviceTimeoutMs,
+  startGatedProxy,
+  type LockService,
+} from '../../../chaos/app/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
 import { serverLink } from '../client/redis-link.ts';

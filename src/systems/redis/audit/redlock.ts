@@ -5,7 +5,13 @@ import type { RedisNode } from './group-facts.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { RedlockCheck } from '../../../audit/check.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
-import { judgeBy, judgeEach, judgeTogether, reading, type Reading } from '../../../audit/readings.ts';
+import {
+  judgeBy,
+  judgeEach,
+  judgeTogether,
+  reading,
+  type Reading,
+} from '../../../audit/readings.ts';
 
 export const majority: RedlockCheck = {
   id: 'K01',

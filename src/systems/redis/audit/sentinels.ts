@@ -4,7 +4,13 @@ import type { SentinelFacts, SentinelWord } from './group-facts.ts';
 import type { SentinelCheck } from '../../../audit/check.ts';
 import { isFencedElsewhere } from '../../../audit/lock-group.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
-import { judgeBy, judgeEach, judgeTogether, reading, type Reading } from '../../../audit/readings.ts';
+import {
+  judgeBy,
+  judgeEach,
+  judgeTogether,
+  reading,
+  type Reading,
+} from '../../../audit/readings.ts';
 import { lostLock } from './durability.ts';
 
 function words(

@@ -1,10 +1,11 @@
 /** Names the other Redis databases that have keys, for a listing that found no lock. */
 import { amount } from '../../../domain/amount.ts';
 import { urlWithoutPassword } from '../../../domain/full-url.ts';
-import { displayTarget, type Target, sentinelParams } from '../../../domain/target.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
 import type { ListTally } from '../../../locks/backend.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
+import { sentinelParams, serverTarget } from '../target.ts';
 
 /** Adds no hint for a server that does not answer INFO. */
 export async function noteOtherDatabases(
@@ -35,7 +36,7 @@ function databaseUrl(target: Target, { host, endpoint }: RedisConnection, path: 
   const other: Target =
     target.kind === 'redlock'
       ? { ...target, path }
-      : { ...target, kind: 'redis', endpoints: [{ host, port }], path };
+      : { ...serverTarget(target, { host, port }), path };
   const options = new URLSearchParams(urlWithoutPassword(other).split('?')[1]);
   for (const name of ['nat', ...Object.values(sentinelParams)]) options.delete(name);
   return options.size === 0

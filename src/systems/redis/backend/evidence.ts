@@ -68,7 +68,10 @@ interface ClientRow {
   readonly row: ReadonlyMap<string, string>;
 }
 
-async function connectionEvidence(context: Context, snapshot: LockSnapshot): Promise<OwnerEvidence> {
+async function connectionEvidence(
+  context: Context,
+  snapshot: LockSnapshot,
+): Promise<OwnerEvidence> {
   const base = { name: 'owner-connection', source: 'CLIENT LIST' };
   const owners = (valueOf(snapshot.holders) ?? []).map((holder) => holder.owner);
   const [answer] = await context.sender.sendAll([['CLIENT', 'LIST']], { signal: context.signal });

@@ -2,7 +2,11 @@
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type { RedisConvention, RedisRecord, RedisSibling } from '../../../locks/conventions/convention.ts';
+import type {
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+} from '../../../locks/conventions/convention.ts';
 import type { Sender } from '../client/connection.ts';
 import { isRefusal } from '../client/errors.ts';
 import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
@@ -62,12 +66,18 @@ export async function toDetail(
 }
 
 /** The record behind a name, completed by its siblings. Idle times are read before anything else. */
-export async function findLock(backendContext: InspectContext, ref: LockRef): Promise<Found | undefined> {
+export async function findLock(
+  backendContext: InspectContext,
+  ref: LockRef,
+): Promise<Found | undefined> {
   const { conventions } = backendContext;
   const helper =
     (ref.convention ?? ref.key) === undefined ? ownerOfHelper(ref.name, conventions) : undefined;
   if (helper !== undefined) {
-    const lock = await findLock(backendContext, { name: helper.lock, convention: helper.convention.id });
+    const lock = await findLock(backendContext, {
+      name: helper.lock,
+      convention: helper.convention.id,
+    });
     return lock && { ...lock, notes: [...lock.notes, helperNote(ref.name)] };
   }
   const forced = ref.convention === undefined ? undefined : conventions.byId(ref.convention);
@@ -163,7 +173,8 @@ async function findAbsent(
 ): Promise<Found | undefined> {
   const conventions = (forced === undefined ? backendContext.conventions.all : [forced]).filter(
     (one) =>
-      one.types.includes('none') && (backendContext.listing === undefined || one.nameOf !== undefined),
+      one.types.includes('none') &&
+      (backendContext.listing === undefined || one.nameOf !== undefined),
   );
   const unmatched: Incomplete[] = [];
   for (const convention of conventions) {
@@ -196,10 +207,15 @@ async function complement(
   record: RedisRecord,
   convention: RedisConvention,
 ): Promise<RedisRecord> {
-  const [complete] = await withSiblings(backendContext.sender, backendContext.reader, [{ record, convention }], {
-    signal: backendContext.signal,
-    inFull: backendContext.listing === undefined,
-  });
+  const [complete] = await withSiblings(
+    backendContext.sender,
+    backendContext.reader,
+    [{ record, convention }],
+    {
+      signal: backendContext.signal,
+      inFull: backendContext.listing === undefined,
+    },
+  );
   return complete ?? record;
 }
 

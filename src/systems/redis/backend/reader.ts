@@ -5,7 +5,13 @@
  */
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
-import { isRefusal, isTornApart, isUnknownCommand, tolerated, unreadable } from '../client/errors.ts';
+import {
+  isRefusal,
+  isTornApart,
+  isUnknownCommand,
+  tolerated,
+  unreadable,
+} from '../client/errors.ts';
 import { joined, parsePage, type Page } from './page.ts';
 import { pipelinedKeys, pipelinedPage } from './pipelined-reader.ts';
 import { keysScript, pageScript, pageSize } from './scripts/read.ts';

@@ -4,7 +4,11 @@ import type { Lease, RenewalSample } from '../../../domain/lock/lease.ts';
 import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { watchedLease } from '../../../domain/lock/lock-now.ts';
-import type { RedisConvention, RedisRecord, RedisSibling } from '../../../locks/conventions/convention.ts';
+import type {
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+} from '../../../locks/conventions/convention.ts';
 import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {
   changedHands,

@@ -4,7 +4,12 @@
  * Protocol: CLUSTER SLOTS answers {first, last, {host, port, id, …}, {replica}, …} for each range.
  */
 import type { Ability } from '../../../domain/lock/server-info.ts';
-import { displayEndpoint, reachableAt, type Endpoint, type Target } from '../../../domain/target.ts';
+import {
+  displayEndpoint,
+  reachableAt,
+  type Endpoint,
+  type Target,
+} from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { badReply } from './errors.ts';
 import { asArray, asBuffer, asNumber, parsePairs } from './replies.ts';
@@ -90,7 +95,12 @@ export function announcedHost(host: string, { host: ofTeller }: Pick<Endpoint, '
   return host === '' || host === '?' ? ofTeller : host;
 }
 
-function parseNode(target: Target, reported: Endpoint, member: unknown, primary: boolean): ClusterNode {
+function parseNode(
+  target: Target,
+  reported: Endpoint,
+  member: unknown,
+  primary: boolean,
+): ClusterNode {
   const [host, port, id] = asArray(member, 'CLUSTER SLOTS');
   const announced = {
     host: announcedHost(host === null ? '' : asBuffer(host, 'CLUSTER SLOTS').toString(), reported),
@@ -128,7 +138,9 @@ export function disagreements(
     const slot = differingSlot(chosen, map);
     if (slot === undefined) return [];
     const [here, there] = [chosen.ownerOf(slot), map.ownerOf(slot)].map(nameOf);
-    return [`${displayEndpoint(reported)} sees slot ${slot} at ${there}, the latest news is ${here}`];
+    return [
+      `${displayEndpoint(reported)} sees slot ${slot} at ${there}, the latest news is ${here}`,
+    ];
   });
 }
 

@@ -1,5 +1,10 @@
 /** Connections to the nodes of one Redis Cluster, and the map that tells which of them to ask. */
-import { FencepostError, PermissionError, TargetError, UsageError } from '../../../domain/errors.ts';
+import {
+  FencepostError,
+  PermissionError,
+  TargetError,
+  UsageError,
+} from '../../../domain/errors.ts';
 import {
   displayEndpoint,
   displayTarget,
@@ -12,6 +17,7 @@ import type { BackendOptions } from '../../../locks/backend.ts';
 import { announcedHost, ClusterMap, disagreements } from './cluster-map.ts';
 import { slotOf } from './hash-slot.ts';
 import { RedisConnection } from './connection.ts';
+import { serverTarget } from '../target.ts';
 
 interface Reported {
   readonly reported: Endpoint;
@@ -90,7 +96,7 @@ export class Cluster {
     const name = displayEndpoint(endpoint);
     const known = this.#connections.get(name);
     if (known !== undefined) return known;
-    const node: Target = { ...this.#target, kind: 'redis', endpoints: [endpoint] };
+    const node: Target = serverTarget(this.#target, endpoint);
     const made = new RedisConnection(node, this.#options);
     this.#connections.set(name, made);
     return made;

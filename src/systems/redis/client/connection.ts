@@ -8,7 +8,12 @@ import { Redis } from 'ioredis';
 import { Interrupted, UsageError } from '../../../domain/errors.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { readTlsFiles, type TlsFiles } from '../../../platform/tls-files.ts';
-import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
+import {
+  displayEndpoint,
+  displayTarget,
+  type Endpoint,
+  type Target,
+} from '../../../domain/target.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { isRefusal, isUnknownCommand, requestTimeout, toFencepostError } from './errors.ts';
 import type { ErrorContext } from './errors.ts';

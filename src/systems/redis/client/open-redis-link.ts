@@ -24,9 +24,7 @@ export async function openRedisLink(options: LinkOptions): Promise<RedisLink> {
     case 'redis-cluster':
       return openClusterLink(options);
     case 'redlock':
-    case 'etcd':
-    case 'zookeeper':
-    case 'sql':
+    default:
       throw new UsageError(`${displayTarget(target)} is no Redis with one lock server`, {
         code: 'protocol-target',
         hint: 'this protocol runs on redis://, redis+sentinel:// and redis+cluster:// targets',

@@ -15,6 +15,7 @@ import {
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Reply } from '../../../chaos/protocol/protocol.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
+import { serverTarget } from '../target.ts';
 
 /** A server's reply with every byte string turned into `Text`; integers are bigint. */
 export type RedisValue = Text | bigint | undefined | readonly RedisValue[];
@@ -129,7 +130,7 @@ export function serverLink(options: LinkOptions, endpoint: Endpoint): ServerLink
       definite: true,
     });
   }
-  return new Link({ ...options, target: { ...target, kind: 'redis', endpoints: [endpoint] } });
+  return new Link({ ...options, target: serverTarget(target, endpoint) });
 }
 
 class Link implements ServerLink {

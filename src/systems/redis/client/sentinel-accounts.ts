@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { systemReason, UsageError } from '../../../domain/errors.ts';
 import { Secret, type Target } from '../../../domain/target.ts';
+import { sentinelParams } from '../target.ts';
 
 /** With what one signs on; both undefined: not at all. */
 export type Account = Pick<Target, 'username' | 'password'>;
@@ -14,17 +15,17 @@ export type Account = Pick<Target, 'username' | 'password'>;
  * @throws {UsageError} `password-file` when the file that the target names cannot be read, or is empty
  */
 export function sentinelAccounts(target: Target): readonly [Account, ...Account[]] {
-  const { sentinelAccount: own, username, password } = target;
-  if (own === undefined) {
+  const { options, username, password } = target;
+  if (!hasSentinelAccount(target)) {
     return [
       { username, password },
       { username: undefined, password: undefined },
     ];
   }
-  const { passwordFile } = own;
+  const passwordFile = options[sentinelParams.passwordFile];
   return [
     {
-      username: own.username,
+      username: options[sentinelParams.user],
       password: passwordFile === undefined ? undefined : readPassword(passwordFile),
     },
   ];
@@ -47,4 +48,8 @@ function unusable(what: string): UsageError {
     hint: 'give sentinel-password-file= in the URL a readable file with the password and nothing else',
     definite: true,
   });
+}
+
+export function hasSentinelAccount({ options }: Target): boolean {
+  return Object.values(sentinelParams).some((name) => name in options);
 }

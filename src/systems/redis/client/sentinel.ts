@@ -4,8 +4,13 @@
  * Protocol: SENTINEL MASTER <name> answers a flat list of names and values.
  * https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
  */
-import { sentinelAccounts } from './sentinel-accounts.ts';
-import { FencepostError, PermissionError, TargetError, UsageError } from '../../../domain/errors.ts';
+import { sentinelAccounts, hasSentinelAccount } from './sentinel-accounts.ts';
+import {
+  FencepostError,
+  PermissionError,
+  TargetError,
+  UsageError,
+} from '../../../domain/errors.ts';
 import type { Ability } from '../../../domain/lock/server-info.ts';
 import {
   displayEndpoint,
@@ -19,6 +24,7 @@ import type { BackendOptions } from '../../../locks/backend.ts';
 import { RedisConnection, type Command } from './connection.ts';
 import { badReply } from './errors.ts';
 import { asArray, asBuffer } from './replies.ts';
+import { serverTarget } from '../target.ts';
 
 /** What one sentinel says of the primary. */
 export interface Testimony {
@@ -55,7 +61,9 @@ export class Sentinels {
   constructor(target: Target, options: BackendOptions) {
     this.name = primaryName(target);
     this.#target = target;
-    this.#connections = target.endpoints.map((endpoint) => new Requested(target, endpoint, options));
+    this.#connections = target.endpoints.map(
+      (endpoint) => new Requested(target, endpoint, options),
+    );
   }
 
   /**
@@ -122,10 +130,10 @@ class Requested {
   readonly #connections: readonly RedisConnection[];
 
   constructor(target: Target, endpoint: Endpoint, options: BackendOptions) {
-    const sentinel: Target = { ...target, kind: 'redis', endpoints: [endpoint], path: '' };
+    const sentinel: Target = { ...serverTarget(target, endpoint), path: '' };
     this.#target = target;
     this.#endpoint = endpoint;
-    this.#hasOwnAccount = target.sentinelAccount !== undefined;
+    this.#hasOwnAccount = hasSentinelAccount(target);
     this.#connections = sentinelAccounts(target).map(
       (account) => new RedisConnection({ ...sentinel, ...account }, options),
     );

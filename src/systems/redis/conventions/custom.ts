@@ -3,12 +3,26 @@ import type { Fence, FencingToken } from '../../../domain/lock/fence.ts';
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type { Decoded, RedisConvention, RedisRecord, RedisRelease } from '../../../locks/conventions/convention.ts';
+import type {
+  Decoded,
+  RedisConvention,
+  RedisRecord,
+  RedisRelease,
+} from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
-import { wholeKey, type CustomRedis, type Wake } from '../../../locks/conventions/custom/description.ts';
+import {
+  wholeKey,
+  type CustomRedis,
+  type Wake,
+} from '../../../locks/conventions/custom/description.ts';
 import { readOwner } from '../../../locks/conventions/custom/owner.ts';
-import { fillTemplate, matchTemplate, type Captures, type Template } from '../../../locks/conventions/custom/template.ts';
+import {
+  fillTemplate,
+  matchTemplate,
+  type Captures,
+  type Template,
+} from '../../../locks/conventions/custom/template.ts';
 
 export function customRedis(description: CustomRedis): RedisConvention {
   const captures = (key: Text): Captures | undefined => capturesOf(description, key);
@@ -156,7 +170,11 @@ function waitersOf(
   };
 }
 
-function fenceOf({ fence }: CustomRedis, record: RedisRecord, captures: Captures | undefined): Fence {
+function fenceOf(
+  { fence }: CustomRedis,
+  record: RedisRecord,
+  captures: Captures | undefined,
+): Fence {
   if (fence === undefined) return { kind: 'none' };
   const [key] = filled([fence], captures);
   const token = key === undefined ? undefined : parseToken(record.siblings.get(key)?.value);

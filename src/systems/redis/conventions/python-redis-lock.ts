@@ -6,7 +6,12 @@
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type { Decoded, RedisConvention, RedisRecord, RedisSibling } from '../../../locks/conventions/convention.ts';
+import type {
+  Decoded,
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+} from '../../../locks/conventions/convention.ts';
 import { looksLikeData } from '../../../locks/conventions/owner-shape.ts';
 import { stringLock } from './string-lock.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';

@@ -8,7 +8,12 @@ import type { Holder } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 import { parseText } from '../../../domain/text.ts';
-import type { Decoded, RedisConvention, RedisGrant, RedisRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  Decoded,
+  RedisConvention,
+  RedisGrant,
+  RedisRecord,
+} from '../../../locks/conventions/convention.ts';
 import { subscribedWaiters } from './members.ts';
 import { holdCount, prefixed } from './redisson-names.ts';
 import { heldForUnknown } from './string-lock.ts';

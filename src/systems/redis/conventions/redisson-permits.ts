@@ -7,7 +7,12 @@
 import { unknown } from '../../../domain/known.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type { Decoded, RedisConvention, RedisRecord, RedisRelease } from '../../../locks/conventions/convention.ts';
+import type {
+  Decoded,
+  RedisConvention,
+  RedisRecord,
+  RedisRelease,
+} from '../../../locks/conventions/convention.ts';
 import {
   expiredMembers,
   expiredNote,

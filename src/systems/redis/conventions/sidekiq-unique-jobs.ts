@@ -7,7 +7,12 @@
 import { known, unknown } from '../../../domain/known.ts';
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
-import type { Decoded, RedisConvention, RedisGrant, RedisRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  Decoded,
+  RedisConvention,
+  RedisGrant,
+  RedisRecord,
+} from '../../../locks/conventions/convention.ts';
 import { heldForUnknown } from './string-lock.ts';
 
 const suffix = ':LOCKED';

@@ -8,7 +8,11 @@ import { parseText, type Text } from '../../../domain/text.ts';
 import type { RedisConvention } from '../../../locks/conventions/convention.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
 import { machineOf, madeAtMs } from '../../../locks/conventions/time-uuid.ts';
-import { beginsWithToken, tokenShape, type TokenShape } from '../../../locks/conventions/token-shapes.ts';
+import {
+  beginsWithToken,
+  tokenShape,
+  type TokenShape,
+} from '../../../locks/conventions/token-shapes.ts';
 import { everyHalf } from '../../../locks/conventions/renewal.ts';
 
 /** A key that starts with `prefix` and goes on, with a value of this shape. */

@@ -5,7 +5,12 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { endOnce, type ActiveFault, type Fault, type FaultContext } from '../../../chaos/faults/fault.ts';
+import {
+  endOnce,
+  type ActiveFault,
+  type Fault,
+  type FaultContext,
+} from '../../../chaos/faults/fault.ts';
 import {
   cannotChoose,
   openReplicated,

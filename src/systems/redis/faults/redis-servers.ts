@@ -2,7 +2,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
-import { reachableAt, type ServiceKind, type Endpoint, type Target } from '../../../domain/target.ts';
+import {
+  reachableAt,
+  type TargetKind,
+  type Endpoint,
+  type Target,
+} from '../../../domain/target.ts';
 import { serverLink, type RedisValue, type ServerLink } from '../client/redis-link.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
@@ -45,7 +50,7 @@ export function withoutReplicas({ kind }: FaultPlace): string | undefined {
   return hasReplicas(kind) ? undefined : `${kind} has no primary with replicas`;
 }
 
-function hasReplicas(kind: ServiceKind): boolean {
+function hasReplicas(kind: TargetKind): boolean {
   return kind === 'redis' || kind === 'redis-sentinel' || kind === 'redis-cluster';
 }
 

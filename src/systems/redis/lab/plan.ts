@@ -3,7 +3,10 @@ import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
 
 export async function planRedis(deployment: LabDeployment): Promise<LabPlan> {
-  const { servers, isTogether, port } = await planReplicated(deployment, deployment.spec.members - 1);
+  const { servers, isTogether, port } = await planReplicated(
+    deployment,
+    deployment.spec.members - 1,
+  );
   return { target: labUrl(deployment, ['redis', 'rediss'], [port]), servers, isTogether };
 }
 
@@ -13,7 +16,11 @@ export async function planRedlock(deployment: LabDeployment): Promise<LabPlan> {
   for (let number = 1; number <= deployment.spec.members; number += 1) {
     const port = await deployment.port();
     servers.push(
-      planRedisServer(deployment, { name: `redis-${number}`, port, directives: dataDirectives(deployment) }),
+      planRedisServer(deployment, {
+        name: `redis-${number}`,
+        port,
+        directives: dataDirectives(deployment),
+      }),
     );
   }
   const ports = servers.map(({ port }) => port);
@@ -51,7 +58,11 @@ const confirmWithinMs = 500;
  * Whether every replica has confirmed something of its primary. That a replica is online is not
  * enough: the first that it is sent it may get late, and a WAIT right then would find too few.
  */
-async function confirm(deployment: LabDeployment, port: number, replicas: number): Promise<boolean> {
+async function confirm(
+  deployment: LabDeployment,
+  port: number,
+  replicas: number,
+): Promise<boolean> {
   if (replicas === 0) return true;
   const answer = await request(deployment, port, [
     // Goes to the replicas, and leaves no key.

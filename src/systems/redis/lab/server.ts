@@ -59,7 +59,8 @@ export function planRedisServer(deployment: LabDeployment, part: RedisPart): Ser
         .map(([name, value]) => `${name} ${value === '' ? '""' : value}\n`)
         .join(''),
     },
-    isReady: async () => /^(\+PONG|-NOAUTH|-NOPERM)/m.test(await request(deployment, part.port, [['PING']])),
+    isReady: async () =>
+      /^(\+PONG|-NOAUTH|-NOPERM)/m.test(await request(deployment, part.port, [['PING']])),
   };
 }
 

@@ -2,7 +2,12 @@
  * What the Redis protocols share: running a script as one request, and telling lock requests apart on the wire.
  */
 import type { Reply, WireFormat, WireRequest } from '../../../chaos/protocol/protocol.ts';
-import { items, type RedisArgument, type RedisSender, type RedisValue } from '../client/redis-link.ts';
+import {
+  items,
+  type RedisArgument,
+  type RedisSender,
+  type RedisValue,
+} from '../client/redis-link.ts';
 
 /** A script's answer: its first word and the rest. */
 export type ScriptReply = Reply<{ readonly word: string; readonly rest: readonly RedisValue[] }>;

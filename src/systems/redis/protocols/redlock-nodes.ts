@@ -2,7 +2,12 @@
 import { TargetError, UsageError } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { runScript, type ScriptReply } from './client.ts';
-import { serverLink, type LinkOptions, type RedisArgument, type ServerLink } from '../client/redis-link.ts';
+import {
+  serverLink,
+  type LinkOptions,
+  type RedisArgument,
+  type ServerLink,
+} from '../client/redis-link.ts';
 
 /** A server that is slow must not use up the lease while the others have answered. */
 const deadlineShare = 3;

@@ -27,7 +27,12 @@ import { removeString } from './interventions.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import * as scripts from './string-scripts.ts';
 import { redisWire, refused, runScript, ttlOf } from './client.ts';
-import { items, redisDefiniteCodes, type RedisLink, type RedisSender } from '../client/redis-link.ts';
+import {
+  items,
+  redisDefiniteCodes,
+  type RedisLink,
+  type RedisSender,
+} from '../client/redis-link.ts';
 import { openRedisLink, redisServers } from '../client/open-redis-link.ts';
 import {
   clientAddresses,

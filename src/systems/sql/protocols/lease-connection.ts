@@ -1,7 +1,11 @@
 /** The lease table of the business database over one connection: what client and observer share. */
 import { randomBytes } from 'node:crypto';
 import { TargetError } from '../../../domain/errors.ts';
-import { leaseReply, type LeaseRequest, type LeaseStep } from '../../../chaos/resource/lease-request.ts';
+import {
+  leaseReply,
+  type LeaseRequest,
+  type LeaseStep,
+} from '../../../chaos/resource/lease-request.ts';
 import { ResourceClient } from '../../../chaos/resource/resource-client.ts';
 import type { ProtocolContext, Reply } from '../../../chaos/protocol/protocol.ts';
 

@@ -2,7 +2,13 @@
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit, type ZooKeeperCheck } from '../../../audit/check.ts';
-import { judgeBy, judgeEach, judgeTogether, notApplicable, reading } from '../../../audit/readings.ts';
+import {
+  judgeBy,
+  judgeEach,
+  judgeTogether,
+  notApplicable,
+  reading,
+} from '../../../audit/readings.ts';
 import { everyVoter, numbers, properties, settings } from './readings.ts';
 
 export const ensembleSize: ZooKeeperCheck = {

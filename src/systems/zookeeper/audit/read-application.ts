@@ -29,7 +29,9 @@ export function applicationRights(
   if (parents.kind === 'unknown') return parents;
   const trials = parents.value.map((parent) => tryParent(parent, user));
   const rights = { user, ...onOwnLocks(trials), harm: harmOf(parents.value) };
-  const untold = parents.value.find(({ acl }) => lacking(acl, user).some(({ reported }) => !reported));
+  const untold = parents.value.find(({ acl }) =>
+    lacking(acl, user).some(({ reported }) => !reported),
+  );
   if (untold === undefined) return { ...parents, value: rights };
   return partial(
     rights,

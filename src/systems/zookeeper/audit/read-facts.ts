@@ -3,12 +3,7 @@ import { createHash } from 'node:crypto';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { readConnections } from '../client/members.ts';
-import {
-  readMonitor,
-  readProperties,
-  readSettings,
-  type Requested,
-} from '../client/reports.ts';
+import { readMonitor, readProperties, readSettings, type Requested } from '../client/reports.ts';
 import type { AclEntry, Session } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';

@@ -35,7 +35,11 @@ export function properties(
   }));
 }
 
-function lineOf<T>(reported: Known<ReadonlyMap<string, T>>, name: string, source: string): Known<T> {
+function lineOf<T>(
+  reported: Known<ReadonlyMap<string, T>>,
+  name: string,
+  source: string,
+): Known<T> {
   if (reported.kind === 'unknown') return reported;
   const value = reported.value.get(name);
   return value === undefined ? unknown(`${source} has no ${name}`) : known(value);

@@ -5,7 +5,14 @@ import type { Threshold } from '../../../domain/audit/profile.ts';
 import type { ZooKeeperFacts } from './facts.ts';
 import { leaseSource, limit, type Limits, type ZooKeeperCheck } from '../../../audit/check.ts';
 import { nothingSeen } from '../../../audit/locks.ts';
-import { judgeBy, judgeEach, notApplicable, reading, whole, type Reading } from '../../../audit/readings.ts';
+import {
+  judgeBy,
+  judgeEach,
+  notApplicable,
+  reading,
+  whole,
+  type Reading,
+} from '../../../audit/readings.ts';
 import { numbers, settings } from './readings.ts';
 
 const longest: Threshold = {

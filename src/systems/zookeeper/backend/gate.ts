@@ -1,5 +1,8 @@
 /** Semaphores: whoever wants a permit takes another lock first, the gate. Its contenders are the waiters. */
-import type { ZooKeeperConvention, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  ZooKeeperConvention,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { Session } from '../client/session.ts';
 import type { Text } from '../../../domain/text.ts';

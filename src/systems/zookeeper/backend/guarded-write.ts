@@ -5,12 +5,7 @@
  * name therefore commits only if no child has been created since the parent was read.
  */
 import { randomUUID } from 'node:crypto';
-import {
-  isNodeError,
-  isRefused,
-  NodeError,
-  zooKeeperCodes,
-} from '../client/errors.ts';
+import { isNodeError, isRefused, NodeError, zooKeeperCodes } from '../client/errors.ts';
 import type { NodeStat, Session } from '../client/session.ts';
 import type { Operation } from '../client/transaction.ts';
 import type { NodeIdentity } from './identity.ts';

@@ -1,5 +1,8 @@
 /** Chooses the convention of a record: the surest match, the rest as candidates. */
-import type { ZooKeeperConvention, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  ZooKeeperConvention,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { unrecognised, type Confidence, type ConventionId } from '../../../domain/lock/lock.ts';

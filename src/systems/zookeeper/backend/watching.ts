@@ -1,5 +1,8 @@
 /** Who watches whom in a queue: a waiter without a watch on what it waits for is stranded. */
-import type { ZooKeeperConvention, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  ZooKeeperConvention,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import { orderContenders, predecessorOf } from '../conventions/queue.ts';
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';

@@ -3,6 +3,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { httpGet } from '../../../platform/http-get.ts';
+import { adminPorts } from '../target.ts';
 
 const defaultPort = 8080;
 const maxBodyBytes = 64 * 1024 * 1024;
@@ -15,7 +16,7 @@ export async function queryAdminServer(
   timeoutMs: number,
 ): Promise<Known<Readonly<Record<string, unknown>>>> {
   const host = target.endpoints[index]?.host ?? '';
-  const port = target.adminPorts[index] ?? target.adminPorts[0] ?? defaultPort;
+  const port = adminPorts(target)[index] ?? adminPorts(target)[0] ?? defaultPort;
   try {
     const body = await httpGet({ host, port }, `/commands/${command}`, { timeoutMs, maxBodyBytes });
     const parsed = parseWithBigNumbers(body);

@@ -4,7 +4,12 @@
  */
 import { connect } from 'node:net';
 import { TargetError, type FencepostError } from '../../../domain/errors.ts';
-import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
+import {
+  displayEndpoint,
+  displayTarget,
+  type Endpoint,
+  type Target,
+} from '../../../domain/target.ts';
 import { sessionExpired } from './answers.ts';
 import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
 import { LeanConnection, type SessionIdentity } from './lean-connection.ts';

@@ -1,7 +1,12 @@
 /** Which members accept TCP, and why the others do not: the client reports no reason and never gives up. */
 import { connect } from 'node:net';
 import { TargetError } from '../../../domain/errors.ts';
-import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
+import {
+  displayEndpoint,
+  displayTarget,
+  type Endpoint,
+  type Target,
+} from '../../../domain/target.ts';
 
 /**
  * Tries every member at once.

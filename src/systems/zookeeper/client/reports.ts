@@ -21,7 +21,9 @@ export interface BothSources<T> {
 }
 
 /** `monitor` of the AdminServer, and `mntr`. Numbers by name, without `zk_`. */
-export async function readMonitor(requested: Requested): Promise<BothSources<ReadonlyMap<string, number>>> {
+export async function readMonitor(
+  requested: Requested,
+): Promise<BothSources<ReadonlyMap<string, number>>> {
   const { target, index, timeoutMs } = requested;
   const [admin, word] = await Promise.all([
     queryAdminServer(target, index, 'monitor', timeoutMs),
@@ -54,7 +56,11 @@ export async function readSettings({ target, index, timeoutMs }: Requested): Pro
 }
 
 /** Only those that begin with `zookeeper.`, and no passwords. */
-export async function readProperties({ target, index, timeoutMs }: Requested): Promise<Known<Words>> {
+export async function readProperties({
+  target,
+  index,
+  timeoutMs,
+}: Requested): Promise<Known<Words>> {
   const admin = await queryAdminServer(target, index, 'system_properties', timeoutMs);
   if (admin.kind === 'unknown') {
     return unknown(

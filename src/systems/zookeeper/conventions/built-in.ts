@@ -16,12 +16,7 @@ import { hadoopElector } from './hadoop-elector.ts';
 import { kazooLock, kazooSemaphore } from './kazoo.ts';
 import { patroniZooKeeper } from './patroni.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';
-import {
-  bareLock,
-  bareReadWriteLock,
-  sequentialNodes,
-  zookeeperWriteLock,
-} from './plain.ts';
+import { bareLock, bareReadWriteLock, sequentialNodes, zookeeperWriteLock } from './plain.ts';
 import { shedLockZooKeeper } from './shedlock.ts';
 
 export const zookeeperConventions: readonly ZooKeeperConvention[] = [

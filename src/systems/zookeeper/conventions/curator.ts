@@ -7,7 +7,11 @@
  */
 import { parseText, type Text } from '../../../domain/text.ts';
 import { sequenceSuffix } from './sequence.ts';
-import type { Decoded, ZooKeeperConvention, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  Decoded,
+  ZooKeeperConvention,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
 import { decodePermits } from './permits.ts';
 

@@ -5,7 +5,11 @@
  */
 import { unknown } from '../../../domain/known.ts';
 import { sequenceSuffix } from './sequence.ts';
-import type { Decoded, ZooKeeperConvention, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  Decoded,
+  ZooKeeperConvention,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
 import { capacityNote, fenceOf } from './permits.ts';
 import { orderContenders, queueNotes, stateOf, toHolder, toWaiter } from './queue.ts';

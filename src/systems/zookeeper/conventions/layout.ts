@@ -2,7 +2,11 @@
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { parseSequence } from './sequence.ts';
-import type { ContenderName, ZooKeeperConvention, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  ContenderName,
+  ZooKeeperConvention,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import { decodeQueue } from './queue.ts';
 
 export interface QueueLayout {

@@ -4,7 +4,10 @@
  * @see patroni@de6b22c patroni/dcs/zookeeper.py
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
-import type { ZooKeeperConvention, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  ZooKeeperConvention,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';
 
 /** `optime/leader` is a number that the leader writes, not the leader. */

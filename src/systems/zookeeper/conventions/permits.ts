@@ -5,7 +5,11 @@
 import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { ContenderName, Decoded, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  ContenderName,
+  Decoded,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import {
   isWeakOwner,

@@ -8,7 +8,12 @@ import { known, unknown } from '../../../domain/known.ts';
 import type { LockMode, LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { hasWrapped, inSequenceOrder } from './sequence.ts';
-import type { ContenderName, Decoded, ZooKeeperChild, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
+import type {
+  ContenderName,
+  Decoded,
+  ZooKeeperChild,
+  ZooKeeperRecord,
+} from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';
 
 export interface Contender extends ContenderName {

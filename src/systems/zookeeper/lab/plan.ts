@@ -1,7 +1,12 @@
 /** One or three ZooKeeper servers with AdminServer: their zoo.cfg and when they are ready. */
 import { join } from 'node:path';
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { findJava, findZooKeeperJars, requireProgram, type ZooKeeperProgram } from '../../../lab/programs.ts';
+import {
+  findJava,
+  findZooKeeperJars,
+  requireProgram,
+  type ZooKeeperProgram,
+} from '../../../lab/programs.ts';
 import { queryZooKeeper } from '../../../lab/wire.ts';
 
 interface Member {
@@ -14,7 +19,11 @@ interface Member {
 
 export async function planZooKeeper(deployment: LabDeployment): Promise<LabPlan> {
   const found = requireProgram(findZooKeeperJars(deployment.env), 'ZooKeeper', 'zookeeper');
-  const java = requireProgram(findJava(deployment.env), 'Java, which ZooKeeper needs,', 'zookeeper');
+  const java = requireProgram(
+    findJava(deployment.env),
+    'Java, which ZooKeeper needs,',
+    'zookeeper',
+  );
   const members: Member[] = [];
   for (let number = 1; number <= deployment.spec.members; number += 1) {
     members.push({

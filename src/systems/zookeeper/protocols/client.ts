@@ -10,7 +10,13 @@ import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import { failureOf, notOwner } from '../../../chaos/protocol/failure.ts';
-import type { AcquireRequest, Grant, ProtocolContext, Reply, WireFormat } from '../../../chaos/protocol/protocol.ts';
+import type {
+  AcquireRequest,
+  Grant,
+  ProtocolContext,
+  Reply,
+  WireFormat,
+} from '../../../chaos/protocol/protocol.ts';
 import { LeaseSession } from './lease.ts';
 
 /** One tick, 2000 ms unless configured: sessions end at the tick after their timeout. */

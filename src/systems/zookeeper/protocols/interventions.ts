@@ -9,7 +9,12 @@ import { attach } from '../client/lean-attach.ts';
 import type { SessionIdentity } from '../client/lean-connection.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
-import type { Intervention, InterventionName, ProtocolContext, ServerShown } from '../../../chaos/protocol/protocol.ts';
+import type {
+  Intervention,
+  InterventionName,
+  ProtocolContext,
+  ServerShown,
+} from '../../../chaos/protocol/protocol.ts';
 import { isNoNode, lockPath } from './client.ts';
 import type { ZooKeeperLayout } from './follow.ts';
 import { LeaseSession } from './lease.ts';

@@ -5,11 +5,7 @@
  * from its leader an answer proves less than it seems: the fence is what protects.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  isConnectionLost,
-  isSessionExpired,
-  sessionExpired,
-} from '../client/answers.ts';
+import { isConnectionLost, isSessionExpired, sessionExpired } from '../client/answers.ts';
 import { isNodeError, NodeError, zooKeeperCodes } from '../client/errors.ts';
 import { attach } from '../client/lean-attach.ts';
 import type { LeanConnection, WatchEvent } from '../client/lean-connection.ts';

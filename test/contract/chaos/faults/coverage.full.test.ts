@@ -6,11 +6,14 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { whyUnavailable } from '../../../../src/chaos/faults/require-faults.ts';
 import { faultNames, findFault } from '../../../../src/chaos/faults/registry.ts';
-import { backendKinds, type BackendKind } from '../../../../src/domain/target.ts';
+import type { TargetKind } from '../../../../src/domain/target.ts';
 import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
+import { targetKinds } from '../../../../src/systems/registry.ts';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
-const vitest = fileURLToPath(new URL('../../../../node_modules/vitest/vitest.mjs', import.meta.url));
+const vitest = fileURLToPath(
+  new URL('../../../../node_modules/vitest/vitest.mjs', import.meta.url),
+);
 const titles = z.array(z.object({ name: z.string() }));
 
 /** `FAULT on BACKEND` of every test there is. */
@@ -24,7 +27,7 @@ async function tested(): Promise<ReadonlySet<string>> {
 }
 
 /** Whether a scenario can have it there, with some options that it takes. */
-async function isHad(name: string, kind: BackendKind): Promise<boolean> {
+async function isHad(name: string, kind: TargetKind): Promise<boolean> {
   const fault = findFault(name);
   const protocols = [await openProtocol('fenced', kind), await openProtocol('unfenced', kind)];
   const options = [{}, { server: 1 }].filter(
@@ -42,7 +45,8 @@ async function isHad(name: string, kind: BackendKind): Promise<boolean> {
 test('every fault has its contract tested on every backend that has it', async () => {
   const had: string[] = [];
   for (const name of faultNames) {
-    for (const kind of backendKinds) if (await isHad(name, kind)) had.push(`${name} on ${kind}`);
+    for (const kind of targetKinds().filter((one) => one !== 'sql'))
+      if (await isHad(name, kind)) had.push(`${name} on ${kind}`);
   }
   expect(had.length).toBeGreaterThan(100);
   const found = await tested();

@@ -13,8 +13,8 @@ import { createWorkerPool } from '../../../../src/chaos/workers/worker-pool.ts';
 import { startWorkerProxies } from '../../../../src/chaos/workers/worker-proxies.ts';
 import type { Evidence } from '../../../../src/domain/lock/evidence.ts';
 import type { Step } from '../../../../src/domain/run/scenario.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 export interface FaultStage {
   readonly actor: Actor;
@@ -118,7 +118,8 @@ export async function openFaultStage(
       willDo: () => Promise.resolve(),
       signal,
     },
-    log: (fault) => new FaultLog({ recorder, journal, context: logContext, signal, findFault: () => fault }),
+    log: (fault) =>
+      new FaultLog({ recorder, journal, context: logContext, signal, findFault: () => fault }),
     step: ({ name }) => ({
       kind: 'fault',
       id: `A-${name}`,

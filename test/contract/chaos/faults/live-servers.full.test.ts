@@ -7,11 +7,14 @@ import { expect, test } from 'vitest';
 import { liveDriver } from '../../../../src/chaos/drivers/live.ts';
 import type { LiveMeans } from '../../../../src/chaos/drivers/live-means.ts';
 import { healJournal, secretsFrom } from '../../../../src/chaos/recovery/heal.ts';
-import { readJournal, UndoJournal, type Undo } from '../../../../src/chaos/recovery/undo-journal.ts';
+import {
+  readJournal,
+  UndoJournal,
+  type Undo,
+} from '../../../../src/chaos/recovery/undo-journal.ts';
 import { crashPrimary } from '../../../../src/systems/redis/faults/crash-primary.ts';
 import { pauseWrites } from '../../../../src/systems/redis/faults/pause-writes.ts';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { queryRedis } from '../../../../src/lab/wire.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
 import {
@@ -23,6 +26,7 @@ import {
 } from '../../../helpers/own-servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { openFaultStage, unproven } from './fault-stage.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const own = useOwnServers(ownMovingRedis);
 const { signal } = new AbortController();

@@ -1,11 +1,23 @@
-import { createCrashPrimary, crashPrimary } from '../../../../src/systems/redis/faults/crash-primary.ts';
+import {
+  createCrashPrimary,
+  crashPrimary,
+} from '../../../../src/systems/redis/faults/crash-primary.ts';
 import { createEvict, evict } from '../../../../src/systems/redis/faults/evict.ts';
 import { createFillMemory, fillMemory } from '../../../../src/systems/redis/faults/fill-memory.ts';
-import { createRestartEmpty, restartEmpty } from '../../../../src/systems/redis/faults/restart-empty.ts';
+import {
+  createRestartEmpty,
+  restartEmpty,
+} from '../../../../src/systems/redis/faults/restart-empty.ts';
 import { failover } from '../../../../src/systems/redis/faults/failover.ts';
-import { createPauseWrites, pauseWrites } from '../../../../src/systems/redis/faults/pause-writes.ts';
+import {
+  createPauseWrites,
+  pauseWrites,
+} from '../../../../src/systems/redis/faults/pause-writes.ts';
 import { keepDataFault } from '../../../../src/systems/redis/faults/keep-data.ts';
-import { restartOlder, createRestartOlder } from '../../../../src/systems/redis/faults/restart-older.ts';
+import {
+  restartOlder,
+  createRestartOlder,
+} from '../../../../src/systems/redis/faults/restart-older.ts';
 import { order } from '../../../../src/systems/redis/faults/redis-servers.ts';
 import { setMemory } from '../../../../src/systems/redis/faults/one-redis.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';

@@ -1,6 +1,5 @@
 /** The mutation part of the protocol contract: every broken variant really is broken. */
 import { expect, test } from 'vitest';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import {
   mutationRoles,
   type Grant,
@@ -17,6 +16,7 @@ import {
   type ProtocolFacts,
   type Stage,
 } from './protocol-stage.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 /** For each role: the broken variant does the damage it is named for. */
 const damages: Readonly<

@@ -7,7 +7,6 @@ import { randomBytes } from 'node:crypto';
 import { beforeEach, afterEach, describe, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
 import type { OwnerToken } from '../../../../src/domain/lock/holder.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type {
   Grant,
@@ -29,6 +28,7 @@ import {
   withFittingLease,
   type ProtocolFacts,
 } from './protocol-stage.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 /** Runs the contract of one protocol. Call inside a file that uses a lab. */
 export function describeProtocol(facts: ProtocolFacts): void {

@@ -6,7 +6,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AcceptRule } from '../../../../src/domain/run/scenario.ts';
 import { ResourceClient } from '../../../../src/chaos/resource/resource-client.ts';
 import { startResourceServer } from '../../../../src/chaos/resource/resource-server.ts';
-import type { ResourceServer, WriteReply, WriteRequest } from '../../../../src/chaos/resource/resource.ts';
+import type {
+  ResourceServer,
+  WriteReply,
+  WriteRequest,
+} from '../../../../src/chaos/resource/resource.ts';
 
 let requests = 0;
 

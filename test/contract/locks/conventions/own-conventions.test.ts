@@ -3,10 +3,8 @@ import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
 import { toConventions } from '../../../../src/cli/config/custom-conventions.ts';
-import { openBackend } from '../../../../src/locks/registry.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
@@ -14,6 +12,7 @@ import { collect, everyLock, forever } from '../backend/subject.ts';
 import { grantLease, rawEtcd } from '../../systems/etcd/etcd-seeder.ts';
 import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
 import { rawRedis, testOptions } from '../../systems/redis/redis-seeder.ts';
+import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 const file = `
 version: 1

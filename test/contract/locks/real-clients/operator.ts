@@ -9,16 +9,15 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { z } from 'zod';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { autoLimitMs } from '../../../../src/locks/lease-sampler.ts';
-import { openBackend } from '../../../../src/locks/registry.ts';
 import { valueOf } from '../../../../src/domain/known.ts';
 import { judgeLiveness, type LivenessVerdict } from '../../../../src/domain/lock/liveness.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { forever } from '../backend/subject.ts';
 import { testOptions } from '../../systems/redis/redis-seeder.ts';
+import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 const planSchema = z.looseObject({
   expect: z.string(),

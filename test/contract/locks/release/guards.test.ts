@@ -6,16 +6,19 @@
 import type { Redis } from 'ioredis';
 import type { Etcd3, Lease } from 'etcd3';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { openBackend } from '../../../../src/locks/registry.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import type { Guard } from '../../../../src/locks/release/guard.ts';
-import { planRelease, type PlanRequest, type ReleasePlan } from '../../../../src/locks/release/plan.ts';
+import {
+  planRelease,
+  type PlanRequest,
+  type ReleasePlan,
+} from '../../../../src/locks/release/plan.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../backend/subject.ts';
 import { enter, rawEtcd, testOptions } from '../../systems/etcd/etcd-seeder.ts';
 import { rawRedis } from '../../systems/redis/redis-seeder.ts';
 import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
+import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 const token = '9f31c0aa55e2417d8b3c7e10d2f4a6b8';
 const guid = '9f31c0aa-55e2-417d-8b3c-7e10d2f4a6b8';

@@ -2,7 +2,11 @@
 import { useLab } from '../../../helpers/servers.ts';
 import { describeReleaseRace } from '../../locks/release/race.contract.ts';
 import { shortRace } from '../../locks/release/race-rounds.ts';
-import { openEtcdArena, queueLayout, singleKeyLayout } from '../../locks/release/arenas/etcd-arenas.ts';
+import {
+  openEtcdArena,
+  queueLayout,
+  singleKeyLayout,
+} from '../../locks/release/arenas/etcd-arenas.ts';
 
 const lab = useLab({ system: 'etcd' });
 

@@ -4,8 +4,8 @@
  */
 import { startHttp2Relay } from '../../../../src/proxy/http2-relay.ts';
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { etcdWire } from '../../../../src/systems/etcd/protocols/client.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 export interface CountingRelay {
   readonly proxy: WorkerProxy;

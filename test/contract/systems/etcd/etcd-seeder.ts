@@ -1,8 +1,6 @@
 /** Takes, renews and steals etcd locks by a raw client, and other raw access for etcd tests. */
 import { Etcd3 } from 'etcd3';
-import { openBackend } from '../../../../src/locks/registry.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import {
   bytesToText,
   parseText,
@@ -11,6 +9,7 @@ import {
   type Text,
 } from '../../../../src/domain/text.ts';
 import type { Seeder, SeededGrant } from '../../locks/backend/subject.ts';
+import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 export const testOptions = {
   connectTimeoutMs: 1_500,

@@ -1,12 +1,12 @@
 /** The observer of runs asks for a record and then for its lease, which may end in between. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
 import { observeEtcdLocks } from '../../../../src/systems/etcd/protocols/observer.ts';
 import type { LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { enter, rawEtcd } from './etcd-seeder.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'etcd' });
 const rounds = 40;

@@ -7,7 +7,6 @@ import { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText, stringToText, type Text } from '../../../../src/domain/text.ts';
 import type { AcquireRequest, LockClient } from '../../../../src/chaos/protocol/protocol.ts';
 import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
@@ -16,6 +15,7 @@ import { until } from '../../../helpers/until.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { countingRelay, type CountingRelay } from './etcd-relay.ts';
 import { bytes, enter, openTarget, rawEtcd, valueAt } from './etcd-seeder.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'etcd' });
 let raw: Etcd3;

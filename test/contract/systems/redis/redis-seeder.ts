@@ -1,10 +1,9 @@
 /** Takes, renews and steals plain Redis locks by a raw client, and other raw access for Redis tests. */
 import { Redis, type Cluster } from 'ioredis';
-import { openBackend } from '../../../../src/locks/registry.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../../src/domain/text.ts';
 import type { Seeder, SeededGrant } from '../../locks/backend/subject.ts';
+import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 export const testOptions = {
   connectTimeoutMs: 1_500,

@@ -2,7 +2,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type { LockClient, LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
 import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
@@ -10,6 +9,7 @@ import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { groupOf, type ProxyGroup } from '../../chaos/proxy-group.ts';
 import { rawRedis } from './redis-seeder.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'redlock' });
 const lock = 'fp-test-majority/expire-order';

@@ -5,7 +5,6 @@ import { dirname, join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { AuditLog } from '../../../../src/locks/release/audit-log.ts';
 import { executeRelease, type ReleaseReport } from '../../../../src/locks/release/execute.ts';
@@ -14,6 +13,7 @@ import { planRelease, type ReleasePlan } from '../../../../src/locks/release/pla
 import { useLab } from '../../../helpers/servers.ts';
 import { relay } from '../../../helpers/tcp.ts';
 import { openTarget, rawRedis } from './redis-seeder.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'redis' });
 const token = '9f31c0aa55e2417d8b3c7e10d2f4a6b8';

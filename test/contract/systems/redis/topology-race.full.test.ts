@@ -5,7 +5,10 @@
 import { describe } from 'vitest';
 import { useLab } from '../../../helpers/servers.ts';
 import { openEtcdArena, queueLayout } from '../../locks/release/arenas/etcd-arenas.ts';
-import { openZooKeeperArena, plainEphemeralLayout } from '../../locks/release/arenas/zookeeper-arenas.ts';
+import {
+  openZooKeeperArena,
+  plainEphemeralLayout,
+} from '../../locks/release/arenas/zookeeper-arenas.ts';
 import { describeReleaseRace } from '../../locks/release/race.contract.ts';
 import { shortRace } from '../../locks/release/race-rounds.ts';
 import { describeRedisTopologyRaces } from './redis-topology-races.ts';

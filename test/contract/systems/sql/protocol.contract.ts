@@ -3,13 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { displayTarget, runDatabaseAt } from '../../../../src/domain/target.ts';
+import { displayTarget } from '../../../../src/domain/target.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import { noLockAtAll } from '../../../../src/systems/sql/protocols/lease.ts';
 import { startResourceServer } from '../../../../src/chaos/resource/resource-server.ts';
 import type { ResourceServer } from '../../../../src/chaos/resource/resource.ts';
 import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
 import { take } from '../../chaos/protocol/protocol-stage.ts';
+import { runDatabaseAt } from '../../../../src/chaos/resource/run-database.ts';
 
 /** @param url asked once the tests begin; undefined: the embedded database */
 export function describeSqlProtocols(name: string, url: () => string | undefined): void {

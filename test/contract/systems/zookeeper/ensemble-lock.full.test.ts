@@ -1,12 +1,12 @@
 /** A lock on three members outlives the member that its holder, its waiter and its observer talk to. */
 import { expect, test } from 'vitest';
 import { attach } from '../../../../src/systems/zookeeper/client/lean-attach.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import { zooKeeperSequential } from '../../../../src/systems/zookeeper/protocols/sequential.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { take } from '../../chaos/protocol/protocol-stage.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const ensemble = useLab({ system: 'zookeeper', members: 3 });
 

@@ -9,15 +9,18 @@ import { attach } from '../../../../src/systems/zookeeper/client/lean-attach.ts'
 import type { LeanConnection } from '../../../../src/systems/zookeeper/client/lean-connection.ts';
 import { readWatches } from '../../../../src/systems/zookeeper/client/members.ts';
 import { valueOf } from '../../../../src/domain/known.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
-import { contendersOf, namePrefix } from '../../../../src/systems/zookeeper/protocols/contenders.ts';
+import {
+  contendersOf,
+  namePrefix,
+} from '../../../../src/systems/zookeeper/protocols/contenders.ts';
 import type { LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
 import { zooKeeperSequential } from '../../../../src/systems/zookeeper/protocols/sequential.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { take } from '../../chaos/protocol/protocol-stage.ts';
 import { openTarget } from './zookeeper-seeder.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'zookeeper' });
 const context = () => ({

@@ -4,7 +4,8 @@
  */
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { zooKeeperFraming } from '../../../../src/proxy/framing.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
+import { adminPorts } from '../../../../src/systems/zookeeper/target.ts';
 
 const opcodes = {
   delete: 2,
@@ -98,7 +99,7 @@ export async function zooKeeperRelay(upstreamUrl: string): Promise<ZooKeeperRela
   const { port } = server.address() as AddressInfo;
   return {
     url: (credentials) =>
-      `zk://${credentials === undefined ? '' : `${credentials}@`}127.0.0.1:${port}?admin=${target.adminPorts.join(',')}`,
+      `zk://${credentials === undefined ? '' : `${credentials}@`}127.0.0.1:${port}?admin=${adminPorts(target).join(',')}`,
     count: (request) => counts.get(opcodes[request]) ?? 0,
     next(request, path, act) {
       waiting.push({ request, path, act });

@@ -2,10 +2,9 @@
 import { createHash, randomUUID } from 'node:crypto';
 import zookeeper, { type Client } from 'node-zookeeper-client';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { openBackend } from '../../../../src/locks/registry.ts';
-import { parseTarget } from '../../../../src/domain/target.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../../src/domain/text.ts';
 import type { SeededGrant, Seeder } from '../../locks/backend/subject.ts';
+import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 const testOptions = {
   connectTimeoutMs: 1_500,

@@ -3,7 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { checkers } from '../../../../src/history/invariants/registry.ts';
-import { planFileText, readPlanFile, requireSamePlan } from '../../../../src/chaos/store/plan-file.ts';
+import {
+  planFileText,
+  readPlanFile,
+  requireSamePlan,
+} from '../../../../src/chaos/store/plan-file.ts';
 import { seedOfRound } from '../../../../src/chaos/run/plan.ts';
 import { planScenarios } from '../../../../src/chaos/run/runner.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';

@@ -49,7 +49,9 @@ const red: ControlReport = { mutate: 'resource-accepts-any', result: 'went-red',
 describe('the outcome of a cell', () => {
   test('is a pass only when every invariant held and nothing is missing', () => {
     expect(cellOutcome(execution(invariant('held')), [])).toBe('passed');
-    expect(cellOutcome(execution(invariant('held')), ['the pause is not proven'])).toBe('inconclusive');
+    expect(cellOutcome(execution(invariant('held')), ['the pause is not proven'])).toBe(
+      'inconclusive',
+    );
     expect(cellOutcome(execution(invariant('not-exercised')), [])).toBe('inconclusive');
     expect(cellOutcome(execution(invariant('inconclusive')), [])).toBe('inconclusive');
   });
@@ -60,7 +62,11 @@ describe('the outcome of a cell', () => {
 
   test('proves nothing, not even a violation, when the clock was set by which leases end', () => {
     const problems = ['the clock of ci-7 was set by 936 ms'];
-    const set = (main: ExecutionReport): ExecutionReport => ({ ...main, problems, clockStepMs: 936 });
+    const set = (main: ExecutionReport): ExecutionReport => ({
+      ...main,
+      problems,
+      clockStepMs: 936,
+    });
     expect(cellOutcome(set(execution(invariant('violated'))), problems)).toBe('inconclusive');
     const control = {
       mutate: 'resource-accepts-any',
@@ -75,7 +81,10 @@ describe('the outcome of a cell', () => {
   test('turns round for a protocol known to break', () => {
     expect(cellOutcome(execution(invariant('violated', 'violated')), [])).toBe('passed');
     expect(cellOutcome(execution(invariant('held', 'violated')), [])).toBe('failed');
-    const unproven = { ...execution(invariant('held', 'violated')), problems: ['a fault is not proven'] };
+    const unproven = {
+      ...execution(invariant('held', 'violated')),
+      problems: ['a fault is not proven'],
+    };
     expect(cellOutcome(unproven, unproven.problems)).toBe('inconclusive');
     expect(cellOutcome(execution(invariant('inconclusive', 'violated')), [])).toBe('inconclusive');
   });

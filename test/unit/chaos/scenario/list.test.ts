@@ -6,9 +6,9 @@ import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
 import { policyWords } from '../../../../src/history/invariants/policy.ts';
 import { invariantLevels } from '../../../../src/history/invariants/registry.ts';
 import type { Scenario } from '../../../../src/domain/run/scenario.ts';
-import { backendKinds } from '../../../../src/domain/target.ts';
 import { mutationRoles } from '../../../../src/chaos/protocol/protocol.ts';
 import { workerMutations } from '../../../../src/chaos/workers/worker-mutations.ts';
+import { targetKinds } from '../../../../src/systems/registry.ts';
 
 const folder = new URL('../../../../scenarios/', import.meta.url);
 const files = readdirSync(folder).filter((name) => name.endsWith('.yaml'));
@@ -30,7 +30,7 @@ describe('the list of scenarios', () => {
       protocol: 'fenced',
       faults: ['pause'],
       controls: ['resource-accepts-any', 'release-without-owner-check'],
-      lab: [...backendKinds, 'sql'],
+      lab: targetKinds(),
       servers: 1,
     });
   });

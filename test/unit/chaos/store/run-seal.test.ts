@@ -14,11 +14,16 @@ const inRun = (path: string): string => join(folder, path);
 
 /** Every arm that the report of this test has. */
 const executions = hostileReport.cells.flatMap(({ main, controls }) =>
-  [main, ...controls.map(({ arm: execution }) => execution)].flatMap((execution) => (execution === undefined ? [] : [execution])),
+  [main, ...controls.map(({ arm: execution }) => execution)].flatMap((execution) =>
+    execution === undefined ? [] : [execution],
+  ),
 );
 const files = [
   'plan.json',
-  ...executions.flatMap(({ folder: execution }) => [`${execution}/history.jsonl`, `${execution}/faults.jsonl`]),
+  ...executions.flatMap(({ folder: execution }) => [
+    `${execution}/history.jsonl`,
+    `${execution}/faults.jsonl`,
+  ]),
 ];
 
 function store(report: RunReport): void {

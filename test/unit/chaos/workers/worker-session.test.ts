@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import { WorkerSession } from '../../../../src/chaos/workers/worker-session.ts';
-import type { InitMessage, OpMessage, WorkerMessage } from '../../../../src/chaos/workers/worker-protocol.ts';
+import type {
+  InitMessage,
+  OpMessage,
+  WorkerMessage,
+} from '../../../../src/chaos/workers/worker-protocol.ts';
 import type { AcquireRequest, LockClient } from '../../../../src/chaos/protocol/protocol.ts';
 import { ResourceClient } from '../../../../src/chaos/resource/resource-client.ts';
 import { until } from '../../../helpers/until.ts';

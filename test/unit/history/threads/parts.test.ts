@@ -6,7 +6,11 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openIndex } from '../../../../src/history/model/build-index.ts';
 import { joinFound, judgeLocks, judgeTable } from '../../../../src/history/invariants/judge.ts';
-import { finishHistory, HistoryParser, parseHistory } from '../../../../src/history/format/parse-history.ts';
+import {
+  finishHistory,
+  HistoryParser,
+  parseHistory,
+} from '../../../../src/history/format/parse-history.ts';
 import { defaultInvariants, parseInvariant } from '../../../../src/history/invariants/registry.ts';
 import {
   joinParts,

@@ -9,7 +9,11 @@ import { readRecording, type Recording } from '../../../../src/locks/recordings/
 import { recordedLock } from '../../../../src/locks/recordings/recorded-holds.ts';
 import { Recorder, type RecorderOptions } from '../../../../src/locks/recordings/recorder.ts';
 import { comparePolls, type Change } from '../../../../src/locks/watch/changes.ts';
-import { nothingSeen, type Memory, type Observation } from '../../../../src/locks/watch/observation.ts';
+import {
+  nothingSeen,
+  type Memory,
+  type Observation,
+} from '../../../../src/locks/watch/observation.ts';
 import { lockOf, inspect, type LockFacts } from '../../../helpers/looks.ts';
 
 const target = 'redis://127.0.0.1:6379';

@@ -1,7 +1,11 @@
 /** A lock that may be released without a second thought, to be made worse one fact at a time. */
 import { known, unknown } from '../../../../src/domain/known.ts';
 import type { RenewalSample } from '../../../../src/domain/lock/lease.ts';
-import type { IdentityRecord, LockDetail, OwnerEvidence } from '../../../../src/domain/lock/lock.ts';
+import type {
+  IdentityRecord,
+  LockDetail,
+  OwnerEvidence,
+} from '../../../../src/domain/lock/lock.ts';
 import type { ServerInfo } from '../../../../src/domain/lock/server-info.ts';
 import type { ReleasePreview } from '../../../../src/domain/lock/release.ts';
 import { stringToText } from '../../../../src/domain/text.ts';

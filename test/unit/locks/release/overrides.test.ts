@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Guard } from '../../../../src/locks/release/guard.ts';
-import { checkOverrides, parseOverrides, standing } from '../../../../src/locks/release/overrides.ts';
+import {
+  checkOverrides,
+  parseOverrides,
+  standing,
+} from '../../../../src/locks/release/overrides.ts';
 
 const soft: Guard = {
   name: 'owner-connection',

@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { ColumnLayout, renderTable, type Column } from '../../../../src/platform/terminal/table.ts';
-import { displayWidth, fitCells, fitMiddle, hang, hangFields } from '../../../../src/platform/terminal/width.ts';
+import {
+  displayWidth,
+  fitCells,
+  fitMiddle,
+  hang,
+  hangFields,
+} from '../../../../src/platform/terminal/width.ts';
 
 interface Row {
   readonly name: string;

@@ -1,5 +1,9 @@
 /** A report with every state of a check, for the tests of its forms. */
-import type { AuditReport, AuditResult, Judgement } from '../../../../src/domain/audit/audit-report.ts';
+import type {
+  AuditReport,
+  AuditResult,
+  Judgement,
+} from '../../../../src/domain/audit/audit-report.ts';
 
 function result(
   id: string,

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { planLines, type ShownGuard, type ShownPlan } from '../../../../src/reports/locks/release-plan.ts';
+import {
+  planLines,
+  type ShownGuard,
+  type ShownPlan,
+} from '../../../../src/reports/locks/release-plan.ts';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { displayWidth } from '../../../../src/platform/terminal/width.ts';
 

@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { ExecutionReport, CellReport, RunReport } from '../../../../src/domain/run/run-report.ts';
+import type {
+  ExecutionReport,
+  CellReport,
+  RunReport,
+} from '../../../../src/domain/run/run-report.ts';
 import {
   notApplicableLines,
   shortfallText,

@@ -9,7 +9,11 @@ import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, LockIdentity } from '../../../../domain/lock/lock.ts';
 import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
 import { unknown } from '../../../../domain/known.ts';
-import type { RedisConvention, RedisRecord, RedisSibling } from '../../../../locks/conventions/convention.ts';
+import type {
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+} from '../../../../locks/conventions/convention.ts';
 import { grantBytes } from './grant.ts';
 import type { RedisConventions } from '../recognise.ts';
 

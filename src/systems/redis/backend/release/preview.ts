@@ -2,9 +2,17 @@
 import { known, unknown, valueOf, type Known } from '../../../../domain/known.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { Waiter } from '../../../../domain/lock/holder.ts';
-import type { FloorPreview, PreviewOptions, ReleasePreview } from '../../../../domain/lock/release.ts';
+import type {
+  FloorPreview,
+  PreviewOptions,
+  ReleasePreview,
+} from '../../../../domain/lock/release.ts';
 import { parseText } from '../../../../domain/text.ts';
-import type { RedisGrant, RedisRecord, RedisRelease } from '../../../../locks/conventions/convention.ts';
+import type {
+  RedisGrant,
+  RedisRecord,
+  RedisRelease,
+} from '../../../../locks/conventions/convention.ts';
 import { grantOf } from './grant.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';

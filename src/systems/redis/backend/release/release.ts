@@ -72,7 +72,12 @@ export async function releaseLock(
   }
   if (signal.aborted) throw new Interrupted();
   try {
-    const { reply, by } = await sendOnce(context, session, releaseCommand(plan, how), how.timeoutMs);
+    const { reply, by } = await sendOnce(
+      context,
+      session,
+      releaseCommand(plan, how),
+      how.timeoutMs,
+    );
     const result = await interpret(context, stored, asArray(reply, 'the release script'));
     if (result.outcome !== 'released') return result;
     const replicas = await confirmations(by);
@@ -204,7 +209,8 @@ async function interpret(
   const words = answer.map((one) => String(one));
   const [outcome, second = '', third = '', fourth = ''] = words;
   const reply = stringToText(words.join(' '));
-  if (outcome === 'gone' || outcome === 'changed') return notDeleted(context, stored, outcome, reply);
+  if (outcome === 'gone' || outcome === 'changed')
+    return notDeleted(context, stored, outcome, reply);
   if (outcome === 'refused') {
     return { ...refused(stringToText(second)), reply, fenceRaisedTo: parseFence(third) };
   }

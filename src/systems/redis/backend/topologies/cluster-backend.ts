@@ -257,7 +257,8 @@ class ClusterBackend implements Backend {
     const failures = new Map<string | undefined, Error>();
     for (const home of candidateKeys(ref, this.#conventions)) {
       const node = map.ownerOf(slotOf(home))?.id;
-      const context = failures.get(node) ?? (await this.#backendContext(home, signal).catch(tolerated));
+      const context =
+        failures.get(node) ?? (await this.#backendContext(home, signal).catch(tolerated));
       if (!(context instanceof Error)) return { context, home };
       failures.set(node, context);
     }

@@ -13,7 +13,13 @@ import type { RedlockFacts } from '../../audit/group-facts.ts';
 import { displayTarget, type Target } from '../../../../domain/target.ts';
 import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
 import { redlockColumns } from '../columns.ts';
-import type { Backend, BackendOptions, ListTally, LockHistory, LockQuery } from '../../../../locks/backend.ts';
+import type {
+  Backend,
+  BackendOptions,
+  ListTally,
+  LockHistory,
+  LockQuery,
+} from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
 import { applicationOf, type AuditArguments } from '../../audit/read-application.ts';
 import { readRedlockFacts } from '../../audit/read-groups.ts';
@@ -42,7 +48,12 @@ import {
   readRedlockIdentity,
   type NodeView,
 } from './redlock-view.ts';
-import { mergeServerInfo, refuseTwice, withUnproven, type AnsweringServer } from './redlock-servers.ts';
+import {
+  mergeServerInfo,
+  refuseTwice,
+  withUnproven,
+  type AnsweringServer,
+} from './redlock-servers.ts';
 import { releaseLock } from '../release/release.ts';
 import { combineSamples } from './redlock-sample.ts';
 import { sampleLease } from '../sample.ts';
@@ -52,6 +63,7 @@ import { readCopies, type Source, contextOf, hasOwner, type Member } from './red
 import type { Text } from '../../../../domain/text.ts';
 import { preflightRelease } from '../release/preflight.ts';
 import { noteOtherDatabases } from '../databases.ts';
+import { serverTarget } from '../../target.ts';
 
 /** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
 export function openRedlockBackend(target: Target, options: BackendOptions): Promise<Backend> {
@@ -84,7 +96,7 @@ class RedlockBackend implements Backend {
       options.lockPatterns,
     );
     this.#members = target.endpoints.map((endpoint) => {
-      const server: Target = { ...target, kind: 'redis', endpoints: [endpoint] };
+      const server: Target = serverTarget(target, endpoint);
       const connection = new RedisConnection(server, options);
       return { endpoint: connection.endpoint, connection, reader: new RecordReader(connection) };
     });
@@ -313,7 +325,8 @@ class RedlockBackend implements Backend {
         const grant = grants.find((one) => one.endpoint === endpoint);
         try {
           const backendContext = { connection, conventions: this.#conventions };
-          const result = grant && (await releaseLock(backendContext, grantOn(seen, grant), how, signal));
+          const result =
+            grant && (await releaseLock(backendContext, grantOn(seen, grant), how, signal));
           if (result !== undefined && result.outcome !== 'changed-hands')
             return { endpoint, result };
           return untouched(
@@ -358,8 +371,12 @@ class RedlockBackend implements Backend {
     return this.#members.find((member) => member.endpoint === endpoint);
   }
 
-  #each<T>(request: (member: Member, index: number) => Promise<T>): Promise<(T | FencepostError)[]> {
-    return Promise.all(this.#members.map((member, index) => request(member, index).catch(tolerated)));
+  #each<T>(
+    request: (member: Member, index: number) => Promise<T>,
+  ): Promise<(T | FencepostError)[]> {
+    return Promise.all(
+      this.#members.map((member, index) => request(member, index).catch(tolerated)),
+    );
   }
 }
 

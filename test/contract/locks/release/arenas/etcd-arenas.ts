@@ -6,10 +6,10 @@
 import { Member, type EtcdApi } from '../../../../../src/systems/etcd/client/member.ts';
 import { valueOf } from '../../../../../src/domain/known.ts';
 import type { LockDetail } from '../../../../../src/domain/lock/lock.ts';
-import { parseTarget } from '../../../../../src/domain/target.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
 import { hex, openTarget } from '../../../systems/etcd/etcd-seeder.ts';
 import { keepTrying, type NaiveRelease, type ReleaseArena, type Round } from './arena.ts';
+import { parseTarget } from '../../../../../src/systems/registry.ts';
 
 /** Where one layout keeps its keys, and how the first owner and the next come by their names. */
 export interface EtcdLayout {

@@ -3,7 +3,10 @@
  * taken and lost as its own library does it, by raw clients.
  */
 import type { Cluster, Redis } from 'ioredis';
-import { fencedFields, fencedKeys } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
+import {
+  fencedFields,
+  fencedKeys,
+} from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { valueOf } from '../../../../../src/domain/known.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
 import { acquire as acquireFenced } from '../../../../../src/systems/redis/protocols/fenced-scripts.ts';

@@ -6,7 +6,13 @@ import { fencepost } from '../../../../helpers/fencepost.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { open, release, token } from './operator.ts';
 import { checkReleases } from './property.ts';
-import { addUser, enableUsers, enter, grantLease, rawEtcd } from '../../../systems/etcd/etcd-seeder.ts';
+import {
+  addUser,
+  enableUsers,
+  enter,
+  grantLease,
+  rawEtcd,
+} from '../../../systems/etcd/etcd-seeder.ts';
 
 const lab = useLab({ system: 'etcd', options: { 'bcrypt-cost': '4' } });
 const as = (user: string): string => lab.target.replace('//', `//${user}:pw@`);

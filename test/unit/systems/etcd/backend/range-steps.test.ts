@@ -1,6 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { everyKey, prefixRange, type KeyRange } from '../../../../../src/systems/etcd/backend/key-range.ts';
+import {
+  everyKey,
+  prefixRange,
+  type KeyRange,
+} from '../../../../../src/systems/etcd/backend/key-range.ts';
 import { RangeSteps } from '../../../../../src/systems/etcd/backend/range-steps.ts';
 
 /** Keys as etcd keeps them, and how many names it would have walked. */

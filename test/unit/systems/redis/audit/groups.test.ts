@@ -11,7 +11,13 @@ import type {
   SentinelWord,
 } from '../../../../../src/systems/redis/audit/group-facts.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';
-import { facts, lock, lockSample, soundClock, type Changes } from '../../../../helpers/audit-facts.ts';
+import {
+  facts,
+  lock,
+  lockSample,
+  soundClock,
+  type Changes,
+} from '../../../../helpers/audit-facts.ts';
 
 const refused = unknown('it was refused', 'needs it');
 

@@ -1,9 +1,9 @@
 /** What a worker is told when its sentinels do not lead it to a primary. */
 import { expect, test } from 'vitest';
 import { TargetError } from '../../../../../src/domain/errors.ts';
-import { parseTarget } from '../../../../../src/domain/target.ts';
 import { openSentinelLink } from '../../../../../src/systems/redis/client/redis-sentinel-link.ts';
 import { deadPort } from '../../../../helpers/tcp.ts';
+import { parseTarget } from '../../../../../src/systems/registry.ts';
 
 test('sentinels that cannot be reached are not said to know no primary', async () => {
   const target = parseTarget(`redis+sentinel://127.0.0.1:${deadPort}/mymaster`);

@@ -1,7 +1,10 @@
 /** Key names of our fenced lock: they must be read back from any name. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fencedKeys, parseFencedKey } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
+import {
+  fencedKeys,
+  parseFencedKey,
+} from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
 
 test('every key of a lock gives back its name and its part, whatever the name holds', () => {
   fc.assert(

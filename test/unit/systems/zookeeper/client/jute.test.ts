@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { JuteFrames, JuteReader, JuteWriter } from '../../../../../src/systems/zookeeper/client/jute.ts';
+import {
+  JuteFrames,
+  JuteReader,
+  JuteWriter,
+} from '../../../../../src/systems/zookeeper/client/jute.ts';
 
 const frame = new JuteWriter()
   .int(-7)

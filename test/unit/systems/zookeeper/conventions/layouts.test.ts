@@ -1,7 +1,10 @@
 /** What each ZooKeeper layout says of records that the shared fixtures do not show. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ZooKeeperChild, ZooKeeperRecord } from '../../../../../src/locks/conventions/convention.ts';
+import type {
+  ZooKeeperChild,
+  ZooKeeperRecord,
+} from '../../../../../src/locks/conventions/convention.ts';
 import {
   curatorMutex,
   curatorReadWriteLock,

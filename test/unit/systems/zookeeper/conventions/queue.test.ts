@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import type { ZooKeeperChild, ZooKeeperRecord } from '../../../../../src/locks/conventions/convention.ts';
-import { curatorMutex, curatorReadWriteLock } from '../../../../../src/systems/zookeeper/conventions/curator.ts';
+import type {
+  ZooKeeperChild,
+  ZooKeeperRecord,
+} from '../../../../../src/locks/conventions/convention.ts';
+import {
+  curatorMutex,
+  curatorReadWriteLock,
+} from '../../../../../src/systems/zookeeper/conventions/curator.ts';
 import { kazooLock } from '../../../../../src/systems/zookeeper/conventions/kazoo.ts';
 import { valueOf } from '../../../../../src/domain/known.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';

@@ -1,7 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringToText } from '../../../../../src/domain/text.ts';
-import { contendersOf, isOf, namePrefix } from '../../../../../src/systems/zookeeper/protocols/contenders.ts';
+import {
+  contendersOf,
+  isOf,
+  namePrefix,
+} from '../../../../../src/systems/zookeeper/protocols/contenders.ts';
 
 const [a, b, c] = ['a', 'b', 'c'].map((name) => namePrefix(stringToText(name)));
 

@@ -2,7 +2,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { grantBytes } from '../../../../../../src/systems/redis/backend/release/grant.ts';
-import { readIdentity, toIdentity } from '../../../../../../src/systems/redis/backend/release/identity.ts';
+import {
+  readIdentity,
+  toIdentity,
+} from '../../../../../../src/systems/redis/backend/release/identity.ts';
 import { fencepostFenced } from '../../../../../../src/systems/redis/conventions/fencepost-fenced.ts';
 import { plainRedis } from '../../../../../../src/systems/redis/conventions/plain.ts';
 import { redisson } from '../../../../../../src/systems/redis/conventions/redisson.ts';

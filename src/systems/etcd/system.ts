@@ -1,0 +1,8 @@
+import type { LockSystem } from '../system.ts';
+
+export const etcd: LockSystem = {
+  id: 'etcd',
+  title: 'etcd',
+  schemes: [{ kind: 'etcd', name: 'etcd', tlsName: 'etcds', defaultPort: 2379, options: [] }],
+  backend: { load: async () => (await import('./backend/etcd-backend.ts')).openEtcdBackend },
+};

@@ -1,0 +1,17 @@
+/** Opens the backend of a Redis topology, and loads only that topology's code. */
+import type { Target } from '../../../domain/target.ts';
+import type { Backend, BackendOptions } from '../../../locks/backend.ts';
+import { openRedisBackend, openSentinelBackend } from './redis-backend.ts';
+
+export async function openTopology(target: Target, options: BackendOptions): Promise<Backend> {
+  switch (target.kind) {
+    case 'redis-sentinel':
+      return openSentinelBackend(target, options);
+    case 'redis-cluster':
+      return (await import('./topologies/cluster-backend.ts')).openClusterBackend(target, options);
+    case 'redlock':
+      return (await import('./topologies/redlock-backend.ts')).openRedlockBackend(target, options);
+    default:
+      return openRedisBackend(target, options);
+  }
+}

@@ -1,0 +1,9 @@
+import type { LockSystem } from '../system.ts';
+import { redisSchemes } from './target.ts';
+
+export const redis: LockSystem = {
+  id: 'redis',
+  title: 'Redis',
+  schemes: redisSchemes,
+  backend: { load: async () => (await import('./backend/open.ts')).openTopology },
+};

@@ -1,0 +1,12 @@
+import { runDatabaseScheme } from '../../chaos/resource/run-database.ts';
+import type { LockSystem } from '../system.ts';
+
+const scenariosOnly = { unsupported: 'it exists only while a scenario runs' };
+
+/** The lease table in the business database of a scenario. */
+export const runDatabase: LockSystem = {
+  id: 'sql',
+  title: 'the database of a run',
+  schemes: [runDatabaseScheme],
+  backend: scenariosOnly,
+};

@@ -1,0 +1,21 @@
+/**
+ * A lock system is a product that stores locks, such as Redis or etcd. Everything that fencepost
+ * knows about one is in `systems/<id>/`, and the other folders reach it only through `LockSystem`.
+ *
+ * Importing a system loads no client library. Each ability is a `Feature`: it is either loaded on
+ * first use, or declared unsupported with a reason that the user sees.
+ */
+import type { Feature } from '../domain/feature.ts';
+import type { UrlScheme } from '../domain/target.ts';
+import type { OpenBackend } from '../locks/backend.ts';
+
+export interface LockSystem {
+  /** The name in files and options, such as `zookeeper`. */
+  readonly id: string;
+  /** The name in messages, such as `ZooKeeper`. */
+  readonly title: string;
+  /** The target URLs that select this system, one for each topology. */
+  readonly schemes: readonly UrlScheme[];
+  /** Reads and releases locks, for `ls`, `show`, `history`, `watch`, `release` and `clean`. */
+  readonly backend: Feature<OpenBackend>;
+}

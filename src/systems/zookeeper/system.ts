@@ -1,0 +1,11 @@
+import type { LockSystem } from '../system.ts';
+import { zooKeeperScheme } from './target.ts';
+
+export const zookeeper: LockSystem = {
+  id: 'zookeeper',
+  title: 'ZooKeeper',
+  schemes: [zooKeeperScheme],
+  backend: {
+    load: async () => (await import('./backend/zookeeper-backend.ts')).openZooKeeperBackend,
+  },
+};
