@@ -1,63 +1,34 @@
 /** Reads what a person asks for (`redis`, `--members 3`, `--option k=v`) into a LabSpec. */
 import { UsageError } from '../domain/errors.ts';
 import { nearestName } from '../domain/nearest.ts';
-import type { LabSpec, LabSystem, LabTopology } from './lab.ts';
-
-export const labSystems: readonly LabSystem[] = ['redis', 'etcd', 'zookeeper', 'postgres'];
-
-/** How many servers each may have; the first is the default. */
-const possibleMembers = {
-  redis: [1, 3],
-  'redis-sentinel': [6],
-  'redis-cluster': [6],
-  redlock: [5, 3],
-  etcd: [1, 3],
-  zookeeper: [1, 3],
-  postgres: [1],
-} as const satisfies Readonly<Record<LabTopology, readonly [number, ...number[]]>>;
-
-export const labTopologies: readonly LabTopology[] = [
-  'redis',
-  'redis-sentinel',
-  'redis-cluster',
-  'redlock',
-  'etcd',
-  'zookeeper',
-  'postgres',
-];
-
-/** Whose programs a topology runs on. */
-export function systemOf(topology: LabTopology): LabSystem {
-  return labSystems.find((system) => system === topology) ?? 'redis';
-}
-
-/** Servers of a topology unless told otherwise. */
-export function defaultMembers(topology: LabTopology): number {
-  return possibleMembers[topology][0];
-}
-
-/** What the lab must set itself, or nobody would find the server. */
-const reserved: Readonly<Record<LabSystem, RegExp>> = {
-  redis:
-    /^(bind|port|dir|daemonize|logfile|include|tls-.*|replicaof|slaveof|cluster-.*|masterauth|masteruser)$/,
-  etcd: /^(name|data-dir|config-file|listen-.*-urls|advertise-client-urls|initial-.*)$/,
-  zookeeper: /^(dataDir|clientPort|clientPortAddress|admin\.server(Address|Port)|server\.\d+)$/,
-  postgres:
-    /^(port|listen.addresses|unix.socket.directories|data.directory|config.file|cluster.name)$/i,
-};
+import type { LabSpec } from './lab.ts';
+import type { LabRecipe, LabTopology } from './recipe.ts';
 
 const optionName = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 // Values become lines of a configuration file.
 const controlCharacter = /\p{Cc}/u;
 
-/** @throws {UsageError} `unknown-system`, with the nearest name */
-export function parseLabSystem(name: string): LabSystem {
-  return parseName(name, labSystems, 'install');
+/** @throws {UsageError} `unknown-system` */
+export function recipeById(recipes: readonly LabRecipe[], id: string): LabRecipe {
+  return lookUp(id, new Map(recipes.map((recipe) => [recipe.id, recipe])), 'install');
 }
 
-function parseName<T extends string>(name: string, names: readonly T[], verb: string): T {
-  const found = names.find((known) => known === name);
+/** @throws {UsageError} `unknown-system` */
+export function recipeByTopology(recipes: readonly LabRecipe[], topology: string): LabRecipe {
+  const entries = recipes.flatMap((recipe) =>
+    Object.keys(recipe.topologies).map((name) => [name, recipe] as const),
+  );
+  return lookUp(topology, new Map(entries), 'start');
+}
+
+export function topologyOf(recipe: LabRecipe, name: string): LabTopology {
+  return lookUp(name, new Map(Object.entries(recipe.topologies)), 'start');
+}
+
+function lookUp<T>(name: string, choices: ReadonlyMap<string, T>, verb: string): T {
+  const found = choices.get(name);
   if (found !== undefined) return found;
+  const names = [...choices.keys()];
   const nearest = nearestName(name, names);
   const all = `it can ${verb} ${names.join(', ')}`;
   throw new UsageError(`"${name}" is nothing that the lab can ${verb}`, {
@@ -73,32 +44,26 @@ function parseName<T extends string>(name: string, names: readonly T[], verb: st
  * @throws {UsageError} `unknown-system`, `bad-members` or `bad-lab-option`, naming the value
  */
 export function parseLabSpec(
-  topologyName: string,
+  recipe: LabRecipe,
+  system: string,
   members: string | undefined,
   options: readonly string[],
   tls = false,
 ): LabSpec {
-  const system = parseName(topologyName, labTopologies, 'start');
-  if (tls && systemOf(system) !== 'redis') {
-    throw badOption(
-      `--tls is for Redis labs, not for ${system}`,
-      system === 'etcd'
-        ? 'etcd takes certificates by --option cert-file=… --option key-file=…'
-        : 'remove --tls',
-    );
+  if (tls && recipe.tls !== true) {
+    throw badOption(`--tls is not supported for ${system}`, recipe.tls.unsupported);
   }
   return {
     system,
-    members: parseMembers(system, members),
+    members: parseMembers(recipe, system, members),
     tls,
-    options: Object.fromEntries(options.map((option) => parseOption(systemOf(system), option))),
+    options: Object.fromEntries(options.map((option) => parseOption(recipe, option))),
   };
 }
 
-function parseMembers(system: LabTopology, text: string | undefined): number {
-  const possible: readonly number[] = possibleMembers[system];
-  const members =
-    text === undefined ? defaultMembers(system) : possible.find((each) => String(each) === text);
+function parseMembers(recipe: LabRecipe, system: string, text: string | undefined): number {
+  const possible = topologyOf(recipe, system).members;
+  const members = text === undefined ? possible[0] : possible.find((each) => String(each) === text);
   if (members !== undefined) return members;
   throw new UsageError(`a ${system} lab cannot have "${text}" members`, {
     code: 'bad-members',
@@ -107,7 +72,7 @@ function parseMembers(system: LabTopology, text: string | undefined): number {
   });
 }
 
-function parseOption(system: LabSystem, text: string): readonly [name: string, value: string] {
+function parseOption(recipe: LabRecipe, text: string): readonly [name: string, value: string] {
   const equals = text.indexOf('=');
   const [name, value] = [text.slice(0, equals), text.slice(equals + 1)];
   if (equals === -1) throw badOption(`option "${text}" has no "="`, 'write --option name=value');
@@ -120,11 +85,13 @@ function parseOption(system: LabSystem, text: string): readonly [name: string, v
       'write it on one line',
     );
   }
-  if (reserved[system].test(name)) {
+  if (recipe.reservedOptions.test(name)) {
     throw badOption(`option "${name}" is set by the lab itself`, 'leave it out');
   }
-  if (name === '4lw' && value !== 'on' && value !== 'off') {
-    throw badOption(`option 4lw cannot be "${value}"`, 'write 4lw=on or 4lw=off');
+  const allowed = new Map(Object.entries(recipe.optionValues ?? {})).get(name);
+  if (allowed?.includes(value) === false) {
+    const choices = allowed.map((one) => `${name}=${one}`).join(' or ');
+    throw badOption(`option ${name} cannot be "${value}"`, `write ${choices}`);
   }
   return [name, value];
 }

@@ -1,19 +1,10 @@
 /** Throwaway servers: what can be started and what a running lab looks like. */
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 
-/** Server programs that can be installed. */
-export type LabSystem = 'redis' | 'etcd' | 'zookeeper' | 'postgres';
-
-/** What can be started: a system, for Redis in each way of deploying it. */
-export type LabTopology = LabSystem | 'redis-sentinel' | 'redis-cluster' | 'redlock';
-
 export interface LabSpec {
-  readonly system: LabTopology;
-  /**
-   * Servers in all. redis: 1, or 3 for a primary with two replicas; redis-sentinel: 6 (the same and
-   * three sentinels); redis-cluster: 6 (three primaries with a replica each); redlock: 3 or 5
-   * independent ones; etcd and zookeeper: 1 or 3; postgres: 1.
-   */
+  /** The name of a topology in a `LabRecipe`. */
+  readonly system: string;
+  /** The total number of servers, including replicas and sentinels. */
   readonly members: number;
   /** Redis only: everything over TLS, with a certificate authority made for this lab. */
   readonly tls: boolean;

@@ -1,4 +1,4 @@
-/** What a lab will start: the plan of each server, made by redis.ts, etcd.ts and zookeeper.ts. */
+/** What a lab will start: the plan of each server, made by its system's recipe. */
 import type { Environment } from './folders.ts';
 import type { LabCertificates } from './certificates.ts';
 import type { LabSpec } from './lab.ts';

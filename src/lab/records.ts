@@ -17,7 +17,6 @@ import type { ProcessIdentity } from '../platform/processes/process-evidence.ts'
 import { recordsFolder, removeLabFolder, type Environment } from './folders.ts';
 import { isRunning, killLabProcesses } from './kill.ts';
 import type { LabInfo } from './lab.ts';
-import { labTopologies } from './lab-spec.ts';
 import { releasePorts } from './ports.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 
@@ -27,7 +26,7 @@ const recordShape = z.object({
   schemaVersion: z.literal(1),
   id: z.string(),
   spec: z.object({
-    system: z.enum(labTopologies),
+    system: z.string().regex(/^[\w-]+$/),
     members: z.int().positive(),
     // Absent in records of versions before there was TLS.
     tls: z.boolean().default(false),

@@ -9,15 +9,13 @@ import { builtModule } from '../platform/built-module.ts';
 import { InternalError, UsageError } from '../domain/errors.ts';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import type { LabCertificates } from './certificates.ts';
-import { planEtcd } from '../systems/etcd/lab/plan.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 import { makeLabFolder, recordsFolder, type Environment } from './folders.ts';
 import { identify, killGroup, killLabProcesses } from './kill.ts';
 import { noteStarter } from './leftovers.ts';
 import type { Lab, LabServer, LabSpec } from './lab.ts';
-import type { LabPlan, LabDeployment, ServerPlan } from './plan.ts';
+import type { LabPlan, ServerPlan } from './plan.ts';
 import { reservePorts } from './ports.ts';
-import { mirrorsPostgres, planPostgres } from '../systems/sql/postgres/lab/plan.ts';
 import {
   adoptProcess,
   describeRecord,
@@ -26,9 +24,6 @@ import {
   writeRecord,
   type LabRecord,
 } from './records.ts';
-import { planRedisCluster } from '../systems/redis/lab/cluster.ts';
-import { planRedisSentinel } from '../systems/redis/lab/sentinel.ts';
-import { planRedis, planRedlock } from '../systems/redis/lab/plan.ts';
 import {
   hasEnded,
   PortTaken,
@@ -37,7 +32,8 @@ import {
   waitUntilReady,
   waitUntilTogether,
 } from './server-process.ts';
-import { planZooKeeper } from '../systems/zookeeper/lab/plan.ts';
+import type { LabRecipe } from './recipe.ts';
+import { topologyOf } from './lab-spec.ts';
 
 export interface StartOptions {
   /**
@@ -50,17 +46,6 @@ export interface StartOptions {
   readonly signal?: AbortSignal;
 }
 
-const planners: Readonly<
-  Record<LabSpec['system'], (deployment: LabDeployment) => Promise<LabPlan>>
-> = {
-  redis: planRedis,
-  'redis-sentinel': planRedisSentinel,
-  'redis-cluster': planRedisCluster,
-  redlock: planRedlock,
-  etcd: planEtcd,
-  zookeeper: planZooKeeper,
-  postgres: planPostgres,
-};
 const portAttempts = 5;
 
 /**
@@ -69,22 +54,26 @@ const portAttempts = 5;
  * @throws {TargetError} `lab-server-missing` when a server is not installed, `lab-not-ready` (with
  *   the end of the log) when it does not come up; nothing is left behind
  */
-export async function startLab(spec: LabSpec, options: StartOptions = {}): Promise<Lab> {
+export async function startLab(
+  recipe: LabRecipe,
+  spec: LabSpec,
+  options: StartOptions = {},
+): Promise<Lab> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await startOnce(spec, options);
+      return await startOnce(recipe, spec, options);
     } catch (error) {
       if (!(error instanceof PortTaken) || attempt === portAttempts) throw error;
     }
   }
 }
 
-async function startOnce(spec: LabSpec, options: StartOptions): Promise<Lab> {
+async function startOnce(recipe: LabRecipe, spec: LabSpec, options: StartOptions): Promise<Lab> {
   const env = options.env ?? process.env;
   const id = `${spec.system}-${randomBytes(3).toString('hex')}`;
   // First: a lab without its record would be left behind.
   makeFolder(recordsFolder(env), 0o700);
-  const folder = makeLabFolder(spec.system === 'postgres' && mirrorsPostgres(env));
+  const folder = makeLabFolder(recipe.copiesPrograms?.(env) ?? false);
   const ports: number[] = [];
   const port = async (...alsoAt: readonly number[]): Promise<number> => {
     const reserved = await reservePorts(folder, alsoAt);
@@ -109,7 +98,7 @@ async function startOnce(spec: LabSpec, options: StartOptions): Promise<Lab> {
   writeRecord(file, record);
   try {
     const tls = spec.tls ? await certificates(join(folder, 'tls')) : undefined;
-    const plan = await planners[spec.system]({ id, folder, spec, env, port, tls });
+    const plan = await topologyOf(recipe, spec.system).plan({ id, folder, spec, env, port, tls });
     const lab = new RunningLab(plan, { ...record, target: plan.target }, file, env);
     await lab.startAll(options.signal);
     return lab;

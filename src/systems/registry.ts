@@ -11,6 +11,7 @@ import { postgres } from './sql/postgres/system.ts';
 import { runDatabase } from './sql/system.ts';
 import type { LockSystem } from './system.ts';
 import { zookeeper } from './zookeeper/system.ts';
+import type { LabRecipe } from '../lab/recipe.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, runDatabase];
 
@@ -38,6 +39,16 @@ export function parseTarget(url: string): Target {
     url,
     systems.flatMap(({ schemes }) => schemes),
   );
+}
+
+export function labRecipes(): Promise<readonly LabRecipe[]> {
+  return Promise.all(systems.flatMap(({ lab }) => ('load' in lab ? [lab.load()] : [])));
+}
+
+/** @throws {UsageError} `unknown-system` */
+export async function labRecipe(topology: string): Promise<LabRecipe> {
+  const { recipeByTopology } = await import('../lab/lab-spec.ts');
+  return recipeByTopology(await labRecipes(), topology);
 }
 
 /** Loads the client library that the target needs. Nothing is sent until the first request. */

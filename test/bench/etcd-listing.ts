@@ -1,10 +1,10 @@
 /** `ls` over etcd with many contenders, beside etcdctl reading the names of the same keys. */
 import { dirname, join } from 'node:path';
 import { Etcd3 } from 'etcd3';
-import { findEtcd } from '../../src/lab/programs.ts';
 import { compare, type Bench } from './bench.ts';
 import { fencepost, measure, type ProgramRun } from './child.ts';
 import { withLab } from './lab.ts';
+import { findEtcd } from '../../src/systems/etcd/lab/program.ts';
 
 /** Sessions that hold and wait for many locks each. */
 const leases = 1000;

@@ -3,7 +3,6 @@
  * other, directly and through the proxy, by the client of the protocol.
  */
 import { openServiceProxies } from '../../src/chaos/workers/open-proxy.ts';
-import type { LabSystem } from '../../src/lab/lab.ts';
 import { stringToText } from '../../src/domain/text.ts';
 import type { LockProtocol } from '../../src/chaos/protocol/protocol.ts';
 import { openProtocol } from '../../src/chaos/protocol/registry.ts';
@@ -11,7 +10,7 @@ import { compare, quantile, type Bench, type Contestant, type Row } from './benc
 import { withLab } from './lab.ts';
 import { parseTarget } from '../../src/systems/registry.ts';
 
-const systems: readonly LabSystem[] = ['redis', 'zookeeper', 'etcd'];
+const systems: readonly string[] = ['redis', 'zookeeper', 'etcd'];
 const shares = [0.5, 0.99];
 const warmUp = 500;
 /** Of proxies that split a plain byte stream, for 99 of 100 requests. The relay of etcd has no goal. */

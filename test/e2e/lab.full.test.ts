@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { listRecords, type LabRecord } from '../../src/lab/records.ts';
-import { queryRedis } from '../../src/lab/wire.ts';
 import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
 import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { until } from '../helpers/until.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 const reader = openProcessReader();
 let state: string;

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import {
   customEtcd,
@@ -14,6 +13,7 @@ import {
   writeContext,
 } from '../helpers/own-servers.ts';
 import { until } from '../helpers/until.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 let folder: string;
 beforeAll(() => {

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 const shipped = fileURLToPath(
   new URL('../../scenarios/primary-lost-unreplicated.yaml', import.meta.url),

@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { parseDuration } from '../../src/domain/duration.ts';
-import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost, onTerminal, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onTerminal as watchedTerminal } from '../helpers/terminal.ts';
 import { until } from '../helpers/until.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 const redis = useLab({ system: 'redis' });
 

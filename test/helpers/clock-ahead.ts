@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
 import { reservePorts } from '../../src/lab/ports.ts';
-import { findRedis } from '../../src/lab/programs.ts';
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { until } from './until.ts';
+import { findRedis } from '../../src/systems/redis/lab/program.ts';
 
 const source = fileURLToPath(new URL('../fixtures/clock-ahead.c', import.meta.url));
 

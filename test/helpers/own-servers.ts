@@ -9,10 +9,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll } from 'vitest';
 import { reservePorts } from '../../src/lab/ports.ts';
-import { findEtcd, findRedis, type Program } from '../../src/lab/programs.ts';
-import { queryRedis } from '../../src/lab/wire.ts';
+import type { Program } from '../../src/lab/programs.ts';
 import { shellQuote } from '../../src/platform/terminal/escape.ts';
 import { until } from './until.ts';
+import { findEtcd } from '../../src/systems/etcd/lab/program.ts';
+import { findRedis } from '../../src/systems/redis/lab/program.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 interface OwnServer {
   readonly name: string;

@@ -1,7 +1,6 @@
 /** A password-protected PostgreSQL lab, and queries against it. */
 import pg from 'pg';
-import { parseLabSpec } from '../../src/lab/lab-spec.ts';
-import { startLab } from '../../src/lab/start-lab.ts';
+import { parseTestSpec, startTestLab } from './lab.ts';
 
 interface Postgres {
   /** Includes the password, which contains every character that a URL must escape. */
@@ -12,7 +11,7 @@ interface Postgres {
 
 export async function startPostgres(): Promise<Postgres> {
   const password = 'p/w?#@%:1';
-  const lab = await startLab(parseLabSpec('postgres', undefined, [`password=${password}`]));
+  const lab = await startTestLab(parseTestSpec('postgres', undefined, [`password=${password}`]));
   const url = lab.target.replace('@', `:${encodeURIComponent(password)}@`);
   return { url, password, stop: () => lab.stop() };
 }

@@ -6,10 +6,10 @@ import { spawn } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { findRedis } from '../../src/lab/programs.ts';
 import { makeAuthority } from './certificates.ts';
 import { blocksOf, pages, type Page } from './documents.ts';
 import { program } from './fencepost.ts';
+import { findRedis } from '../../src/systems/redis/lab/program.ts';
 
 export interface Reader {
   /** Runs a script to its end; both streams, as a terminal shows them. */

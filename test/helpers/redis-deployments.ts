@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { LabServer, LabTopology } from '../../src/lab/lab.ts';
-import { queryRedis } from '../../src/lab/wire.ts';
+import type { LabServer } from '../../src/lab/lab.ts';
 import { fencepost, type Ran } from './fencepost.ts';
 import { accounts, onCluster, onSentinel } from './documented-accounts.ts';
 import { useLab } from './servers.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 const names = ['lock:plain', 'order:1'];
 const seeds = [
@@ -23,7 +23,7 @@ const unlocksLate = fileURLToPath(
 );
 
 export interface Deployment {
-  readonly system: LabTopology;
+  readonly system: string;
   readonly members: number;
   /** What an account with `+@read` only can do. */
   readonly readOnly: 'lists' | 'refused';

@@ -1,6 +1,6 @@
 /** Speaking to a lab's Redis in tests, for the set-up that a user's own programs would have made. */
-import { queryRedis } from '../../src/lab/wire.ts';
 import type { LabHandle } from './servers.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 /** Sends commands whose replies have one line each. @throws {Error} at the first refusal */
 export async function redisDo(

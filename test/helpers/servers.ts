@@ -1,12 +1,11 @@
 /** Real servers for tests: started before the tests of a file (or describe), removed after them. */
 import { afterAll, beforeAll } from 'vitest';
-import type { Lab, LabSpec, LabTopology } from '../../src/lab/lab.ts';
-import { defaultMembers } from '../../src/lab/lab-spec.ts';
-import { startLab } from '../../src/lab/start-lab.ts';
-import { queryRedis } from '../../src/lab/wire.ts';
+import type { Lab, LabSpec } from '../../src/lab/lab.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
+import { defaultMembers, startTestLab } from './lab.ts';
 
 export interface LabHandle {
-  readonly system: LabTopology;
+  readonly system: string;
   /** The running lab. Only inside tests and hooks. */
   readonly lab: Lab;
   /** Its target URL. Only inside tests and hooks. */
@@ -22,7 +21,7 @@ export function labSpec(spec: Pick<LabSpec, 'system'> & Partial<LabSpec>): LabSp
 export function useLab(spec: Pick<LabSpec, 'system'> & Partial<LabSpec>): LabHandle {
   let running: Lab | undefined;
   beforeAll(async () => {
-    running = await startLab(labSpec(spec));
+    running = await startTestLab(labSpec(spec));
   });
   afterAll(async () => {
     await running?.stop();

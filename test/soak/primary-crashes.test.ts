@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { queryRedis } from '../../src/lab/wire.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { ownSentinel, upOf, useOwnServers, writeContext } from '../helpers/own-servers.ts';
+import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
 const own = useOwnServers(ownSentinel);
 const scenario = fileURLToPath(new URL('../../scenarios/primary-crashes.yaml', import.meta.url));

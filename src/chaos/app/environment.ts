@@ -3,7 +3,7 @@ import { lockChannel } from '../../domain/run/app-report.ts';
 import { InternalError } from '../../domain/errors.ts';
 import type { Target } from '../../domain/target.ts';
 import { installServers } from '../../lab/install/install.ts';
-import { parseLabSpec, parseLabSystem } from '../../lab/lab-spec.ts';
+import { parseLabSpec } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { Undoing } from '../recovery/undoing.ts';
 import type { AppFile } from './file/read.ts';
@@ -16,7 +16,7 @@ import {
 } from './file/templates.ts';
 import { httpServer, httpStub } from './http-service.ts';
 import type { LockService, Service, ServiceRegistry } from './services.ts';
-import { parseTarget } from '../../systems/registry.ts';
+import { parseTarget, labRecipe } from '../../systems/registry.ts';
 
 export interface EnvironmentRequest {
   readonly file: AppFile;
@@ -39,11 +39,6 @@ export interface AppEnvironment {
   /** Template values with direct addresses. */
   readonly variables: Variables;
 }
-
-/** By default the lab grants at most 10 s, which would shorten the program's real lease. */
-const labOptions: Readonly<Record<string, readonly string[]>> = {
-  zookeeper: ['maxSessionTimeout=120000'],
-};
 
 export async function openEnvironment(
   request: EnvironmentRequest,
@@ -94,12 +89,19 @@ async function startLabs(
 ): Promise<ReadonlyMap<string, string>> {
   const { env, onProgress } = request;
   const servers = labServers(request);
-  const systems = [...new Set(servers.values())].map(parseLabSystem);
-  await installServers(systems, { env, signal, platform: process.platform, report: onProgress });
+  const systems = [...new Set(servers.values())];
+  const recipes = new Set(await Promise.all(systems.map(labRecipe)));
+  await installServers([...recipes], {
+    env,
+    signal,
+    platform: process.platform,
+    report: onProgress,
+  });
   if (systems.length > 0) onProgress(`starting ${systems.join(', ')}`);
   const starts = [...servers].map(async ([name, system]) => {
-    const spec = parseLabSpec(system, undefined, labOptions[system] ?? []);
-    const lab = await startLab(spec, { env, signal });
+    const recipe = await labRecipe(system);
+    const spec = parseLabSpec(recipe, system, undefined, recipe.applicationOptions ?? []);
+    const lab = await startLab(recipe, spec, { env, signal });
     undoing.push(`lab ${lab.id}`, () => lab.stop());
     return [name, lab.target] as const;
   });

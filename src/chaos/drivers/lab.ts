@@ -1,29 +1,22 @@
 /** Driver of throwaway servers: one lab for each cell, gone with it. */
-import type { TargetKind } from '../../domain/target.ts';
-import type { Lab, LabTopology } from '../../lab/lab.ts';
-import { defaultMembers } from '../../lab/lab-spec.ts';
+import type { Lab } from '../../lab/lab.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
 import { moveAddress, type MovedAddress } from './moved-address.ts';
-import { parseTarget } from '../../systems/registry.ts';
-
-/** What the lab starts, by kind of target. Sentinel and Cluster always come with replicas. */
-const topologies: Readonly<Record<TargetKind, LabTopology>> = {
-  redis: 'redis',
-  'redis-sentinel': 'redis-sentinel',
-  'redis-cluster': 'redis-cluster',
-  redlock: 'redlock',
-  etcd: 'etcd',
-  zookeeper: 'zookeeper',
-};
+import { parseTarget, labRecipe } from '../../systems/registry.ts';
+import { topologyOf } from '../../lab/lab-spec.ts';
 
 /** @param env tells where servers and records are */
 export function labDriver(env: Readonly<Record<string, string | undefined>>): Driver {
   return {
     async open(kind, min, signal) {
-      const system = topologies[kind] ?? 'redis';
-      const members = Math.max(defaultMembers(system), min);
-      const lab = await startLab({ system, members, tls: false, options: {} }, { env, signal });
+      const recipe = await labRecipe(kind);
+      const members = Math.max(topologyOf(recipe, kind).members[0], min);
+      const lab = await startLab(
+        recipe,
+        { system: kind, members, tls: false, options: {} },
+        { env, signal },
+      );
       const moved: MovedAddress[] = [];
       return {
         target: parseTarget(lab.target),

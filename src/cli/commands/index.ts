@@ -105,7 +105,7 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'lab',
     summary: 'throwaway servers on this machine',
-    load: async () => (await import('./lab/command.ts')).registerLab,
+    load: async () => (await import('./lab/command.ts')).loadLabCommand(),
   },
   {
     name: completeCommand,

@@ -7,13 +7,19 @@ import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } fr
 import { dirname, join } from 'node:path';
 import { TargetError } from '../../domain/errors.ts';
 import { cacheFolder, type Environment } from '../folders.ts';
-import type { LabSystem } from '../lab.ts';
-import { findOnPath, treeFolder, type Tree } from '../programs.ts';
-import { openApt, type Apt, type PackageSet } from './apt.ts';
+import type { LabRecipe, ServerProgram } from '../recipe.ts';
+import { findOnPath, treeFolder } from '../programs.ts';
+import { openApt, type Apt } from './apt.ts';
 import { checkLibraries } from './check-libraries.ts';
 import { withInstallLock } from './install-lock.ts';
-import { findServer, isForeign, type FoundServer } from './server-version.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
+
+export interface FoundServer {
+  readonly name: string;
+  readonly version: string;
+  readonly file: string;
+  readonly from: string;
+}
 
 export interface InstallOptions {
   readonly env: Environment;
@@ -24,16 +30,16 @@ export interface InstallOptions {
 }
 
 /**
- * Returns what will be started for these systems (and Java, when ZooKeeper is among them), after
+ * Returns what will be started for these recipes, after
  * unpacking what was missing. Quick when nothing is.
  * @throws {TargetError} when something is missing and cannot be had here; the hint says what to do
  */
 export async function installServers(
-  systems: readonly LabSystem[],
+  recipes: readonly LabRecipe[],
   options: InstallOptions,
 ): Promise<readonly FoundServer[]> {
-  const names = withJava(systems);
-  const missing = await findMissing(names, options);
+  const programs = recipes.flatMap((recipe) => recipe.programs);
+  const missing = await findMissing(programs, options);
   if (missing.length > 0) {
     refuseWithoutApt(missing, options);
     await withInstallLock(
@@ -41,112 +47,97 @@ export async function installServers(
       options.report,
       async () => {
         // Asked again: another process may just have finished the same.
-        await unpackAll(await findMissing(names, options), options);
+        await unpackAll(await findMissing(programs, options), options);
       },
     );
   }
-  const found = await Promise.all(names.map((name) => findServer(options.env, name)));
+  const found = await Promise.all(programs.map((program) => findServer(options.env, program)));
   return found.filter((server) => server !== undefined);
 }
 
-/**
- * Installs every server. No lock service depends on PostgreSQL, so a failure to install it is only
- * reported.
- */
-export async function installAllServers(options: InstallOptions): Promise<readonly FoundServer[]> {
-  const found = await installServers(['redis', 'etcd', 'zookeeper'], options);
-  try {
-    return [...found, ...(await installServers(['postgres'], options))];
-  } catch (error) {
-    if (!(error instanceof TargetError)) throw error;
-    options.report(
-      `PostgreSQL was not installed (${error.message}). For details, run: fencepost lab install postgres`,
-    );
-    return found;
+/** Installs every recipe. A failure to install an optional one is only reported. */
+export async function installAllServers(
+  recipes: readonly LabRecipe[],
+  options: InstallOptions,
+): Promise<readonly FoundServer[]> {
+  const required = recipes.filter(({ optional }) => optional !== true);
+  const found = [...(await installServers(required, options))];
+  for (const recipe of recipes.filter(({ optional }) => optional === true)) {
+    try {
+      found.push(...(await installServers([recipe], options)));
+    } catch (error) {
+      if (!(error instanceof TargetError)) throw error;
+      options.report(
+        `${recipe.id} was not installed (${error.message}). For details, run: fencepost lab install ${recipe.id}`,
+      );
+    }
   }
+  return found;
 }
 
-function withJava(systems: readonly LabSystem[]): readonly Tree[] {
-  return systems.includes('zookeeper') ? [...systems, 'java'] : systems;
+/** @throws {TargetError} `program-failed` if the program is present but does not run */
+async function findServer(
+  env: Environment,
+  server: ServerProgram,
+): Promise<FoundServer | undefined> {
+  const program = server.find(env);
+  if (program === undefined) return undefined;
+  const version = (await server.version(program)) ?? 'unknown version';
+  return { name: server.name, version, file: program.file, from: program.from };
+}
+
+/** Whether the program that would be started is one that fencepost did not unpack. */
+export function isForeign(env: Environment, program: ServerProgram): boolean {
+  const from = program.find(env)?.from;
+  return from !== undefined && from !== 'installed';
 }
 
 async function findMissing(
-  names: readonly Tree[],
+  programs: readonly ServerProgram[],
   { env }: InstallOptions,
-): Promise<readonly Tree[]> {
-  const missing: Tree[] = [];
-  for (const name of names) {
-    if ((await findWorking(env, name)) === undefined) missing.push(name);
+): Promise<readonly ServerProgram[]> {
+  const missing: ServerProgram[] = [];
+  for (const program of programs) {
+    if ((await findWorking(env, program)) === undefined) missing.push(program);
   }
   return missing;
 }
 
-/** What we unpacked ourselves and does not run (any more) counts as missing; the user's is an error. */
-async function findWorking(env: Environment, name: Tree): Promise<FoundServer | undefined> {
+/** An unpacked program that does not run is removed. If the user's own does not, that is an error. */
+async function findWorking(
+  env: Environment,
+  program: ServerProgram,
+): Promise<FoundServer | undefined> {
   try {
-    return await findServer(env, name);
+    return await findServer(env, program);
   } catch (error) {
-    // One on PATH is preferred to ours: what fails is not ours to remove then.
-    if (!existsSync(treeFolder(env, name)) || isForeign(env, name)) throw error;
-    rmSync(treeFolder(env, name), { recursive: true, force: true });
-    return await findServer(env, name);
+    const tree = treeFolder(env, program.name);
+    if (!existsSync(tree) || isForeign(env, program)) throw error;
+    rmSync(tree, { recursive: true, force: true });
+    return await findServer(env, program);
   }
 }
 
-function refuseWithoutApt(missing: readonly Tree[], { env, platform }: InstallOptions): void {
+function refuseWithoutApt(
+  missing: readonly ServerProgram[],
+  { env, platform }: InstallOptions,
+): void {
   if (platform === 'linux' && findOnPath(env, 'apt-get') && findOnPath(env, 'dpkg')) return;
-  const what = missing.join(', ');
+  const what = missing.map(({ name }) => name).join(', ');
   throw new TargetError(`not found: ${what}`, {
     code: 'lab-server-missing',
     hint:
       platform === 'darwin'
-        ? `run: brew install ${missing.map((name) => homebrewNames[name] ?? name).join(' ')}`
-        : `install ${what} with your package manager, so that ${missing.map((name) => programNames[name]).join(', ')} can be found`,
+        ? `run: brew install ${missing.map(({ homebrewName }) => homebrewName).join(' ')}`
+        : `install ${what} with your package manager, so that ${missing.map(({ location }) => location).join(', ')} can be found`,
     definite: true,
   });
 }
 
-const homebrewNames: Readonly<Partial<Record<Tree, string>>> = {
-  java: 'openjdk',
-  postgres: 'postgresql',
-};
-
-const programNames: Readonly<Record<Tree, string>> = {
-  redis: 'redis-server on PATH',
-  etcd: 'etcd on PATH',
-  zookeeper: 'zkServer.sh on PATH (or ZOOKEEPER_HOME)',
-  postgres: 'postgres on PATH',
-  java: 'java on PATH (or JAVA_HOME)',
-};
-
-const packages: Readonly<Record<Tree, PackageSet>> = {
-  // The program itself is in redis-tools; redis-server holds a link to it.
-  redis: { needed: ['redis-server', 'redis-tools'], wanted: [], dependencies: true },
-  etcd: { needed: ['etcd-server'], wanted: ['etcd-client'], dependencies: true },
-  // Jars are named one by one on the class path: what they depend on further is never loaded.
-  zookeeper: {
-    needed: [
-      ...['libzookeeper-java', 'libslf4j-java', 'libnetty-java', 'libdropwizard-metrics-java'],
-      'libcommons-cli-java',
-    ],
-    wanted: [
-      ...['libsnappy-java', 'libsnappy-jni', 'libcommons-io-java', 'libservlet-api-java'],
-      ...['libjetty9-java', 'libjetty9-extra-java', 'libjackson2-core-java'],
-      ...['libjackson2-databind-java', 'libjackson2-annotations-java', 'liblogback-java'],
-    ],
-    dependencies: false,
-  },
-  // LLVM is for JIT compilation; Perl and the locales are for Debian's cluster scripts.
-  postgres: {
-    needed: ['postgresql'],
-    wanted: [],
-    dependencies: true,
-    omit: /llvm|^libz3|perl|^locales|^libc-l10n$/,
-  },
-  java: { needed: ['default-jre-headless'], wanted: [], dependencies: true },
-};
-
-async function unpackAll(missing: readonly Tree[], options: InstallOptions): Promise<void> {
+async function unpackAll(
+  missing: readonly ServerProgram[],
+  options: InstallOptions,
+): Promise<void> {
   if (missing.length === 0) return;
   const cache = cacheFolder(options.env);
   const scratch = join(cache, 'apt');
@@ -154,9 +145,9 @@ async function unpackAll(missing: readonly Tree[], options: InstallOptions): Pro
     const apt = openApt(scratch, options.signal);
     options.report('reading package lists');
     await apt.update();
-    for (const name of missing) {
-      options.report(`unpacking ${name} into ${cache}`);
-      await unpackTree(name, apt, options);
+    for (const program of missing) {
+      options.report(`unpacking ${program.name} into ${cache}`);
+      await unpackTree(program, apt, options);
     }
   } finally {
     // The lists alone are 150 MB and soon out of date.
@@ -165,14 +156,18 @@ async function unpackAll(missing: readonly Tree[], options: InstallOptions): Pro
 }
 
 /** Unpacks beside the final place and renames when complete: a tree is there whole or not at all. */
-async function unpackTree(name: Tree, apt: Apt, { env }: InstallOptions): Promise<void> {
-  const place = treeFolder(env, name);
+async function unpackTree(
+  program: ServerProgram,
+  apt: Apt,
+  { env }: InstallOptions,
+): Promise<void> {
+  const place = treeFolder(env, program.name);
   makeFolder(dirname(place));
   removeOldDrafts(dirname(place));
   const draft = mkdtempSync(join(dirname(place), draftPrefix));
   try {
-    await apt.unpack(packages[name], draft);
-    await checkLibraries(draft, name);
+    await apt.unpack(program.debianPackages, draft);
+    await checkLibraries(draft, program);
     rmSync(place, { recursive: true, force: true });
     renameSync(draft, place);
   } finally {

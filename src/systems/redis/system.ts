@@ -5,5 +5,6 @@ export const redis: LockSystem = {
   id: 'redis',
   title: 'Redis',
   schemes: redisSchemes,
+  lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   backend: { load: async () => (await import('./backend/open.ts')).openTopology },
 };

@@ -8,5 +8,6 @@ export const runDatabase: LockSystem = {
   id: 'sql',
   title: 'the database of a run',
   schemes: [runDatabaseScheme],
+  lab: scenariosOnly,
   backend: scenariosOnly,
 };

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { queryRedis } from '../../../src/lab/wire.ts';
 import { serverLink } from '../../../src/systems/redis/client/redis-link.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 import { runClassic } from './run-classic.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
+import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 
 let folder: string;
 beforeAll(() => {

@@ -4,12 +4,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { identify, isRunning } from '../../../src/lab/kill.ts';
-import { parseLabSpec } from '../../../src/lab/lab-spec.ts';
-import { startLab } from '../../../src/lab/start-lab.ts';
 import { rowsOf, startPostgres } from '../../helpers/postgres.ts';
+import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
 
 it('keeps data across a restart, and leaves nothing after the server is killed', async () => {
-  const lab = await startLab(parseLabSpec('postgres', undefined, ['work_mem=7MB']));
+  const lab = await startTestLab(parseTestSpec('postgres', undefined, ['work_mem=7MB']));
   onTestFinished(() => lab.stop());
   expect(lab.target).toMatch(/^postgres:\/\/postgres@127\.0\.0\.1:\d+\/postgres$/);
   expect(await rowsOf(lab.target, 'SHOW work_mem')).toEqual(['7MB']);

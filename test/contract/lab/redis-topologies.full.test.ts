@@ -1,9 +1,8 @@
 /** Redis labs beyond one server, in clear, over TLS, and with a password: every one serves as a whole. */
 import { describe, expect, test } from 'vitest';
-import type { LabTopology } from '../../../src/lab/lab.ts';
-import { queryRedis } from '../../../src/lab/wire.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
+import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 
 const password = 'lab-secret';
 
@@ -12,7 +11,7 @@ const topologies = [
   { system: 'redis-sentinel', members: 6, url: /^rediss?\+sentinel:.*\/mymaster/ },
   { system: 'redis-cluster', members: 6, url: /^rediss?\+cluster:/ },
   { system: 'redlock', members: 5, url: /^(redlock|rediss\+redlock):/ },
-] as const satisfies readonly { system: LabTopology; members: number; url: RegExp }[];
+] as const satisfies readonly { system: string; members: number; url: RegExp }[];
 
 const ways = [
   { way: 'in clear', tls: false, options: {} },

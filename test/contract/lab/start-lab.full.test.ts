@@ -3,16 +3,18 @@ import { readFile } from 'node:fs/promises';
 import ZooKeeper from 'node-zookeeper-client';
 import { describe, expect, test } from 'vitest';
 import { isRunning } from '../../../src/lab/kill.ts';
-import type { LabSystem } from '../../../src/lab/lab.ts';
 import { listRecords } from '../../../src/lab/records.ts';
-import { startLab } from '../../../src/lab/start-lab.ts';
-import { queryRedis, querySocket, queryZooKeeper, postJson } from '../../../src/lab/wire.ts';
+import { querySocket } from '../../../src/lab/wire.ts';
 import {
   openProcessReader,
   type ProcessIdentity,
 } from '../../../src/platform/processes/process-evidence.ts';
 import { labSpec, useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
+import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
+import { queryZooKeeper } from '../../../src/systems/zookeeper/lab/plan.ts';
+import { postJson } from '../../../src/systems/etcd/lab/query.ts';
+import { startTestLab } from '../../helpers/lab.ts';
 
 /** Writes and reads one value on a server, so that tests see whether data survived. */
 interface Store {
@@ -23,7 +25,7 @@ interface Store {
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-const stores: Readonly<Record<Exclude<LabSystem, 'postgres'>, Store>> = {
+const stores: Readonly<Record<'redis' | 'etcd' | 'zookeeper', Store>> = {
   redis: {
     write: async (port) => {
       expect(await queryRedis(port, [['SET', 'kept', '1']])).toContain('+OK');
@@ -149,7 +151,7 @@ describe.each([
   });
 
   test('stop leaves no process, no folder and no record, and may be called twice', async () => {
-    const lab = await startLab(labSpec({ system, members }));
+    const lab = await startTestLab(labSpec({ system, members }));
     const running = await identities(lab.servers.map(({ pid }) => pid));
     expect(running).toHaveLength(members);
     await lab.stop();
@@ -162,7 +164,7 @@ describe.each([
 
 describe('options of a lab', () => {
   test('reach the server', async () => {
-    const lab = await startLab(
+    const lab = await startTestLab(
       labSpec({ system: 'redis', options: { 'maxmemory-policy': 'allkeys-lru' } }),
     );
     try {
@@ -177,7 +179,7 @@ describe('options of a lab', () => {
   });
 
   test('4lw=off leaves ZooKeeper with the words that it has by default', async () => {
-    const lab = await startLab(labSpec({ system: 'zookeeper', options: { '4lw': 'off' } }));
+    const lab = await startTestLab(labSpec({ system: 'zookeeper', options: { '4lw': 'off' } }));
     try {
       const port = lab.servers[0]?.port ?? 0;
       expect(await queryZooKeeper(port, 'cons')).toContain('not in the whitelist');
@@ -188,7 +190,7 @@ describe('options of a lab', () => {
 
   test('one that the server does not know is told with its log, and nothing is left', async () => {
     const before = listRecords(process.env).length;
-    const start = startLab(labSpec({ system: 'redis', options: { 'no-such-option': '1' } }));
+    const start = startTestLab(labSpec({ system: 'redis', options: { 'no-such-option': '1' } }));
     await expect(start).rejects.toThrow(
       expect.objectContaining({
         code: 'lab-not-ready',
@@ -201,7 +203,9 @@ describe('options of a lab', () => {
 
   test('an abort while starting leaves nothing', async () => {
     const options = { 'maxmemory-samples': '7' };
-    const start = startLab(labSpec({ system: 'redis', options }), { signal: AbortSignal.abort() });
+    const start = startTestLab(labSpec({ system: 'redis', options }), {
+      signal: AbortSignal.abort(),
+    });
     await expect(start).rejects.toThrow();
     expect(listRecords(process.env).filter((r) => 'maxmemory-samples' in r.spec.options)).toEqual(
       [],
@@ -210,7 +214,7 @@ describe('options of a lab', () => {
 });
 
 test('the log of a server is a file of its own', async () => {
-  const lab = await startLab(labSpec({ system: 'redis' }));
+  const lab = await startTestLab(labSpec({ system: 'redis' }));
   try {
     const log = await readFile(lab.servers[0]?.logFile ?? '', 'utf8');
     expect(log).toContain('Ready to accept connections');

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { labTopologies, parseLabSpec, printableSpec } from '../../../src/lab/lab-spec.ts';
+import { printableSpec } from '../../../src/lab/lab-spec.ts';
+import { parseTestSpec, labTopologies } from '../../helpers/lab.ts';
 
 describe('parseLabSpec', () => {
   test('takes one member and no options unless told otherwise', () => {
-    expect(parseLabSpec('etcd', undefined, [])).toEqual({
+    expect(parseTestSpec('etcd', undefined, [])).toEqual({
       system: 'etcd',
       members: 1,
       tls: false,
@@ -12,20 +13,18 @@ describe('parseLabSpec', () => {
   });
 
   test('keeps everything after the first "=" as the value, also nothing', () => {
-    const spec = parseLabSpec('redis', '1', ['user=alice on >a=b ~*', 'save=']);
+    const spec = parseTestSpec('redis', '1', ['user=alice on >a=b ~*', 'save=']);
     expect(spec.options).toEqual({ user: 'alice on >a=b ~*', save: '' });
   });
 
   test('gives each topology its usual number of servers', () => {
-    const members = labTopologies.map((name) => parseLabSpec(name, undefined, []).members);
+    const members = labTopologies.map((name) => parseTestSpec(name, undefined, []).members);
     expect(members).toEqual([1, 6, 6, 5, 1, 1, 1]);
   });
 
   test('has TLS for Redis in every topology, and sends others to their own options', () => {
-    expect(parseLabSpec('redlock', '3', [], true)).toMatchObject({ members: 3, tls: true });
-    expect(() => parseLabSpec('etcd', '1', [], true)).toThrow(
-      '--tls is for Redis labs, not for etcd',
-    );
+    expect(parseTestSpec('redlock', '3', [], true)).toMatchObject({ members: 3, tls: true });
+    expect(() => parseTestSpec('etcd', '1', [], true)).toThrow('--tls is not supported for etcd');
   });
 
   test.each([
@@ -49,7 +48,7 @@ describe('parseLabSpec', () => {
     ['redis', '1', ['port=6379'], 'leave it out'],
     ['zookeeper', '1', ['4lw=maybe'], 'write 4lw=on or 4lw=off'],
   ])('refuses %s with members %s and options %j', (system, members, options, hint) => {
-    expect(() => parseLabSpec(system, members, options)).toThrow(
+    expect(() => parseTestSpec(system, members, options)).toThrow(
       expect.objectContaining({ exitCode: 2, hint: expect.stringContaining(hint) as string }),
     );
   });
@@ -57,6 +56,6 @@ describe('parseLabSpec', () => {
 
 test('a printed spec shows no password', () => {
   const options = ['requirepass=hunter2', 'user=alice on >hunter2', 'maxmemory=8mb'];
-  const shown = printableSpec(parseLabSpec('redis', '1', options));
+  const shown = printableSpec(parseTestSpec('redis', '1', options));
   expect(shown.options).toEqual({ requirepass: '***', user: '***', maxmemory: '8mb' });
 });

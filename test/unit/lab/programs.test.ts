@@ -10,14 +10,11 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { isForeign } from '../../../src/lab/install/server-version.ts';
-import {
-  findJava,
-  findRedis,
-  findZooKeeperJars,
-  requireProgram,
-  treeFolder,
-} from '../../../src/lab/programs.ts';
+import { requireProgram, treeFolder } from '../../../src/lab/programs.ts';
+import { findJava } from '../../../src/systems/zookeeper/lab/java.ts';
+import { findRedis, redisProgram } from '../../../src/systems/redis/lab/program.ts';
+import { findZooKeeperJars } from '../../../src/systems/zookeeper/lab/program.ts';
+import { isForeign } from '../../../src/lab/install/install.ts';
 
 let folder: string;
 
@@ -55,11 +52,11 @@ describe('finding server programs', () => {
 
   test('a server on PATH is somebody else’s, and not ours to replace', () => {
     const env = { PATH: join(folder, 'bin'), XDG_CACHE_HOME: join(folder, 'cache') };
-    expect(isForeign(env, 'redis')).toBe(false);
+    expect(isForeign(env, redisProgram)).toBe(false);
     place(join(treeFolder(env, 'redis'), 'usr/bin/redis-server').slice(folder.length));
-    expect(isForeign(env, 'redis')).toBe(false);
+    expect(isForeign(env, redisProgram)).toBe(false);
     place('bin/redis-server');
-    expect(isForeign(env, 'redis')).toBe(true);
+    expect(isForeign(env, redisProgram)).toBe(true);
   });
 
   test('an unpacked server gets the libraries of its tree', () => {

@@ -7,15 +7,14 @@ import {
   installAllServers,
   installServers,
   type InstallOptions,
+  type FoundServer,
 } from '../../../lab/install/install.ts';
-import type { FoundServer } from '../../../lab/install/server-version.ts';
 import type { LabInfo } from '../../../lab/lab.ts';
 import {
-  labSystems,
-  labTopologies,
   parseLabSpec,
-  parseLabSystem,
   printableSpec,
+  recipeById,
+  recipeByTopology,
 } from '../../../lab/lab-spec.ts';
 import { chooseLabs, labStatus, stopLabs, type LabStatus } from '../../../lab/lab-status.ts';
 import { tidyLabs } from '../../../lab/leftovers.ts';
@@ -24,6 +23,8 @@ import type { Io } from '../../io.ts';
 import { listValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import type { RegisterCommand } from '../command.ts';
+import type { LabRecipe } from '../../../lab/recipe.ts';
+import { labRecipes } from '../../../systems/registry.ts';
 
 const examples = {
   lab: `
@@ -60,19 +61,24 @@ interface UpOptions extends OutputOption {
   readonly option: readonly string[];
 }
 
-export const registerLab: RegisterCommand = (program, io) => {
-  const lab = program
-    .command('lab')
-    .summary('throwaway servers on this machine')
-    .description('Throwaway servers on this machine: no root, no containers, nothing left behind.')
-    .addHelpText('after', examples.lab);
-  registerInstall(lab, io);
-  registerUp(lab, io);
-  registerDown(lab, io);
-  registerStatus(lab, io);
-};
+export async function loadLabCommand(): Promise<RegisterCommand> {
+  const recipes = await labRecipes();
+  return (program, io) => {
+    const lab = program
+      .command('lab')
+      .summary('throwaway servers on this machine')
+      .description(
+        'Throwaway servers on this machine: no root, no containers, nothing left behind.',
+      )
+      .addHelpText('after', examples.lab);
+    registerInstall(lab, recipes, io);
+    registerUp(lab, recipes, io);
+    registerDown(lab, io);
+    registerStatus(lab, io);
+  };
+}
 
-function registerInstall(lab: Command, io: Io): void {
+function registerInstall(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
   const command = lab
     .command('install')
     .description(
@@ -81,14 +87,14 @@ function registerInstall(lab: Command, io: Io): void {
     )
     .addArgument(
       new Argument('[system...]', 'which of them (default: all)')
-        .choices(labSystems)
-        // A wrong one is told by `parseLabSystem`, with the one that was perhaps meant.
+        .choices(recipes.map(({ id }) => id))
+        // `recipeById` reports an unknown name, with a suggestion.
         .argParser(listValue),
     )
     .addHelpText('after', examples.install);
   addOutputOption(command, ['table', 'json']).action(
     async (names: readonly string[], options: OutputOption) => {
-      const systems = [...new Set(names.map(parseLabSystem))];
+      const systems = [...new Set(names.map((name) => recipeById(recipes, name)))];
       const install: InstallOptions = {
         env: io.env,
         platform: process.platform,
@@ -98,20 +104,22 @@ function registerInstall(lab: Command, io: Io): void {
         },
       };
       const found = await (systems.length === 0
-        ? installAllServers(install)
+        ? installAllServers(recipes, install)
         : installServers(systems, install));
       await io.out(options.output === 'json' ? json({ servers: found }) : foundTable(found));
     },
   );
 }
 
-function registerUp(lab: Command, io: Io): void {
+function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
   const command = lab
     .command('up')
     .description('Start servers on free ports and print their target URL. They run until lab down.')
     .addHelpText('after', examples.up)
     .addArgument(
-      new Argument('<system>', 'what to start').choices(labTopologies).argParser((name) => name),
+      new Argument('<system>', 'what to start')
+        .choices(recipes.flatMap(({ topologies }) => Object.keys(topologies)))
+        .argParser((name) => name),
     )
     .option(
       '--members <n>',
@@ -124,9 +132,14 @@ function registerUp(lab: Command, io: Io): void {
         .argParser((value: string, before: readonly string[]) => [...before, value]),
     );
   addOutputOption(command, ['table', 'json']).action(async (system: string, options: UpOptions) => {
-    const spec = parseLabSpec(system, options.members, options.option, options.tls);
+    const recipe = recipeByTopology(recipes, system);
+    const spec = parseLabSpec(recipe, system, options.members, options.option, options.tls);
     await tidy(io);
-    const started = await startLab(spec, { owner: 'nobody', env: io.env, signal: io.signal });
+    const started = await startLab(recipe, spec, {
+      owner: 'nobody',
+      env: io.env,
+      signal: io.signal,
+    });
     io.err(`fencepost: lab ${started.id} runs; stop it: fencepost lab down ${started.id}\n`);
     await io.out(options.output === 'json' ? json(plainLab(started)) : `${started.target}\n`);
   });

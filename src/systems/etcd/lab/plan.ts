@@ -4,8 +4,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../../domain/errors.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { findEtcd, requireProgram, type Program } from '../../../lab/programs.ts';
-import { postJson, type ClientCertificate } from '../../../lab/wire.ts';
+import { requireProgram, type Program } from '../../../lab/programs.ts';
+import { findEtcd } from './program.ts';
+import { postJson, type ClientCertificate } from './query.ts';
 
 interface Member {
   readonly name: string;

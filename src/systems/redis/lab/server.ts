@@ -1,8 +1,9 @@
 /** One redis-server of a lab, whatever its part: configuration, readiness, and how it is asked. */
 import { join } from 'node:path';
 import type { LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { findRedis, requireProgram } from '../../../lab/programs.ts';
-import { queryRedis } from '../../../lab/wire.ts';
+import { requireProgram } from '../../../lab/programs.ts';
+import { findRedis } from './program.ts';
+import { queryRedis } from './query.ts';
 
 /** One line of a configuration: a name may occur several times. */
 export type Directive = readonly [name: string, value: string];

@@ -6,5 +6,6 @@ export const postgres: LockSystem = {
   id: 'postgres',
   title: 'PostgreSQL',
   schemes: [],
+  lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   backend: dependencyOnly,
 };

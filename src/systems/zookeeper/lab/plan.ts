@@ -1,13 +1,10 @@
 /** One or three ZooKeeper servers with AdminServer: their zoo.cfg and when they are ready. */
 import { join } from 'node:path';
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import {
-  findJava,
-  findZooKeeperJars,
-  requireProgram,
-  type ZooKeeperProgram,
-} from '../../../lab/programs.ts';
-import { queryZooKeeper } from '../../../lab/wire.ts';
+import { requireProgram } from '../../../lab/programs.ts';
+import { querySocket } from '../../../lab/wire.ts';
+import { findJava } from './java.ts';
+import { findZooKeeperJars, type ZooKeeperProgram } from './program.ts';
 
 interface Member {
   readonly number: number;
@@ -120,4 +117,9 @@ function configuration(
   return Object.entries(settings)
     .map(([name, value]) => `${name}=${value}\n`)
     .join('');
+}
+
+/** A ZooKeeper four-letter word. */
+export function queryZooKeeper(port: number, word: string): Promise<string> {
+  return querySocket(port, word, () => false);
 }

@@ -15,7 +15,6 @@ import {
 import { crashPrimary } from '../../../../src/systems/redis/faults/crash-primary.ts';
 import { pauseWrites } from '../../../../src/systems/redis/faults/pause-writes.ts';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
-import { queryRedis } from '../../../../src/lab/wire.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
 import {
   killing,
@@ -27,6 +26,7 @@ import {
 import { until } from '../../../helpers/until.ts';
 import { openFaultStage, unproven } from './fault-stage.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
+import { queryRedis } from '../../../../src/systems/redis/lab/query.ts';
 
 const own = useOwnServers(ownMovingRedis);
 const { signal } = new AbortController();

@@ -21,11 +21,11 @@ import {
 import { order } from '../../../../src/systems/redis/faults/redis-servers.ts';
 import { setMemory } from '../../../../src/systems/redis/faults/one-redis.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';
-import { queryRedis } from '../../../../src/lab/wire.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { redisPort } from '../../../helpers/redis.ts';
 import { describeLostPrimary } from './replication.ts';
 import { describeServerFault } from './server-faults.ts';
+import { queryRedis } from '../../../../src/systems/redis/lab/query.ts';
 
 const lab = useLab({ system: 'redis' });
 /** The last mutant of a fault leaves its server full. */

@@ -1,7 +1,6 @@
 /** A holder is called dead only when a renewal is overdue, and alive only when it renewed. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
-import { queryRedis } from '../../../../src/lab/wire.ts';
 import { fencepost, startFencepost } from '../../../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../../../helpers/redis.ts';
 import { useLab } from '../../../helpers/servers.ts';
@@ -12,6 +11,7 @@ import { enter, grantLease, rawEtcd } from '../../systems/etcd/etcd-seeder.ts';
 import { nodeClient, useClients } from '../real-clients/client-program.ts';
 import { rawRedis } from '../../systems/redis/redis-seeder.ts';
 import { observe } from './observe.ts';
+import { queryRedis } from '../../../../src/systems/redis/lab/query.ts';
 
 const redis = useLab({ system: 'redis' });
 const etcd = useLab({ system: 'etcd' });

@@ -2,12 +2,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { findEtcd, findOnPath } from '../../../../src/lab/programs.ts';
+import { findOnPath } from '../../../../src/lab/programs.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { useClients, type Client, type ClientCommand } from './client-program.ts';
 import { untilWatched } from './etcd-watchers.ts';
 import { handOver } from './hand-over.ts';
 import { useOperator } from './operator.ts';
+import { findEtcd } from '../../../../src/systems/etcd/lab/program.ts';
 
 const lab = useLab({ system: 'etcd' });
 const operator = useOperator(lab);

@@ -6,13 +6,13 @@ import { FencepostError } from '../../../../src/domain/errors.ts';
 import { valueOf } from '../../../../src/domain/known.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
-import { postJson } from '../../../../src/lab/wire.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { countingRelay } from './etcd-relay.ts';
 import { enter, openTarget, rawEtcd, valueAt, type EtcdGrant } from './etcd-seeder.ts';
+import { postJson } from '../../../../src/systems/etcd/lab/query.ts';
 
 const lab = useLab({ system: 'etcd', members: 3 });
 const name = parseText('/jobs/lock');

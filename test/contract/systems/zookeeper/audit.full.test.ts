@@ -7,7 +7,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { checksOf, findCheck } from '../../../../src/audit/registry.ts';
 import type { Lab } from '../../../../src/lab/lab.ts';
 import { reservePorts } from '../../../../src/lab/ports.ts';
-import { startLab } from '../../../../src/lab/start-lab.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';
 import { labSpec, useLab } from '../../../helpers/servers.ts';
@@ -21,6 +20,7 @@ import {
   type Judgements,
 } from '../../audit/stage.ts';
 import { aclOf, openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
+import { startTestLab } from '../../../helpers/lab.ts';
 
 const three = useLab({ system: 'zookeeper', members: 3, options: { forceSync: 'yes' } });
 const silent = useLab({
@@ -54,7 +54,7 @@ describe('a careless server', () => {
       'ssl.keyStore.location': store,
       'ssl.trustStore.location': store,
     };
-    lab = await startLab(labSpec({ system: 'zookeeper', options }));
+    lab = await startTestLab(labSpec({ system: 'zookeeper', options }));
     raw = await RawZooKeeper.open(lab.target, { sessionTimeoutMs: 60_000 });
     waiter = await RawZooKeeper.open(lab.target, { sessionTimeoutMs: 8000 });
     const acl = aclOf('app:pw', 'world-reads');

@@ -2,9 +2,10 @@
 import { basename, dirname, join } from 'node:path';
 import type { Environment } from '../../../../lab/folders.ts';
 import type { LabPlan, LabDeployment } from '../../../../lab/plan.ts';
-import { findPostgres, requireProgram } from '../../../../lab/programs.ts';
+import { requireProgram } from '../../../../lab/programs.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';
 import { querySocket } from '../../../../lab/wire.ts';
+import { findPostgres } from './program.ts';
 
 /**
  * initdb runs in the server's process group, so the lab can be removed at any point of its start.

@@ -1,0 +1,52 @@
+/** What a system provides so that the lab can install and start its servers. */
+import type { Environment } from './folders.ts';
+import type { PackageSet } from './install/apt.ts';
+import type { LabDeployment, LabPlan } from './plan.ts';
+import type { Program } from './programs.ts';
+
+export interface LabRecipe {
+  /** The argument of `lab install`. */
+  readonly id: string;
+  readonly programs: readonly ServerProgram[];
+  /** If it cannot be installed, a bare `lab install` prints a warning and succeeds. */
+  readonly optional?: true;
+  /** By the argument of `lab up`, which is also the kind of the resulting target. */
+  readonly topologies: Readonly<Record<string, LabTopology>>;
+  /** The names of the server options that the lab sets itself. */
+  readonly reservedOptions: RegExp;
+  /** Options that accept only certain values. */
+  readonly optionValues?: Readonly<Record<string, readonly string[]>>;
+  /** `name=value` options for servers that a user's program connects to. */
+  readonly applicationOptions?: readonly string[];
+  /** Whether `--tls` works, or what to do instead. */
+  readonly tls: true | { readonly unsupported: string };
+  /** Whether the plan copies executables into the lab folder. */
+  copiesPrograms?(env: Environment): boolean;
+}
+
+export interface LabTopology {
+  /** The possible numbers of servers. The first is the default. */
+  readonly members: readonly [number, ...number[]];
+  plan(deployment: LabDeployment): Promise<LabPlan>;
+}
+
+/** A program that `lab install` finds or unpacks. */
+export interface ServerProgram {
+  /** Also the name of the folder that its packages are unpacked into. */
+  readonly name: string;
+  readonly debianPackages: PackageSet;
+  readonly homebrewName: string;
+  /** Where `find` looks, such as `etcd on PATH`. */
+  readonly location: string;
+  find(env: Environment): Program | undefined;
+  /** Rejects if the program does not run on this machine. */
+  version(program: Program): Promise<string | undefined>;
+  /** The files of an unpacked tree to check with `ldd`. */
+  linkedFiles(root: string): LinkedFiles;
+}
+
+export interface LinkedFiles {
+  readonly files: readonly string[];
+  /** Folders of libraries that the program loads itself. */
+  readonly libraryFolders?: readonly string[];
+}

@@ -1,0 +1,18 @@
+import type { Environment } from '../../../lab/folders.ts';
+import { findProgram, queryVersion, type Program } from '../../../lab/programs.ts';
+import type { ServerProgram } from '../../../lab/recipe.ts';
+
+export const etcdProgram: ServerProgram = {
+  name: 'etcd',
+  debianPackages: { needed: ['etcd-server'], wanted: ['etcd-client'], dependencies: true },
+  homebrewName: 'etcd',
+  location: 'etcd on PATH',
+  find: findEtcd,
+  version: (program) => queryVersion(program, ['--version'], /Version: (\S+)/),
+  // Some releases link etcd statically, and ldd fails on such a file.
+  linkedFiles: () => ({ files: [] }),
+};
+
+export function findEtcd(env: Environment): Program | undefined {
+  return findProgram(env, 'etcd', 'etcd');
+}

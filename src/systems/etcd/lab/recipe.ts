@@ -1,0 +1,11 @@
+import type { LabRecipe } from '../../../lab/recipe.ts';
+import { planEtcd } from './plan.ts';
+import { etcdProgram } from './program.ts';
+
+export const recipe: LabRecipe = {
+  id: 'etcd',
+  programs: [etcdProgram],
+  topologies: { etcd: { members: [1, 3], plan: planEtcd } },
+  reservedOptions: /^(name|data-dir|config-file|listen-.*-urls|advertise-client-urls|initial-.*)$/,
+  tls: { unsupported: 'etcd takes certificates by --option cert-file=… --option key-file=…' },
+};

@@ -1,0 +1,21 @@
+import type { LabRecipe } from '../../../lab/recipe.ts';
+import { planRedisCluster } from './cluster.ts';
+import { planRedis, planRedlock } from './plan.ts';
+import { redisProgram } from './program.ts';
+import { planRedisSentinel } from './sentinel.ts';
+
+export const recipe: LabRecipe = {
+  id: 'redis',
+  programs: [redisProgram],
+  topologies: {
+    redis: { members: [1, 3], plan: planRedis },
+    // A primary, two replicas and three sentinels.
+    'redis-sentinel': { members: [6], plan: planRedisSentinel },
+    // Three primaries with one replica each.
+    'redis-cluster': { members: [6], plan: planRedisCluster },
+    redlock: { members: [5, 3], plan: planRedlock },
+  },
+  reservedOptions:
+    /^(bind|port|dir|daemonize|logfile|include|tls-.*|replicaof|slaveof|cluster-.*|masterauth|masteruser)$/,
+  tls: true,
+};

@@ -1,0 +1,50 @@
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Environment } from '../../../../lab/folders.ts';
+import {
+  childrenOf,
+  findOnPath,
+  isExecutable,
+  libraryPath,
+  queryVersion,
+  treeFolder,
+  type Program,
+} from '../../../../lab/programs.ts';
+import type { ServerProgram } from '../../../../lab/recipe.ts';
+
+export const postgresProgram: ServerProgram = {
+  name: 'postgres',
+  debianPackages: {
+    needed: ['postgresql'],
+    wanted: [],
+    dependencies: true,
+    // LLVM is for JIT compilation; Perl and the locales are for Debian's cluster scripts.
+    omit: /llvm|^libz3|perl|^locales|^libc-l10n$/,
+  },
+  homebrewName: 'postgresql',
+  location: 'postgres on PATH',
+  find: findPostgres,
+  version: (program) => queryVersion(program, ['--version'], /\(PostgreSQL\) (\S+)/),
+  linkedFiles: (root) => ({ files: debianPostgresFiles(root) }),
+};
+
+/** PostgreSQL from PATH, unpacked, or from a Debian package, which does not put it on PATH. */
+export function findPostgres(env: Environment): Program | undefined {
+  const onPath = findOnPath(env, 'postgres');
+  if (onPath !== undefined) return { file: realpathSync(onPath), env: {}, from: 'PATH' };
+  const tree = treeFolder(env, 'postgres');
+  const [unpacked] = debianPostgresFiles(tree);
+  if (unpacked !== undefined)
+    return { file: unpacked, env: libraryPath(tree), from: 'installed', tree };
+  const [file] = debianPostgresFiles('/');
+  return file === undefined ? undefined : { file, env: {}, from: '/usr/lib/postgresql' };
+}
+
+/** The `postgres` executables under `root`, newest version first. */
+function debianPostgresFiles(root: string): readonly string[] {
+  const folder = join(root, 'usr/lib/postgresql');
+  return [...childrenOf(folder)]
+    .sort((a, b) => Number(b) - Number(a))
+    .map((version) => join(folder, version, 'bin/postgres'))
+    .filter(isExecutable);
+}

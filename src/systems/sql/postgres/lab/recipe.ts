@@ -1,0 +1,14 @@
+import type { LabRecipe } from '../../../../lab/recipe.ts';
+import { mirrorsPostgres, planPostgres } from './plan.ts';
+import { postgresProgram } from './program.ts';
+
+export const recipe: LabRecipe = {
+  id: 'postgres',
+  programs: [postgresProgram],
+  optional: true,
+  topologies: { postgres: { members: [1], plan: planPostgres } },
+  reservedOptions:
+    /^(port|listen.addresses|unix.socket.directories|data.directory|config.file|cluster.name)$/i,
+  tls: { unsupported: 'remove --tls' },
+  copiesPrograms: mirrorsPostgres,
+};

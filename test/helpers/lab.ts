@@ -1,0 +1,26 @@
+/** The lab, with recipes looked up by the name of the topology. */
+import type { LabSpec } from '../../src/lab/lab.ts';
+import { parseLabSpec, recipeByTopology, topologyOf } from '../../src/lab/lab-spec.ts';
+import { startLab, type StartOptions } from '../../src/lab/start-lab.ts';
+import { labRecipes } from '../../src/systems/registry.ts';
+
+const recipes = await labRecipes();
+
+export const labTopologies = recipes.flatMap(({ topologies }) => Object.keys(topologies));
+
+export function defaultMembers(topology: string) {
+  return topologyOf(recipeByTopology(recipes, topology), topology).members[0];
+}
+
+export function parseTestSpec(
+  topology: string,
+  members: string | undefined,
+  options: readonly string[],
+  tls = false,
+) {
+  return parseLabSpec(recipeByTopology(recipes, topology), topology, members, options, tls);
+}
+
+export function startTestLab(spec: LabSpec, options?: StartOptions) {
+  return startLab(recipeByTopology(recipes, spec.system), spec, options);
+}
