@@ -1,171 +1,74 @@
-/** Import directions: cli → release | audit | chaos | reports → backends | protocols | resources | checks → conventions → domain. */
-const only = (name, comment, from, allowed) => ({
-  name,
-  comment,
-  severity: 'error',
-  from: { path: from },
-  to: { path: '^src/', pathNot: allowed },
-});
+/** Imports go from earlier layers to later ones, and never between folders of one layer. */
+const layers = [
+  ['cli'],
+  ['systems'],
+  ['chaos', 'audit'],
+  ['locks'],
+  ['history', 'proxy', 'lab', 'reports'],
+  ['platform'],
+  ['domain'],
+];
+
+const rule = (name, from, to) => ({ name, severity: 'error', from, to });
+const inFolders = (folders) => `^src/(${folders.join('|')})/`;
+
+const layerRules = layers.flatMap((folders, index) =>
+  folders.map((folder) =>
+    rule(
+      `${folder}-imports-later-layers`,
+      { path: inFolders([folder]) },
+      { path: '^src/', pathNot: inFolders([folder, ...layers.slice(index + 1).flat()]) },
+    ),
+  ),
+);
+
+const conventions = '^src/(locks|systems/.+)/conventions/';
+/** These parse the conventions file, and so use its schema library. */
+const conventionSyntax = '/conventions/(catalog|custom/entry)[.]ts$';
 
 module.exports = {
   forbidden: [
-    { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
-    {
-      name: 'domain-imports-nothing',
-      comment: 'domain is plain types and pure functions: no I/O, no packages, no node: modules',
-      severity: 'error',
-      from: { path: '^src/domain/' },
-      to: { pathNot: '^src/domain/' },
-    },
-    only(
+    rule('no-circular', {}, { circular: true }),
+    ...layerRules,
+    rule(
+      'only-cli-imports-the-registry',
+      { pathNot: '^src/cli/' },
+      { path: '^src/systems/registry[.]ts$' },
+    ),
+    rule(
+      'only-the-registry-imports-a-system',
+      { pathNot: '^src/systems/(registry[.]ts$|[^/]+/)' },
+      { path: '^src/systems/[^/]+/' },
+    ),
+    rule(
+      'no-system-imports-another',
+      { path: '^src/systems/([^/]+)/' },
+      { path: '^src/systems/[^/]+/', pathNot: '^src/systems/$1/' },
+    ),
+    rule(
+      'lock-clients-load-in-client',
+      { pathNot: '^src/systems/.+/client/' },
+      {
+        path: 'node_modules/(ioredis|etcd3|node-zookeeper-client)/',
+        dependencyTypesNot: ['type-only'],
+      },
+    ),
+    rule(
+      'domain-is-pure',
+      { path: '^src/domain/' },
+      { pathNot: ['^src/domain/', 'node_modules/fastest-levenshtein/'] },
+    ),
+    rule(
       'conventions-are-pure',
-      'conventions know only the domain',
-      '^src/conventions/',
-      '^src/(conventions|domain)/',
+      { path: conventions, pathNot: conventionSyntax },
+      { pathNot: [conventions, '^src/domain/'] },
     ),
-    {
-      name: 'conventions-need-no-package',
-      severity: 'error',
-      from: { path: '^src/conventions/' },
-      to: { dependencyTypes: ['npm', 'core'] },
-    },
-    only(
-      'checks-are-pure',
-      'checkers read a history and nothing else',
-      '^src/checks/',
-      '^src/(checks|domain)/',
+    rule(
+      'invariants-are-pure',
+      { path: '^src/history/invariants/' },
+      { pathNot: inFolders(['history/invariants', 'history/model', 'domain']) },
     ),
-    only(
-      'judging-reads-and-checks',
-      'one history, read and judged by several threads',
-      '^src/judging/',
-      '^src/(judging|checks|domain)/',
-    ),
-    {
-      name: 'no-backend-imports-backend',
-      comment: 'adapters share the interface, never each other',
-      severity: 'error',
-      from: { path: '^src/backends/([^/]+)/' },
-      to: { path: '^src/backends/[^/]+/', pathNot: '^src/backends/$1/' },
-    },
-    only(
-      'backends-know-conventions-and-domain',
-      '',
-      '^src/backends/[^/]+/',
-      '^src/(backends|clients|conventions|domain)/',
-    ),
-    only(
-      'protocols-know-the-domain',
-      'and the lease table, which is a part of the business database',
-      '^src/protocols/',
-      '^src/(protocols|clients|domain|resources)/',
-    ),
-    only(
-      'clients-know-the-domain',
-      'ways to a service that its adapter and its lock client share',
-      '^src/clients/',
-      '^src/(clients|domain)/',
-    ),
-    only('resources-know-the-domain', '', '^src/resources/', '^src/(resources|domain)/'),
-    only(
-      'release-sees-only-the-backend-interface',
-      '',
-      '^src/release/',
-      '^src/(release|files|backends/backend[.]ts|conventions|domain)',
-    ),
-    only(
-      'audit-sees-only-the-backend-interface',
-      '',
-      '^src/audit/',
-      '^src/(audit|backends/backend[.]ts|domain)',
-    ),
-    only(
-      'watch-sees-only-the-backend-interface',
-      'locks over time: the changes between looks, and what is shown of them',
-      '^src/watch/',
-      '^src/(watch|reports|backends/backend[.]ts|domain)',
-    ),
-    only('proxies-know-the-domain', '', '^src/proxy/', '^src/(proxy|domain)/'),
-    only(
-      'systems-implement-interfaces',
-      'a system imports no other system, and nothing from the command line',
-      '^src/systems/([^/]+)/',
-      '^src/(systems/$1|chaos|proxy|protocols|clients|domain)/',
-    ),
-    only('reports-take-results', '', '^src/reports/', '^src/(reports|domain)/'),
-    only(
-      'files-know-the-domain',
-      'how files that people write are read, and how several programs write one',
-      '^src/files/',
-      '^src/(files|domain)/',
-    ),
-    only(
-      'config-turns-files-into-objects',
-      'what a team configures, in the form that its users want',
-      '^src/config/',
-      '^src/(config|files|conventions|domain)/',
-    ),
-    only(
-      'captures-know-the-domain',
-      'files of listings',
-      '^src/captures/',
-      '^src/(captures|domain)/',
-    ),
-    only(
-      'recordings-keep-changes',
-      'files of what was seen over time: what a change is, the watch says',
-      '^src/recordings/',
-      '^src/(recordings|watch|files|domain)/',
-    ),
-    only(
-      'metrics-count-what-is-seen',
-      'what a watch sees and applications tell, as time series',
-      '^src/metrics/',
-      '^src/(metrics|watch|checks|domain)/',
-    ),
-    only(
-      'timelines-tell-what-is-judged',
-      'the story of one lock, of what the checkers judge',
-      '^src/timeline/',
-      '^src/(timeline|checks|domain)/',
-    ),
-    only(
-      'lab-stands-alone',
-      '',
-      '^src/lab/',
-      '^src/(lab/|processes/|domain/|files/(certificates|make-folder)[.]ts)',
-    ),
-    only(
-      'process-evidence-stands-alone',
-      'facts from the operating system, for the lab and for faults alike',
-      '^src/processes/',
-      '^src/(processes|domain)/',
-    ),
-    only(
-      'chaos-never-sees-the-command-line',
-      '',
-      '^src/chaos/(?!drivers/|app/environment)',
-      '^src/(chaos|proxy|files|processes|protocols|resources|checks|backends/backend[.]ts|domain)',
-    ),
-    only(
-      'only-the-lab-driver-starts-servers',
-      '',
-      '^src/chaos/(drivers/|app/environment)',
-      '^src/(chaos|processes|protocols|lab|backends/backend[.]ts|domain)',
-    ),
-    {
-      name: 'clients-only-in-their-adapter',
-      comment: 'a client library never leaves the folder that speaks its protocol',
-      severity: 'error',
-      from: { pathNot: '^src/(backends|protocols|clients)/' },
-      to: { path: 'node_modules/(ioredis|etcd3|node-zookeeper-client)/' },
-    },
-    {
-      name: 'no-dev-package-in-src',
-      severity: 'error',
-      from: { path: '^src' },
-      to: { dependencyTypes: ['npm-dev'] },
-    },
+    rule('no-dev-package-in-src', { path: '^src' }, { dependencyTypes: ['npm-dev'] }),
   ],
   options: {
     doNotFollow: { path: 'node_modules' },

@@ -12,6 +12,7 @@ import { runDatabase } from './sql/system.ts';
 import type { LockSystem } from './system.ts';
 import { zookeeper } from './zookeeper/system.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
+import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, runDatabase];
 
@@ -39,6 +40,14 @@ export function parseTarget(url: string): Target {
     url,
     systems.flatMap(({ schemes }) => schemes),
   );
+}
+
+export async function conventionCatalogs(): Promise<ConventionCatalogs> {
+  const catalogs = new Map<string, ConventionCatalog>();
+  for (const { id, conventions } of systems) {
+    if ('load' in conventions) catalogs.set(id, await conventions.load());
+  }
+  return catalogs;
 }
 
 export function labRecipes(): Promise<readonly LabRecipe[]> {

@@ -9,6 +9,7 @@ import type { Feature } from '../domain/feature.ts';
 import type { UrlScheme } from '../domain/target.ts';
 import type { OpenBackend } from '../locks/backend.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
+import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
 
 export interface LockSystem {
   /** The name in files and options, such as `zookeeper`. */
@@ -17,6 +18,8 @@ export interface LockSystem {
   readonly title: string;
   /** The target URLs that select this system, one for each topology. */
   readonly schemes: readonly UrlScheme[];
+  /** The formats of lock libraries: the built-in ones, and the syntax of custom ones. */
+  readonly conventions: Feature<ConventionCatalog>;
   /** Installs and starts throwaway servers, for `lab` and `--lab`. */
   readonly lab: Feature<LabRecipe>;
   /** Reads and releases locks, for `ls`, `show`, `history`, `watch`, `release` and `clean`. */

@@ -132,7 +132,7 @@ describe('on a server', () => {
     async (command) => {
       const { code, stderr } = await on(command, 'acme:a', '--convention', 'redison');
       expect(code).toBe(2);
-      expect(stderr).toContain('"redison" is no lock layout that is known on Redis');
+      expect(stderr).toContain('"redison" is not a convention of this lock service');
       expect(stderr).toContain('did you mean "redisson"?');
     },
   );

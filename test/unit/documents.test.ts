@@ -15,6 +15,9 @@ import { parseConventions } from '../../src/cli/config/conventions-schema.ts';
 import { parseProfile } from '../../src/cli/config/profile-schema.ts';
 import { parseWaivers } from '../../src/cli/config/waivers-schema.ts';
 import { blocksOf, pages, textOf } from '../helpers/documents.ts';
+import { conventionCatalogs } from '../../src/systems/registry.ts';
+
+const catalogs = await conventionCatalogs();
 
 const root = new URL('../../', import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, root), 'utf8');
@@ -45,7 +48,7 @@ describe('the file', () => {
   const readers: Readonly<Record<string, (text: string) => unknown>> = {
     app: (text) => appShape.parse(parse(text)),
     contexts: (text) => parseContexts(text, 'page'),
-    conventions: (text) => parseConventions(text, 'page', () => []),
+    conventions: (text) => parseConventions(text, 'page', catalogs),
     waivers: (text) => parseWaivers(text, 'page', allChecks, Date.parse('2026-12-01')),
     locks: (text) => parseProfile(text, 'page', allChecks),
   };

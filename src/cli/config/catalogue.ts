@@ -1,32 +1,19 @@
 /** Every convention that fencepost knows, built in or a team's own: for lists, completion and checks. */
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
-import type {
-  EtcdConvention,
-  RedisConvention,
-  ZooKeeperConvention,
-} from '../../locks/conventions/convention.ts';
-import { etcdConventions } from '../../systems/etcd/conventions/built-in.ts';
-import { redisConventions } from '../../systems/redis/conventions/built-in.ts';
-import { zookeeperConventions } from '../../systems/zookeeper/conventions/built-in.ts';
 import { UsageError } from '../../domain/errors.ts';
 import { unrecognised, type ConventionId } from '../../domain/lock/lock.ts';
 import { nearestName } from '../../domain/nearest.ts';
+import { conventionCatalogs } from '../../systems/registry.ts';
+import type { ConventionInfo } from '../../locks/conventions/convention.ts';
 
-export type KnownConvention = RedisConvention | EtcdConvention | ZooKeeperConvention;
-
-export const builtInConventions: CustomConventions = {
-  redis: redisConventions,
-  etcd: etcdConventions,
-  zookeeper: zookeeperConventions,
-};
-
-/** A team's own first, as they are asked; by system. */
-export function allConventions(custom: CustomConventions): readonly KnownConvention[] {
-  return [
-    ...[...custom.redis, ...builtInConventions.redis],
-    ...[...custom.etcd, ...builtInConventions.etcd],
-    ...[...custom.zookeeper, ...builtInConventions.zookeeper],
-  ];
+/** By system, in the order in which they are tried: custom ones first. */
+export async function allConventions(
+  custom: CustomConventions,
+): Promise<readonly ConventionInfo[]> {
+  return [...(await conventionCatalogs())].flatMap(([id, { builtIn }]) => [
+    ...custom.filter(({ system }) => system === id),
+    ...builtIn,
+  ]);
 }
 
 /**
@@ -34,11 +21,11 @@ export function allConventions(custom: CustomConventions): readonly KnownConvent
  * and say nothing of why.
  * @throws {UsageError} `unknown-convention`
  */
-export function checkConventionNames(
+export async function checkConventionNames(
   ids: readonly ConventionId[],
   custom: CustomConventions,
-): void {
-  const known = [...new Set(allConventions(custom).map(({ id }) => id)), unrecognised];
+): Promise<void> {
+  const known = [...new Set((await allConventions(custom)).map(({ id }) => id)), unrecognised];
   const wrong = ids.find((id) => !known.includes(id));
   if (wrong === undefined) return;
   const near = nearestName(wrong, known);

@@ -89,7 +89,7 @@ export async function checkPatterns(
   custom: CustomConventions,
 ): Promise<void> {
   const { allConventions } = await import('./catalogue.ts');
-  const ids = allConventions(custom).map(({ id }) => id);
+  const ids = (await allConventions(custom)).map(({ id }) => id);
   const wrong = patterns.find((one) => !ids.map(stringToText).some(globMatcher([one])));
   if (wrong === undefined) return;
   const near = nearestName(wrong, ids);

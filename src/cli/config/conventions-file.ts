@@ -1,6 +1,7 @@
 /** Finds a team's conventions file and makes conventions of it. */
-import { noConventions, type CustomConventions } from '../../locks/conventions/convention-set.ts';
+import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { readUserFile, type Environment, type UserFile } from './user-file.ts';
+import { conventionCatalogs } from '../../systems/registry.ts';
 
 const conventionsFile: UserFile = {
   what: 'conventions file',
@@ -20,14 +21,8 @@ export async function loadConventions(
   env: Environment,
 ): Promise<CustomConventions> {
   const found = await readUserFile(conventionsFile, named, env);
-  if (found === undefined) return noConventions;
+  if (found === undefined) return [];
   // Decoders and schema are only needed where there is a file.
-  const [{ parseConventions }, { builtInConventions }, { toConventions }] = await Promise.all([
-    import('./conventions-schema.ts'),
-    import('./catalogue.ts'),
-    import('./custom-conventions.ts'),
-  ]);
-  const taken = (system: keyof CustomConventions): readonly string[] =>
-    builtInConventions[system].map(({ id }) => id);
-  return toConventions(parseConventions(found.text, found.file, taken));
+  const { parseConventions } = await import('./conventions-schema.ts');
+  return parseConventions(found.text, found.file, await conventionCatalogs());
 }

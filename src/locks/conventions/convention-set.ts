@@ -8,26 +8,31 @@ import { defaultLockPatterns, globMatcher } from '../../domain/glob.ts';
 import type { ConventionId } from '../../domain/lock/lock.ts';
 import { nearestName } from '../../domain/nearest.ts';
 import { stringToText } from '../../domain/text.ts';
-import type { EtcdConvention, RedisConvention, ZooKeeperConvention } from './convention.ts';
+import type { ConventionInfo } from './convention.ts';
 import { lockNameTest, type LockNameTest } from './lock-names.ts';
 
-/** Conventions that a team describes in a file, by system. */
-export interface CustomConventions {
-  readonly redis: readonly RedisConvention[];
-  readonly etcd: readonly EtcdConvention[];
-  readonly zookeeper: readonly ZooKeeperConvention[];
+/** The conventions of the user's conventions file, for all systems. */
+export type CustomConventions = readonly ConventionInfo[];
+
+export interface ConventionOptions {
+  readonly conventions?: CustomConventions;
+  readonly onlyConventions?: readonly string[];
+  readonly lockPatterns?: readonly string[];
 }
 
-export const noConventions: CustomConventions = { redis: [], etcd: [], zookeeper: [] };
+/** The built-in conventions of a system, with the custom ones that its catalog created. */
+export function selectConventions<C extends ConventionInfo>(
+  builtIn: readonly C[],
+  options: ConventionOptions,
+): ConventionSet<C> {
+  const custom = (options.conventions ?? []).filter(
+    (one): one is C => one.system === builtIn[0]?.system,
+  );
+  return new ConventionSet(custom, builtIn, options.onlyConventions, options.lockPatterns);
+}
 
-export class ConventionSet<
-  C extends {
-    readonly id: ConventionId;
-    readonly system: keyof CustomConventions;
-    readonly forbidden?: string;
-  },
-> {
-  readonly own: readonly C[];
+export class ConventionSet<C extends ConventionInfo> {
+  readonly custom: readonly C[];
   readonly builtIn: readonly C[];
   /** Those that records are read in. */
   readonly all: readonly C[];
@@ -44,7 +49,7 @@ export class ConventionSet<
    * @param lockPatterns globs over names that make a plain record a lock
    */
   constructor(
-    own: readonly C[],
+    custom: readonly C[],
     builtIn: readonly C[],
     only?: readonly string[],
     lockPatterns: readonly string[] = defaultLockPatterns,
@@ -54,10 +59,10 @@ export class ConventionSet<
     const fits = globMatcher(only ?? ['*']);
     const isIn = ({ id, forbidden }: C): boolean =>
       forbidden !== undefined || fits(stringToText(id));
-    this.own = own.filter(isIn);
+    this.custom = custom.filter(isIn);
     this.builtIn = builtIn.filter(isIn);
-    this.all = [...this.own, ...this.builtIn];
-    this.every = [...own, ...builtIn];
+    this.all = [...this.custom, ...this.builtIn];
+    this.every = [...custom, ...builtIn];
   }
 
   /** As `isLockName`, for a query that may have patterns of its own. */
@@ -74,18 +79,10 @@ export class ConventionSet<
     if (found !== undefined) return found;
     const ids = this.every.map((convention) => convention.id);
     const near = nearestName(id, ids);
-    const system = systemNames[this.every[0]?.system ?? 'redis'];
-    throw new UsageError(`"${id}" is no lock layout that is known on ${system}`, {
+    throw new UsageError(`"${id}" is not a convention of this lock service`, {
       code: 'unknown-convention',
       hint: near === undefined ? `known: ${ids.join(', ')}` : `did you mean "${near}"?`,
       definite: true,
     });
   }
 }
-
-/** As their makers write them. */
-const systemNames: Readonly<Record<keyof CustomConventions, string>> = {
-  redis: 'Redis',
-  etcd: 'etcd',
-  zookeeper: 'ZooKeeper',
-};

@@ -8,6 +8,7 @@ export const runDatabase: LockSystem = {
   id: 'sql',
   title: 'the database of a run',
   schemes: [runDatabaseScheme],
+  conventions: scenariosOnly,
   lab: scenariosOnly,
   backend: scenariosOnly,
 };

@@ -79,11 +79,8 @@ async function ofContexts(words: readonly string[], { env }: Io): Promise<readon
 async function ofConventions(words: readonly string[], { env }: Io): Promise<readonly string[]> {
   const { allConventions } = await import('../../config/catalogue.ts');
   const { loadConventions } = await import('../../config/conventions-file.ts');
-  const { noConventions } = await import('../../../locks/conventions/convention-set.ts');
-  const own = await loadConventions(valuesOf(words, '--conventions').at(-1), env).catch(
-    () => noConventions,
-  );
-  const titles = new Map(allConventions(own).map(({ id, title }) => [id, title]));
+  const own = await loadConventions(valuesOf(words, '--conventions').at(-1), env).catch(() => []);
+  const titles = new Map((await allConventions(own)).map(({ id, title }) => [id, title]));
   return [...titles].map(([id, title]) => `${id}\t${title}`);
 }
 

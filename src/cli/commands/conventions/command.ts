@@ -4,6 +4,7 @@ import type { RegisterCommand } from '../command.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption } from '../../target-options.ts';
 import type { ConventionsOptions } from './run.ts';
+import { systems } from '../../../systems/registry.ts';
 
 const details = `
 Examples:
@@ -21,11 +22,9 @@ export const registerConventions: RegisterCommand = (program, io) => {
     .summary('list the lock layouts that are known, your own among them')
     .description('List every lock layout that fencepost knows: what it recognises, whom it wakes.')
     .addOption(
-      new Option('--system <system>', 'only those of one lock service').choices([
-        'redis',
-        'etcd',
-        'zookeeper',
-      ]),
+      new Option('--system <system>', 'only those of one lock service').choices(
+        systems.filter(({ conventions }) => 'load' in conventions).map(({ id }) => id),
+      ),
     )
     .option('--no-headers', 'no heading above the table');
   addOutputOption(command, ['table', 'json', 'jsonl', 'name']);

@@ -18,14 +18,13 @@ export interface ConventionsOptions {
 /** @throws {UsageError} an unreadable file of own ones @throws {InputFileError} one with errors */
 export async function listConventions(options: ConventionsOptions, io: Io): Promise<void> {
   const custom = await loadConventions(options.conventions, io.env);
-  const mine = new Set<unknown>([...custom.redis, ...custom.etcd, ...custom.zookeeper]);
-  const listed = allConventions(custom)
+  const listed = (await allConventions(custom))
     .filter(({ system }) => options.system === undefined || system === options.system)
     .map((one): ListedConvention => ({
       convention: one.id,
       system: one.system,
       title: one.title,
-      own: mine.has(one),
+      own: custom.includes(one),
       recognises: one.recognises,
       ...(one.wakes === undefined ? {} : { wakes: one.wakes }),
       ...(one.forbidden === undefined ? {} : { neverRelease: one.forbidden }),

@@ -32,7 +32,10 @@ export async function listLocks(
   }
   if (options.convention !== undefined) {
     const { checkConventionNames } = await import('../../config/catalogue.ts');
-    checkConventionNames(options.convention, await loadConventions(options.conventions, io.env));
+    await checkConventionNames(
+      options.convention,
+      await loadConventions(options.conventions, io.env),
+    );
   }
   if (options.force === true && options.save === undefined) {
     throw new UsageError('--force lets --save replace a file, and there is no --save', {

@@ -8,7 +8,6 @@ import { serverFaults } from '../../../chaos/faults/require-faults.ts';
 import { askPermission, liveGuards, type LiveFinding } from '../../../chaos/run/live-permission.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { RunPlan } from '../../../chaos/run/plan.ts';
-import { noConventions } from '../../../locks/conventions/convention-set.ts';
 import { GuardRefused, UsageError } from '../../../domain/errors.ts';
 import { nearestName } from '../../../domain/nearest.ts';
 import type { Scenario } from '../../../domain/run/scenario.ts';
@@ -62,7 +61,6 @@ async function requireAnswer(target: Target, options: RunOptions, io: Io): Promi
     connectTimeoutMs: options.connectTimeout,
     requestTimeoutMs: options.timeout,
     clientName,
-    conventions: noConventions,
   });
   try {
     await backend.probe(io.signal);

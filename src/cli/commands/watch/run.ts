@@ -24,7 +24,10 @@ export async function runWatch(
   const form = formOf(options, io);
   if (options.convention !== undefined) {
     const { checkConventionNames } = await import('../../config/catalogue.ts');
-    checkConventionNames(options.convention, await loadConventions(options.conventions, io.env));
+    await checkConventionNames(
+      options.convention,
+      await loadConventions(options.conventions, io.env),
+    );
   }
   const { backends, names } = await opened(options, io);
   const end = new AbortController();

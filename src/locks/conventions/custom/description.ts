@@ -6,7 +6,7 @@ import type { Template } from './template.ts';
 /** Capture that stands for the whole key, in templates of its helpers and messages. */
 export const wholeKey = 'key';
 
-interface Common {
+export interface CustomDescription {
   readonly id: ConventionId;
   readonly title: string;
   /** Keys (etcd names, ZooKeeper paths) in this layout. */
@@ -28,34 +28,3 @@ export interface OwnerSource {
   /** Captures `owner`, `host`, `pid` and `thread`; undefined: all of it is the owner. */
   readonly pattern: Template | undefined;
 }
-
-export interface CustomRedis extends Common {
-  readonly system: 'redis';
-  readonly type: 'string' | 'hash';
-  /** Hash fields that name the grant, where renewals change others. */
-  readonly grantFields: readonly Text[] | undefined;
-  /** Key of the fencing counter. */
-  readonly fence: Template | undefined;
-  /** What its library does for its waiters, in order. */
-  readonly wake: readonly Wake[];
-}
-
-export type Wake =
-  | { readonly publish: Template; readonly message: Template; readonly sharded: boolean }
-  | { readonly push: Template; readonly value: Template; readonly ttlMs: number };
-
-export interface CustomEtcd extends Common {
-  readonly system: 'etcd';
-  /** `key`: one key. `queue`: contenders `<name>/<lease id in hex>`. */
-  readonly type: 'key' | 'queue';
-}
-
-export interface CustomZooKeeper extends Common {
-  readonly system: 'zookeeper';
-  /** `node`: one node. `queue`: sequential children of it. */
-  readonly type: 'node' | 'queue';
-  /** `queue` only: names of the contenders, without the sequence. */
-  readonly contender: Template | undefined;
-}
-
-export type CustomDescription = CustomRedis | CustomEtcd | CustomZooKeeper;

@@ -2,7 +2,7 @@
 import { UsageError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { EtcdConnection } from '../client/connection.ts';
-import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { etcdConventions } from '../conventions/built-in.ts';
 import { etcdColumns } from './columns.ts';
 import type { Backend, BackendOptions } from '../../../locks/backend.ts';
@@ -28,12 +28,7 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
       definite: true,
     });
   }
-  const conventions = new ConventionSet(
-    options.conventions?.etcd ?? [],
-    etcdConventions,
-    options.onlyConventions,
-    options.lockPatterns,
-  );
+  const conventions = selectConventions(etcdConventions, options);
   const connection = new EtcdConnection(target, options);
   return Promise.resolve({
     ...etcdBackend({ connection, conventions }),

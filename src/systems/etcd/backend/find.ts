@@ -4,13 +4,13 @@ import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { statusCall, type Answer } from '../client/calls.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import type { EtcdConvention, EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
 import { prefixRange } from './key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { confidenceRank, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
 import { explainRefusal } from './refusal.ts';
 import type { EtcdContext } from './context.ts';
+import type { EtcdConvention, EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 /** A record and the layout it is read in; `recognised` undefined: nobody's lock. */
 export interface Found extends Answer {

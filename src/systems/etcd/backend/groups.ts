@@ -4,8 +4,8 @@
  * begin with its prefix; only queues that enclose the present key are open at any time.
  */
 import type { Text } from '../../../domain/text.ts';
-import type { EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { queueOf } from '../conventions/queue.ts';
+import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 interface OpenQueue {
   readonly name: Text;

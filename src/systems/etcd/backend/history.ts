@@ -10,7 +10,6 @@ import type { LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { openWatch, readUntil, type KeyEvent } from '../client/watch.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import type { EtcdConvention } from '../../../locks/conventions/convention.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import { findLock } from './find.ts';
@@ -21,6 +20,7 @@ import { readKey, readRange } from './range.ts';
 import { explainRefusal } from './refusal.ts';
 import { Replay, type PastHold } from './replay.ts';
 import type { EtcdContext } from './context.ts';
+import type { EtcdConvention } from '../conventions/types.ts';
 
 /** Holds whose leases are asked for together. */
 const batchSize = 64;

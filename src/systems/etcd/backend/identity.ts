@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { InternalError } from '../../../domain/errors.ts';
 import type { ConventionId, IdentityRecord, LockIdentity } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type { EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
+import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 const text = z.string().transform(parseText);
 const number = z.string().regex(/^\d+$/).transform(BigInt);

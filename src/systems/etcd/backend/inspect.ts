@@ -9,7 +9,6 @@ import type {
 import { known, unknown } from '../../../domain/known.ts';
 import { bytesToText, textToBytes } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import type { EtcdKey } from '../../../locks/conventions/convention.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';
@@ -19,6 +18,7 @@ import { readContext } from './server-view.ts';
 import { holderOf, toSnapshot } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
+import type { EtcdKey } from '../conventions/types.ts';
 
 /** @throws {UsageError} `wrong-type`, `unknown-convention` */
 export async function inspectLock(

@@ -6,8 +6,8 @@ import type { Lease } from '../../../domain/lock/lease.ts';
 import type { Text } from '../../../domain/text.ts';
 import { leaseCall } from '../client/calls.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import type { EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { leaseHex } from '../conventions/queue.ts';
+import type { EtcdRecord } from '../conventions/types.ts';
 
 /** What the leader says of one lease. */
 export type LeaseState =

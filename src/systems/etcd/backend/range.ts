@@ -7,9 +7,9 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
 import { longestValue, rangeCall, type Answer, type RangeReply } from '../client/calls.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import type { EtcdKey } from '../../../locks/conventions/convention.ts';
 import { keyRange, type KeyRange } from './key-range.ts';
 import { RangeSteps, type StepAnswer } from './range-steps.ts';
+import type { EtcdKey } from '../conventions/types.ts';
 
 export interface RangePage extends Answer {
   readonly keys: readonly EtcdKey[];

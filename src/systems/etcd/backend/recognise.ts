@@ -5,11 +5,11 @@ import {
   type ConventionId,
   type Recognition,
 } from '../../../domain/lock/lock.ts';
-import type { EtcdConvention, EtcdRecord } from '../../../locks/conventions/convention.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import { namesRegistration, type LockNameTest } from '../../../locks/conventions/lock-names.ts';
 import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
+import type { EtcdConvention, EtcdRecord } from '../conventions/types.ts';
 
 export type EtcdConventions = ConventionSet<EtcdConvention>;
 
@@ -28,7 +28,7 @@ export function recognise(
   isLockName: LockNameTest,
   conventions: EtcdConventions,
 ): Recognised | undefined {
-  const own = surest(record, isLockName, conventions.own);
+  const own = surest(record, isLockName, conventions.custom);
   return own === undefined
     ? surest(record, isLockName, conventions.builtIn)
     : { ...own, candidates: [] };

@@ -10,7 +10,6 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import type { EtcdKey } from '../../../locks/conventions/convention.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { endSession } from './end-session.ts';
 import { planFloor, type FloorStep } from './fence-floor.ts';
@@ -18,6 +17,7 @@ import { isGrant, readIdentity, type StoredGrant } from './identity.ts';
 import { impossible } from './preview.ts';
 import { readKey, toKey } from './range.ts';
 import type { EtcdContext } from './context.ts';
+import type { EtcdKey } from '../conventions/types.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.

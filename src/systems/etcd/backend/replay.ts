@@ -4,11 +4,11 @@ import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import type { KeyEvent } from '../client/watch.ts';
-import type { EtcdConvention, EtcdKey } from '../../../locks/conventions/convention.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import { inQueueOrder, queueOf } from '../conventions/queue.ts';
 import { toKey } from './range.ts';
 import { recognise, type EtcdConventions } from './recognise.ts';
+import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
 /** One hold. `deleted` may also mean that the lease took the key with it. */
 export interface PastHold {

@@ -3,11 +3,12 @@ import type { Waiters } from '../../../domain/lock/holder.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { Decoded, EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { firstInQueue, leaseHex } from '../conventions/queue.ts';
 import { toIdentity } from './identity.ts';
 import { toLease, type LeaseState } from './leases.ts';
 import { toRecognition, type Recognised } from './recognise.ts';
+import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 export interface SnapshotContext {
   readonly clusterId: string;

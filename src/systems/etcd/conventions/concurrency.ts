@@ -4,9 +4,9 @@
  * Our own etcd lease protocol is laid out as an election whose proposal is the owner token.
  * @see etcd c34dc7e: client/v3/concurrency/mutex.go, election.go
  */
-import type { EtcdConvention, EtcdRecord } from '../../../locks/conventions/convention.ts';
 import { decodeQueue, isOnOwnLease, queueOf } from './queue.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
+import type { EtcdConvention, EtcdRecord } from './types.ts';
 
 export const etcdConcurrency: EtcdConvention = {
   id: 'etcd-concurrency',

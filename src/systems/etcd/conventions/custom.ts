@@ -1,11 +1,11 @@
 /** A convention on etcd from a team's description: one key, or a queue of keys on leases. */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { Decoded, EtcdConvention, EtcdRecord } from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, decodeQueue, queueOf } from './queue.ts';
-import type { CustomEtcd } from '../../../locks/conventions/custom/description.ts';
 import { readOwner, withOwners } from '../../../locks/conventions/custom/owner.ts';
 import { matchTemplate } from '../../../locks/conventions/custom/template.ts';
+import type { EtcdConvention, EtcdRecord, CustomEtcd } from './types.ts';
 
 export function customEtcd(description: CustomEtcd): EtcdConvention {
   const { id, title, confidence, type, warnings, neverRelease } = description;

@@ -6,8 +6,9 @@ import type { Holder, OwnerToken, Waiter, Waiters } from '../../../domain/lock/h
 import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
-import type { Decoded, EtcdKey, EtcdRecord } from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
+import type { EtcdKey, EtcdRecord } from './types.ts';
 
 /** A lease id as etcdctl prints it. */
 export function leaseHex(lease: bigint): Text {

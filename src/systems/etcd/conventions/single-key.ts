@@ -2,15 +2,11 @@
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  EtcdConvention,
-  EtcdKey,
-  EtcdRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, isOnOwnLease, leaseHex } from './queue.ts';
 import { machineOf } from '../../../locks/conventions/time-uuid.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
+import type { EtcdConvention, EtcdKey, EtcdRecord } from './types.ts';
 
 /** The only key of a record, when it is named as the record is. */
 function onlyKey(record: EtcdRecord): EtcdKey | undefined {

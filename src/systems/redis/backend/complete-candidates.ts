@@ -1,10 +1,10 @@
 /** Reads what a page of a listing lacks: the rest of large records, and the siblings of each lock. */
-import type { RedisRecord } from '../../../locks/conventions/convention.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
 import type { Recognised } from './recognise.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
+import type { RedisRecord } from '../conventions/types.ts';
 
 export interface Candidate {
   readonly record: RedisRecord;

@@ -2,11 +2,6 @@
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type {
-  RedisConvention,
-  RedisRecord,
-  RedisSibling,
-} from '../../../locks/conventions/convention.ts';
 import type { Sender } from '../client/connection.ts';
 import { isRefusal } from '../client/errors.ts';
 import { gatherEvidence, idleTime, type IdleTime } from './evidence.ts';
@@ -17,6 +12,7 @@ import { withSiblings, type Incomplete } from './siblings.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { isPartial } from './large-records.ts';
 import { requireGrantRead } from './unread.ts';
+import type { RedisConvention, RedisRecord, RedisSibling } from '../conventions/types.ts';
 
 export interface InspectContext {
   readonly sender: Sender;

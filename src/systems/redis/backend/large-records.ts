@@ -1,10 +1,10 @@
 /** Reads the rest of a large hash, set, sorted set or list in pages, once it is known to be a lock's. */
-import type { RedisRecord, RedisSibling } from '../../../locks/conventions/convention.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
 import { absentRecord, toRecord } from './page.ts';
 import { asArray, asBuffer } from '../client/replies.ts';
+import type { RedisRecord, RedisSibling } from '../conventions/types.ts';
 
 /** A collection with more entries stays partial. */
 const maxEntries = 100_000;

@@ -13,7 +13,6 @@ import {
 } from '../../../domain/lock/lock.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
-import type { RedisRecord } from '../../../locks/conventions/convention.ts';
 import { countOther, type ListTally, type LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import type { Sender } from '../client/connection.ts';
@@ -24,6 +23,7 @@ import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recog
 import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
+import type { RedisRecord } from '../conventions/types.ts';
 
 export interface ListContext {
   readonly sender: Sender;

@@ -1,8 +1,8 @@
 /** The commands that scripts/release.ts and scripts/clean.ts run for a plan, with placeholder values. */
-import type { RedisGrant, RedisRelease, RedisTidy } from '../../../locks/conventions/convention.ts';
 import { type Text, parseText } from '../../../domain/text.ts';
 import type { StoredLeftovers } from './release/leftovers.ts';
 import { writtenKeys } from './release/written-keys.ts';
+import type { RedisGrant, RedisRelease, RedisTidy } from '../conventions/types.ts';
 
 /** A command, its key or channel, and further arguments. EVAL stands for declaring the key. */
 export type Needed = readonly [command: string, subject?: Text, ...rest: string[]];

@@ -2,13 +2,9 @@
 import { isAscii } from 'node:buffer';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import type {
-  RedisRecord,
-  RedisSibling,
-  RedisType,
-} from '../../../locks/conventions/convention.ts';
 import { badReply } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
+import type { RedisRecord, RedisSibling, RedisType } from '../conventions/types.ts';
 
 /** What one look at the server gave. */
 export interface Page {

@@ -4,12 +4,12 @@
  */
 import { unknown, type Known } from '../../../domain/known.ts';
 import { bytesToText } from '../../../domain/text.ts';
-import type { RedisRecord, RedisType } from '../../../locks/conventions/convention.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime, toRecord, typeNamed, type Page } from './page.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { contentLimits, hashSample } from './scripts/read.ts';
+import type { RedisRecord, RedisType } from '../conventions/types.ts';
 
 /** One SCAN and everything about its keys. */
 export async function pipelinedPage(

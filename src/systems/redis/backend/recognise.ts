@@ -3,16 +3,12 @@ import type { Confidence, ConventionId, Recognition } from '../../../domain/lock
 import { unrecognised } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-  RedisType,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { namesData, type LockNameTest } from '../../../locks/conventions/lock-names.ts';
 import { looksLikeData, looksLikeOwner, weakness } from '../../../locks/conventions/owner-shape.ts';
 import { plainRedis } from '../conventions/plain.ts';
 import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
+import type { RedisConvention, RedisRecord, RedisType } from '../conventions/types.ts';
 
 export type RedisConventions = ConventionSet<RedisConvention>;
 
@@ -34,7 +30,7 @@ export function recognise(
   isLockName: LockNameTest,
   conventions: RedisConventions,
 ): Recognised | undefined {
-  const own = surest(claimsOf(record, isLockName, conventions.own));
+  const own = surest(claimsOf(record, isLockName, conventions.custom));
   return own === undefined
     ? surest(claimsOf(record, isLockName, conventions.builtIn))
     : { ...own, candidates: [] };

@@ -1,6 +1,6 @@
 /** The Redis adapter: one server, named by its address or by sentinels. Wires the parts of this folder. */
 import type { Endpoint, Target } from '../../../domain/target.ts';
-import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../conventions/built-in.ts';
 import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.ts';
 import { flatten } from '../../../locks/streams.ts';
@@ -77,12 +77,7 @@ function redisBackend(
   options: BackendOptions,
   sentinels: Sentinels | undefined,
 ): Backend {
-  const conventions = new ConventionSet(
-    options.conventions?.redis ?? [],
-    redisConventions,
-    options.onlyConventions,
-    options.lockPatterns,
-  );
+  const conventions = selectConventions(redisConventions, options);
   const reader = new RecordReader(connection);
   const context = (signal: AbortSignal): Promise<SnapshotContext> =>
     readContext(connection, sentinels, signal);

@@ -4,11 +4,6 @@ import type { Lease, RenewalSample } from '../../../domain/lock/lease.ts';
 import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { watchedLease } from '../../../domain/lock/lock-now.ts';
-import type {
-  RedisConvention,
-  RedisRecord,
-  RedisSibling,
-} from '../../../locks/conventions/convention.ts';
 import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {
   changedHands,
@@ -28,6 +23,7 @@ import { readServerFacts } from './server-view.ts';
 import { withSiblings } from './siblings.ts';
 import { isPartial } from './large-records.ts';
 import { requireGrantRead } from './unread.ts';
+import type { RedisConvention, RedisRecord, RedisSibling } from '../conventions/types.ts';
 
 interface Context {
   readonly connection: RedisConnection;

@@ -1,17 +1,17 @@
 /** Reads what conventions want to see beside a record: helper keys, and subscribers of channels. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
-import type {
-  RedisConvention,
-  RedisRecord,
-  RedisSibling,
-  RedisSiblingRequest,
-} from '../../../locks/conventions/convention.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand, tolerated } from '../client/errors.ts';
 import type { RecordReader } from './reader.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { isPartial, readInFull } from './large-records.ts';
+import type {
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+  RedisSiblingRequest,
+} from '../conventions/types.ts';
 
 /** Keys or channels asked for at once. */
 const batch = 200;

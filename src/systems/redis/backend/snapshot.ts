@@ -9,14 +9,11 @@ import type {
   ServerView,
 } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toIdentity, type GrantSource } from './release/identity.ts';
 import { toRecognition, type Recognised } from './recognise.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
+import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 
 export interface SnapshotContext extends GrantSource {
   readonly server: ServerView;

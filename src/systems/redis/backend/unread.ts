@@ -1,12 +1,9 @@
 /** Keeps content that was not read from being decoded as empty. */
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { partial, unknown, valueOf } from '../../../domain/known.ts';
 import { isPartial } from './large-records.ts';
+import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 
 /** Why the record may have holders that were not read. Undefined if all were read. */
 export function unreadHolders(

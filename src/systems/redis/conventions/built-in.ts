@@ -1,5 +1,4 @@
 /** Redis conventions, most specific first; of two that are equally sure the first one is named. */
-import type { RedisConvention } from '../../../locks/conventions/convention.ts';
 import { bullmq } from './bullmq.ts';
 import { distributedLockMutex } from './distributed-lock-mutex.ts';
 import { distributedLockReadWrite } from './distributed-lock-read-write.ts';
@@ -18,6 +17,7 @@ import { resqueLock } from './resque-lock.ts';
 import { rueidislock } from './rueidislock.ts';
 import { shedlockRedis } from './shedlock.ts';
 import { sidekiqUniqueJobs } from './sidekiq-unique-jobs.ts';
+import type { RedisConvention } from './types.ts';
 
 export const redisConventions: readonly RedisConvention[] = [
   fencepostFenced,

@@ -5,13 +5,10 @@
  */
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { stringLock } from './string-lock.ts';
 import { everyHalf } from '../../../locks/conventions/renewal.ts';
+import type { RedisConvention, RedisRecord } from './types.ts';
 
 const jobLock = /^[^:]+:.+:[^:]+:lock$/;
 /** `<worker uuid>:<count>`. */

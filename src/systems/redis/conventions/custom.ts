@@ -3,19 +3,10 @@ import type { Fence, FencingToken } from '../../../domain/lock/fence.ts';
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-  RedisRelease,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
-import {
-  wholeKey,
-  type CustomRedis,
-  type Wake,
-} from '../../../locks/conventions/custom/description.ts';
+import { wholeKey } from '../../../locks/conventions/custom/description.ts';
 import { readOwner } from '../../../locks/conventions/custom/owner.ts';
 import {
   fillTemplate,
@@ -23,6 +14,7 @@ import {
   type Captures,
   type Template,
 } from '../../../locks/conventions/custom/template.ts';
+import type { RedisConvention, RedisRecord, RedisRelease, CustomRedis, Wake } from './types.ts';
 
 export function customRedis(description: CustomRedis): RedisConvention {
   const captures = (key: Text): Captures | undefined => capturesOf(description, key);

@@ -7,19 +7,14 @@
 import type { Holder } from '../../../domain/lock/holder.ts';
 import { known } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisGrant,
-  RedisRecord,
-  RedisSibling,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { handlePlace, isHandle } from './distributed-lock-mutex.ts';
 import { memberGrant } from './members.ts';
 import { heldForUnknown } from './string-lock.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
+import type { RedisConvention, RedisGrant, RedisRecord, RedisSibling } from './types.ts';
 
 const writerSuffix = '.writer';
 const readersSuffix = '.readers';

@@ -3,7 +3,6 @@
  * with the time at which its ticket ends. The key's own TTL is three times as long.
  * @see madelson/DistributedLock@3da3eaf RedisSemaphorePrimitive.cs
  */
-import type { RedisConvention } from '../../../locks/conventions/convention.ts';
 import { handlePlace, isHandle } from './distributed-lock-mutex.ts';
 import {
   expiredMembers,
@@ -15,6 +14,7 @@ import {
 } from './members.ts';
 import { heldForUnknown } from './string-lock.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
+import type { RedisConvention } from './types.ts';
 
 export const distributedLockSemaphore: RedisConvention = {
   id: 'distributed-lock-semaphore',

@@ -15,15 +15,9 @@ import type { Fence } from '../../../domain/lock/fence.ts';
 import { known, mapKnown, unknown, type Known } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-  RedisRelease,
-  Word,
-  WordPair,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue } from '../../../locks/conventions/owner-shape.ts';
+import type { RedisConvention, RedisRecord, RedisRelease, Word, WordPair } from './types.ts';
 
 const field = {
   owner: stringToText(fencedFields.owner),

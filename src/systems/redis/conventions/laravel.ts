@@ -6,9 +6,10 @@
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type { Decoded, RedisConvention } from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { stringLock } from './string-lock.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
+import type { RedisConvention } from './types.ts';
 
 const uniqueJob = 'laravel_unique_job:';
 const schedule = /framework\/schedule-[0-9a-f]{40}/;

@@ -8,13 +8,8 @@ import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisGrant,
-  RedisLeftover,
-  RedisRecord,
-  RedisSibling,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
+import type { RedisGrant, RedisLeftover, RedisRecord, RedisSibling } from './types.ts';
 
 export interface ScoredHolders {
   readonly holders: readonly Holder[];

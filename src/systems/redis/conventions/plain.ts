@@ -2,8 +2,8 @@
  * The home-made lock: one string, `SET name owner NX PX ttl`, released by compare-and-delete. Any
  * string fits, so it never claims one by itself: the name or the caller does.
  */
-import type { RedisConvention } from '../../../locks/conventions/convention.ts';
 import { stringLock } from './string-lock.ts';
+import type { RedisConvention } from './types.ts';
 
 export const plainRedis: RedisConvention = {
   ...stringLock({

@@ -6,15 +6,11 @@
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-  RedisSibling,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { looksLikeData } from '../../../locks/conventions/owner-shape.ts';
 import { stringLock } from './string-lock.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
+import type { RedisConvention, RedisRecord, RedisSibling } from './types.ts';
 
 const prefix = 'lock:';
 const signalPrefix = 'lock-signal:';

@@ -7,15 +7,11 @@
 import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-  RedisRelease,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters } from './members.ts';
 import { prefixed } from './redisson-names.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
+import type { RedisConvention, RedisRecord, RedisRelease } from './types.ts';
 
 const semaphoreChannel = (name: Text): Text => prefixed('redisson_sc', name);
 /** Always with braces. */

@@ -8,15 +8,11 @@ import type { Holder } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 import { parseText } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisGrant,
-  RedisRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { subscribedWaiters } from './members.ts';
 import { holdCount, prefixed } from './redisson-names.ts';
 import { heldForUnknown } from './string-lock.ts';
+import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 
 const channelOf = (name: Text): Text => prefixed('redisson_lock__channel', name);
 

@@ -7,12 +7,7 @@
 import { unknown } from '../../../domain/known.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisRecord,
-  RedisRelease,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import {
   expiredMembers,
   expiredNote,
@@ -24,6 +19,7 @@ import {
 } from './members.ts';
 import { prefixed, suffixed } from './redisson-names.ts';
 import { heldForUnknown } from './string-lock.ts';
+import type { RedisConvention, RedisRecord, RedisRelease } from './types.ts';
 
 const suffix = 'timeout';
 const channelPrefix = 'redisson_sc';

@@ -8,18 +8,18 @@ import type { Lease } from '../../../domain/lock/lease.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { orphansOn, subscribedWaiters } from './members.ts';
+import { holdCount, prefixed, suffixed } from './redisson-names.ts';
+import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import type {
-  Decoded,
   RedisConvention,
   RedisGrant,
   RedisRecord,
   RedisRelease,
   RedisSibling,
   RedisTidy,
-} from '../../../locks/conventions/convention.ts';
-import { orphansOn, subscribedWaiters } from './members.ts';
-import { holdCount, prefixed, suffixed } from './redisson-names.ts';
-import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
+} from './types.ts';
 
 const channelPrefix = 'redisson_rwlock';
 const modeField = stringToText('mode');

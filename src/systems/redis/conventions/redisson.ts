@@ -9,17 +9,17 @@ import type { Waiter, Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { exactOwner, holdCount, looseOwner, nameAfterPrefix, prefixed } from './redisson-names.ts';
+import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import type {
-  Decoded,
   RedisConvention,
   RedisLeftover,
   RedisLeftovers,
   RedisRecord,
   RedisRelease,
   RedisSibling,
-} from '../../../locks/conventions/convention.ts';
-import { exactOwner, holdCount, looseOwner, nameAfterPrefix, prefixed } from './redisson-names.ts';
-import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
+} from './types.ts';
 
 const channelPrefix = 'redisson_lock__channel';
 const queuePrefix = 'redisson_lock_queue';

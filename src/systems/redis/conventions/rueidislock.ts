@@ -7,15 +7,10 @@
 import type { Lease } from '../../../domain/lock/lease.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisGrant,
-  RedisRecord,
-  RedisSibling,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { heldForUnknown } from './string-lock.ts';
 import { everyHalf } from '../../../locks/conventions/renewal.ts';
+import type { RedisConvention, RedisGrant, RedisRecord, RedisSibling } from './types.ts';
 
 const shape = /^(rueidislock):(\d+):(.+)$/s;
 /** Keys asked for: a majority of up to five. */

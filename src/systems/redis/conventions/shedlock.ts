@@ -5,8 +5,9 @@
  */
 import { known, unknown } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type { Decoded, RedisConvention } from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { stringLock } from './string-lock.ts';
+import type { RedisConvention } from './types.ts';
 
 const shape = /^ADDED:(\d{4}-\d\d-\d\dT[0-9:.]+Z?)@([^:]+)(?::(.+))?$/;
 

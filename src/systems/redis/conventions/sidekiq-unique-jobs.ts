@@ -7,13 +7,9 @@
 import { known, unknown } from '../../../domain/known.ts';
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisGrant,
-  RedisRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { heldForUnknown } from './string-lock.ts';
+import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 
 const suffix = ':LOCKED';
 const digests = stringToText('uniquejobs:digests');

@@ -7,15 +7,10 @@ import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Confidence, ConventionId, LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  RedisConvention,
-  RedisHold,
-  RedisRecord,
-  ShapeOnly,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import type { RenewalSchedule } from '../../../locks/conventions/renewal.ts';
+import type { RedisConvention, RedisHold, RedisRecord, ShapeOnly } from './types.ts';
 
 export interface StringLayout {
   readonly id: ConventionId;

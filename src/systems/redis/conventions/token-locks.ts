@@ -5,7 +5,6 @@
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
-import type { RedisConvention } from '../../../locks/conventions/convention.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
 import { machineOf, madeAtMs } from '../../../locks/conventions/time-uuid.ts';
 import {
@@ -14,6 +13,7 @@ import {
   type TokenShape,
 } from '../../../locks/conventions/token-shapes.ts';
 import { everyHalf } from '../../../locks/conventions/renewal.ts';
+import type { RedisConvention } from './types.ts';
 
 /** A key that starts with `prefix` and goes on, with a value of this shape. */
 function shaped(shape: TokenShape, sure: Confidence, prefix = ''): StringLayout['matches'] {

@@ -6,6 +6,7 @@ export const postgres: LockSystem = {
   id: 'postgres',
   title: 'PostgreSQL',
   schemes: [],
+  conventions: dependencyOnly,
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   backend: dependencyOnly,
 };

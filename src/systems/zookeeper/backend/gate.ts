@@ -1,13 +1,10 @@
 /** Semaphores: whoever wants a permit takes another lock first, the gate. Its contenders are the waiters. */
-import type {
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { Session } from '../client/session.ts';
 import type { Text } from '../../../domain/text.ts';
 import { recognise, type ZooKeeperConventions } from './recognise.ts';
 import { bareRecord, rawPath, readRecord } from './records.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
 /** The record with the contenders of its gate; as it is where there is none, or it may not be read. */
 export async function withGate(

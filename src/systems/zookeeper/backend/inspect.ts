@@ -1,5 +1,4 @@
 /** Reads one lock in full: contenders in order, sessions and their clients, who watches whom. */
-import type { ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
 import { known, partial, unknown, valueOf } from '../../../domain/known.ts';
 import type {
   LockDetail,
@@ -19,6 +18,7 @@ import { nodeName } from './records.ts';
 import { nodeOf, toSnapshot, type Connections } from './snapshot.ts';
 import { withWatches } from './watching.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
+import type { ZooKeeperRecord } from '../conventions/types.ts';
 
 export interface InspectContext extends FindContext {
   readonly target: Target;

@@ -4,7 +4,6 @@
  */
 import { Interrupted } from '../../../domain/errors.ts';
 import { countOther, type LockQuery, type ListTally } from '../../../locks/backend.ts';
-import type { ZooKeeperChild, ZooKeeperRecord } from '../../../locks/conventions/convention.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { valueOf, unknown } from '../../../domain/known.ts';
@@ -30,6 +29,7 @@ import {
 } from './records.ts';
 import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
+import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
 
 export interface ListContext {
   readonly session: Session;

@@ -1,12 +1,9 @@
 /** Chooses the convention of a record: the surest match, the rest as candidates. */
-import type {
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { unrecognised, type Confidence, type ConventionId } from '../../../domain/lock/lock.ts';
 import type { Recognized } from './snapshot.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
 export type ZooKeeperConventions = ConventionSet<ZooKeeperConvention>;
 
@@ -18,7 +15,7 @@ export function recognise(
   conventions: ZooKeeperConventions,
   allowed: readonly ConventionId[] | undefined,
 ): Recognized | undefined {
-  const own = surest(record, conventions.own, allowed);
+  const own = surest(record, conventions.custom, allowed);
   return own ?? surest(record, conventions.builtIn, allowed);
 }
 

@@ -1,10 +1,5 @@
 /** Turns a decoded ZooKeeper record into a lock snapshot: leases are sessions, identity is czxid. */
-import type {
-  Decoded,
-  ZooKeeperChild,
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import type { Fence } from '../../../domain/lock/fence.ts';
 import type { Holder } from '../../../domain/lock/holder.ts';
@@ -21,6 +16,7 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 import { createIdentity, holdsGuid } from './identity.ts';
 import type { MemberConnection } from '../client/member-connection.ts';
 import { childPath, rawPath, unreadSession } from './records.ts';
+import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
 export interface Recognized {
   readonly convention: ZooKeeperConvention;

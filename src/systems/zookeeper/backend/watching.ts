@@ -1,8 +1,4 @@
 /** Who watches whom in a queue: a waiter without a watch on what it waits for is stranded. */
-import type {
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
 import { orderContenders, predecessorOf } from '../conventions/queue.ts';
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -10,6 +6,7 @@ import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Watches } from '../client/members.ts';
 import { childPath, rawPath } from './records.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
 export interface WatchedQueue {
   readonly record: ZooKeeperRecord;

@@ -1,6 +1,6 @@
 /** The ZooKeeper adapter: one ensemble, through any of its members. Wires the parts of this folder. */
 import { Interrupted } from '../../../domain/errors.ts';
-import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { zookeeperConventions } from '../conventions/built-in.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
@@ -30,12 +30,7 @@ const cleaning: Backend['cleaning'] = {
 /** Opens the adapter; it connects with the first request. */
 export function openZooKeeperBackend(target: Target, options: BackendOptions): Promise<Backend> {
   const connection = new Connection(target, options);
-  const conventions = new ConventionSet(
-    options.conventions?.zookeeper ?? [],
-    zookeeperConventions,
-    options.onlyConventions,
-    options.lockPatterns,
-  );
+  const conventions = selectConventions(zookeeperConventions, options);
   const context = async (signal: AbortSignal): Promise<InspectContext> => {
     if (signal.aborted) throw new Interrupted({ definite: true });
     const served = await untilAborted(connection.served(), signal);

@@ -1,5 +1,4 @@
 /** ZooKeeper conventions, most specific first; of two that are equally sure the first one is named. */
-import type { ZooKeeperConvention } from '../../../locks/conventions/convention.ts';
 import {
   curatorLeaderLatch,
   curatorMutex,
@@ -18,6 +17,7 @@ import { patroniZooKeeper } from './patroni.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';
 import { bareLock, bareReadWriteLock, sequentialNodes, zookeeperWriteLock } from './plain.ts';
 import { shedLockZooKeeper } from './shedlock.ts';
+import type { ZooKeeperConvention } from './types.ts';
 
 export const zookeeperConventions: readonly ZooKeeperConvention[] = [
   curatorMutex,

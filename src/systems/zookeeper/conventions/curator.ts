@@ -7,13 +7,10 @@
  */
 import { parseText, type Text } from '../../../domain/text.ts';
 import { sequenceSuffix } from './sequence.ts';
-import type {
-  Decoded,
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
 import { decodePermits } from './permits.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 const guid = '_c_[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-';
 

@@ -1,18 +1,18 @@
 /** A convention on ZooKeeper from a team's description: one node, or a queue of sequential children. */
 import { parseText, type Text } from '../../../domain/text.ts';
 import { parseSequence } from './sequence.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { plainEphemeral } from './plain-ephemeral.ts';
+import { decodeQueue } from './queue.ts';
+import { readOwner, withOwners } from '../../../locks/conventions/custom/owner.ts';
+import { matchTemplate } from '../../../locks/conventions/custom/template.ts';
 import type {
   ContenderName,
-  Decoded,
   ZooKeeperChild,
   ZooKeeperConvention,
   ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
-import { plainEphemeral } from './plain-ephemeral.ts';
-import { decodeQueue } from './queue.ts';
-import type { CustomZooKeeper } from '../../../locks/conventions/custom/description.ts';
-import { readOwner, withOwners } from '../../../locks/conventions/custom/owner.ts';
-import { matchTemplate } from '../../../locks/conventions/custom/template.ts';
+  CustomZooKeeper,
+} from './types.ts';
 
 export function customZooKeeper(description: CustomZooKeeper): ZooKeeperConvention {
   const { id, title, confidence, type, warnings, neverRelease } = description;

@@ -5,14 +5,11 @@
  */
 import { unknown } from '../../../domain/known.ts';
 import { sequenceSuffix } from './sequence.ts';
-import type {
-  Decoded,
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
 import { capacityNote, fenceOf } from './permits.ts';
 import { orderContenders, queueNotes, stateOf, toHolder, toWaiter } from './queue.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 export const distributedLockMutex = queueConvention({
   id: 'distributed-lock-mutex',

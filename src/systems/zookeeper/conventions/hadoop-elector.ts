@@ -7,13 +7,9 @@
 import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  ZooKeeperChild,
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { ownerOf } from './queue.ts';
+import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 const lockName = 'ActiveStandbyElectorLock';
 const breadcrumbName = 'ActiveBreadCrumb';

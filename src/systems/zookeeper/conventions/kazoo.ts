@@ -6,9 +6,9 @@
  */
 import { parseText, type Text } from '../../../domain/text.ts';
 import { sequenceSuffix } from './sequence.ts';
-import type { ContenderName, ZooKeeperConvention } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
 import { decodePermits } from './permits.ts';
+import type { ContenderName, ZooKeeperConvention } from './types.ts';
 
 const queue = queueConvention({
   id: 'kazoo-lock',

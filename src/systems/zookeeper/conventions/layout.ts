@@ -2,12 +2,8 @@
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { parseSequence } from './sequence.ts';
-import type {
-  ContenderName,
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
 import { decodeQueue } from './queue.ts';
+import type { ContenderName, ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 export interface QueueLayout {
   readonly id: string;

@@ -4,11 +4,8 @@
  * @see patroni@de6b22c patroni/dcs/zookeeper.py
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
-import type {
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 /** `optime/leader` is a number that the leader writes, not the leader. */
 const leaderPath = /^\/(?:[^/]+\/)*(?!optime\/)[^/]+\/leader$/;

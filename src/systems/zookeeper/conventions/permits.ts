@@ -5,11 +5,7 @@
 import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
-import type {
-  ContenderName,
-  Decoded,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import {
   isWeakOwner,
@@ -20,6 +16,7 @@ import {
   toWaiter,
   type Contender,
 } from './queue.ts';
+import type { ContenderName, ZooKeeperRecord } from './types.ts';
 
 export interface PermitsLayout {
   contender(child: Text): ContenderName | undefined;

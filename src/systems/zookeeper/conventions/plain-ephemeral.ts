@@ -3,7 +3,7 @@
  * created it holds, others watch for its deletion and create it again under the same name.
  */
 import { known, unknown } from '../../../domain/known.ts';
-import type { ZooKeeperConvention } from '../../../locks/conventions/convention.ts';
+import type { ZooKeeperConvention } from './types.ts';
 
 export const plainEphemeral: ZooKeeperConvention = {
   id: 'plain-ephemeral',

@@ -8,13 +8,9 @@ import { known, unknown } from '../../../domain/known.ts';
 import type { LockMode, LockNote } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { hasWrapped, inSequenceOrder } from './sequence.ts';
-import type {
-  ContenderName,
-  Decoded,
-  ZooKeeperChild,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';
+import type { ContenderName, ZooKeeperChild, ZooKeeperRecord } from './types.ts';
 
 export interface Contender extends ContenderName {
   readonly node: ZooKeeperChild;

@@ -7,11 +7,8 @@ import { unknown } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import type {
-  Decoded,
-  ZooKeeperConvention,
-  ZooKeeperRecord,
-} from '../../../locks/conventions/convention.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
+import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
 const usualPlace = /^(?:\/.+)?\/shedlock\/[^/]+$/i;
 const instant = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?Z$/;

@@ -2,7 +2,6 @@
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
-import { toConventions } from '../../../../src/cli/config/custom-conventions.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
@@ -12,7 +11,9 @@ import { collect, everyLock, forever } from '../backend/subject.ts';
 import { grantLease, rawEtcd } from '../../systems/etcd/etcd-seeder.ts';
 import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
 import { rawRedis, testOptions } from '../../systems/redis/redis-seeder.ts';
-import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
+import { parseTarget, openBackend, conventionCatalogs } from '../../../../src/systems/registry.ts';
+
+const catalogs = await conventionCatalogs();
 
 const file = `
 version: 1
@@ -49,7 +50,7 @@ conventions:
     type: node
     key: "/acme-flags/<name>"
 `;
-const own = toConventions(parseConventions(file, 'conventions.yaml', () => []));
+const own = parseConventions(file, 'conventions.yaml', catalogs);
 
 function open(url: string): Promise<Backend> {
   return openBackend(parseTarget(url), { ...testOptions, conventions: own });

@@ -1,18 +1,28 @@
 /** `conventions.yaml`: what it means, and how precisely it is refused. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { builtInConventions } from '../../../../src/cli/config/catalogue.ts';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
-import { toConventions } from '../../../../src/cli/config/custom-conventions.ts';
-import type { CustomConventions } from '../../../../src/locks/conventions/convention-set.ts';
-import type { EtcdKey, RedisRecord } from '../../../../src/locks/conventions/convention.ts';
 import { InputFileError } from '../../../../src/domain/errors.ts';
 import { known, valueOf } from '../../../../src/domain/known.ts';
 import { bytesToText, parseText } from '../../../../src/domain/text.ts';
+import type { EtcdKey } from '../../../../src/systems/etcd/conventions/types.ts';
+import type { RedisRecord } from '../../../../src/systems/redis/conventions/types.ts';
+import { conventionCatalogs } from '../../../../src/systems/registry.ts';
+import { selectConventions } from '../../../../src/locks/conventions/convention-set.ts';
+import { redisConventions } from '../../../../src/systems/redis/conventions/built-in.ts';
+import { etcdConventions } from '../../../../src/systems/etcd/conventions/built-in.ts';
+import { zookeeperConventions } from '../../../../src/systems/zookeeper/conventions/built-in.ts';
 
-function load(body: string): CustomConventions {
+const catalogs = await conventionCatalogs();
+
+function load(body: string) {
   const text = `version: 1\nconventions:\n${body}`;
-  return toConventions(parseConventions(text, 'c.yaml', () => ['plain']));
+  const conventions = parseConventions(text, 'c.yaml', catalogs);
+  return {
+    redis: selectConventions(redisConventions, { conventions }).custom,
+    etcd: selectConventions(etcdConventions, { conventions }).custom,
+    zookeeper: selectConventions(zookeeperConventions, { conventions }).custom,
+  };
 }
 
 /** Message and hint of the refusal. */
@@ -212,7 +222,12 @@ describe('a file with errors is refused with line, column and what to do', () =>
 test.each(['etcd', 'zookeeper'] as const)(
   'every built-in convention on %s says what it recognises',
   (system) => {
-    for (const one of builtInConventions[system]) expect(one.recognises, one.id).toBeDefined();
+    for (const one of {
+      redis: redisConventions,
+      etcd: etcdConventions,
+      zookeeper: zookeeperConventions,
+    }[system])
+      expect(one.recognises, one.id).toBeDefined();
   },
 );
 

@@ -1,10 +1,6 @@
 /** One grant on Redis: what of a record a release compares, and what it takes away. */
 import type { Text } from '../../../../domain/text.ts';
-import type {
-  RedisConvention,
-  RedisGrant,
-  RedisRecord,
-} from '../../../../locks/conventions/convention.ts';
+import type { RedisConvention, RedisGrant, RedisRecord } from '../../conventions/types.ts';
 
 /** The grant of `holder`, or of the only one; undefined when there is none, or it was not read whole. */
 export function grantOf(

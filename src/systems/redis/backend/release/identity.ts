@@ -9,13 +9,9 @@ import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, LockIdentity } from '../../../../domain/lock/lock.ts';
 import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
 import { unknown } from '../../../../domain/known.ts';
-import type {
-  RedisConvention,
-  RedisRecord,
-  RedisSibling,
-} from '../../../../locks/conventions/convention.ts';
 import { grantBytes } from './grant.ts';
 import type { RedisConventions } from '../recognise.ts';
+import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
 
 const text = z.string().transform(parseText);
 const type = z.enum(['string', 'hash', 'list', 'set', 'zset', 'stream', 'other', 'none']);

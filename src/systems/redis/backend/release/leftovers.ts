@@ -5,13 +5,13 @@ import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, Leftovers, LockDetail } from '../../../../domain/lock/lock.ts';
 import type { ReleasedRecord } from '../../../../domain/lock/release.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
+import type { GrantSource } from './identity.ts';
 import type {
   RedisConvention,
   RedisLeftover,
   RedisLeftovers,
   RedisRecord,
-} from '../../../../locks/conventions/convention.ts';
-import type { GrantSource } from './identity.ts';
+} from '../../conventions/types.ts';
 
 /** Bounds the time for which one script blocks the server. */
 const maxEntries = 5_000;

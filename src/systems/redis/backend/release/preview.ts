@@ -8,16 +8,12 @@ import type {
   ReleasePreview,
 } from '../../../../domain/lock/release.ts';
 import { parseText } from '../../../../domain/text.ts';
-import type {
-  RedisGrant,
-  RedisRecord,
-  RedisRelease,
-} from '../../../../locks/conventions/convention.ts';
 import { grantOf } from './grant.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
 import type { RedisConventions } from '../recognise.ts';
 import { writtenKeys } from './written-keys.ts';
+import type { RedisGrant, RedisRecord, RedisRelease } from '../../conventions/types.ts';
 
 /** The layout's own plan for a record. */
 export interface ReleasePlan {

@@ -2,15 +2,11 @@
 import { InternalError } from '../../../../domain/errors.ts';
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
 import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
-import type {
-  RedisGrant,
-  RedisRelease,
-  WordPair,
-} from '../../../../locks/conventions/convention.ts';
 import type { Argument, Command } from '../../client/connection.ts';
 import type { ReleasePlan } from './preview.ts';
 import { releaseScript } from '../scripts/release.ts';
 import { writtenKeys } from './written-keys.ts';
+import type { RedisGrant, RedisRelease, WordPair } from '../../conventions/types.ts';
 
 /**
  * The one command that compares, deletes or replaces, and wakes.

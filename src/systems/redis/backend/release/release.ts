@@ -9,7 +9,6 @@ import { known, unknown } from '../../../../domain/known.ts';
 import type { Endpoint } from '../../../../domain/target.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../../domain/lock/release.ts';
 import { bytesToText, stringToText } from '../../../../domain/text.ts';
-import type { RedisRecord } from '../../../../locks/conventions/convention.ts';
 import type { Command, RedisConnection, Sender } from '../../client/connection.ts';
 import { redirection, unreadable } from '../../client/errors.ts';
 import { grantBytes } from './grant.ts';
@@ -22,6 +21,7 @@ import { keyBytes, releaseCommand } from './release-command.ts';
 import { readServerFacts } from '../server-view.ts';
 import { withSiblings } from '../siblings.ts';
 import { requireGrantRead } from '../unread.ts';
+import type { RedisRecord } from '../../conventions/types.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.

@@ -1,6 +1,6 @@
 /** Which keys a release writes. */
 import type { Text } from '../../../../domain/text.ts';
-import type { RedisRelease } from '../../../../locks/conventions/convention.ts';
+import type { RedisRelease } from '../../conventions/types.ts';
 
 /** The keys of the script, in its order. On a Cluster all of them must be in one slot. */
 export function writtenKeys(lock: Text, release: RedisRelease): Text[] {

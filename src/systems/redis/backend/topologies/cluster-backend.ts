@@ -3,7 +3,7 @@
  * by the same parts that serve a single server. A listing walks all primaries side by side.
  */
 import { Interrupted } from '../../../../domain/errors.ts';
-import { ConventionSet } from '../../../../locks/conventions/convention-set.ts';
+import { selectConventions } from '../../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../../conventions/built-in.ts';
 import { groupId } from '../../../../domain/lock/cluster-id.ts';
 import { known, unknown, valueOf } from '../../../../domain/known.ts';
@@ -12,7 +12,6 @@ import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/
 import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
 import { displayEndpoint, type Target } from '../../../../domain/target.ts';
 import { textToBytes, type Text } from '../../../../domain/text.ts';
-import type { RedisRecord } from '../../../../locks/conventions/convention.ts';
 import { cleanLeftovers } from '../release/clean.ts';
 import { redisColumns } from '../columns.ts';
 import type { ClusterFacts } from '../../audit/group-facts.ts';
@@ -43,15 +42,11 @@ import { readServerFacts, toServerView } from '../server-view.ts';
 import type { SnapshotContext } from '../snapshot.ts';
 import { preflightClean, preflightRelease } from '../release/preflight.ts';
 import { grantOf } from '../release/grant.ts';
+import type { RedisRecord } from '../../conventions/types.ts';
 
 /** Opens nothing yet. @throws {UsageError} when the target names a database, or on a bad TLS file */
 export function openClusterBackend(target: Target, options: BackendOptions): Promise<Backend> {
-  const conventions = new ConventionSet(
-    options.conventions?.redis ?? [],
-    redisConventions,
-    options.onlyConventions,
-    options.lockPatterns,
-  );
+  const conventions = selectConventions(redisConventions, options);
   return Promise.resolve(new ClusterBackend(new Cluster(target, options), conventions));
 }
 

@@ -1,6 +1,6 @@
 /** The adapter of independent servers that share their locks by majority (Redlock). */
 import pLimit from 'p-limit';
-import { ConventionSet } from '../../../../locks/conventions/convention-set.ts';
+import { selectConventions } from '../../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../../conventions/built-in.ts';
 import { FencepostError, Interrupted } from '../../../../domain/errors.ts';
 import type { FenceRecord } from '../../../../domain/lock/fence.ts';
@@ -89,12 +89,7 @@ class RedlockBackend implements Backend {
   constructor(target: Target, options: BackendOptions) {
     this.display = displayTarget(target);
     this.#target = target;
-    this.#conventions = new ConventionSet(
-      options.conventions?.redis ?? [],
-      redisConventions,
-      options.onlyConventions,
-      options.lockPatterns,
-    );
+    this.#conventions = selectConventions(redisConventions, options);
     this.#members = target.endpoints.map((endpoint) => {
       const server: Target = serverTarget(target, endpoint);
       const connection = new RedisConnection(server, options);

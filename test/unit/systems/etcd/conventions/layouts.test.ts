@@ -1,10 +1,10 @@
 /** The etcd decoders on records of any shape. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { EtcdKey, EtcdRecord } from '../../../../../src/locks/conventions/convention.ts';
 import { etcdConventions } from '../../../../../src/systems/etcd/conventions/built-in.ts';
 import { isOnOwnLease, queueOf } from '../../../../../src/systems/etcd/conventions/queue.ts';
 import { bytesToText, parseText, type Text } from '../../../../../src/domain/text.ts';
+import type { EtcdKey, EtcdRecord } from '../../../../../src/systems/etcd/conventions/types.ts';
 
 const bytes = fc.uint8Array({ maxLength: 40 }).map(bytesToText);
 const revision = fc.bigInt({ min: 0n, max: 2n ** 63n - 1n });

@@ -1,17 +1,17 @@
 /** Redis layouts as pure decoders: records as the libraries write them, and look-alikes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type {
-  RedisConvention,
-  RedisRecord,
-  RedisSibling,
-} from '../../../../../src/locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../../../src/locks/conventions/owner-shape.ts';
 import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
 import { redisson } from '../../../../../src/systems/redis/conventions/redisson.ts';
 import { redissonReadWrite } from '../../../../../src/systems/redis/conventions/redisson-read-write.ts';
 import { known, unknown, valueOf } from '../../../../../src/domain/known.ts';
 import { bytesToText, parseText, type Text } from '../../../../../src/domain/text.ts';
+import type {
+  RedisConvention,
+  RedisRecord,
+  RedisSibling,
+} from '../../../../../src/systems/redis/conventions/types.ts';
 
 const owner = '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51';
 const now = 1_796_181_887_309;

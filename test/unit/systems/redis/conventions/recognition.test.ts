@@ -1,11 +1,11 @@
 /** The decision table: whose lock a string is, how sure that is, and what else it could be. */
 import { describe, expect, test } from 'vitest';
 import { recognise } from '../../../../../src/systems/redis/backend/recognise.ts';
-import type { RedisRecord } from '../../../../../src/locks/conventions/convention.ts';
 import { ConventionSet } from '../../../../../src/locks/conventions/convention-set.ts';
 import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
 import { known } from '../../../../../src/domain/known.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
+import type { RedisRecord } from '../../../../../src/systems/redis/conventions/types.ts';
 
 const conventions = new ConventionSet([], redisConventions);
 const { isLockName } = conventions;

@@ -1,10 +1,6 @@
 /** What each ZooKeeper layout says of records that the shared fixtures do not show. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type {
-  ZooKeeperChild,
-  ZooKeeperRecord,
-} from '../../../../../src/locks/conventions/convention.ts';
 import {
   curatorMutex,
   curatorReadWriteLock,
@@ -19,6 +15,10 @@ import { shedLockZooKeeper } from '../../../../../src/systems/zookeeper/conventi
 import { zookeeperConventions } from '../../../../../src/systems/zookeeper/conventions/built-in.ts';
 import { valueOf } from '../../../../../src/domain/known.ts';
 import { bytesToText, parseText, type Text } from '../../../../../src/domain/text.ts';
+import type {
+  ZooKeeperChild,
+  ZooKeeperRecord,
+} from '../../../../../src/systems/zookeeper/conventions/types.ts';
 
 const noon = Date.parse('2030-01-01T12:00:00Z');
 

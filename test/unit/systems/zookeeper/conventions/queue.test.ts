@@ -1,8 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import type {
-  ZooKeeperChild,
-  ZooKeeperRecord,
-} from '../../../../../src/locks/conventions/convention.ts';
 import {
   curatorMutex,
   curatorReadWriteLock,
@@ -11,6 +7,10 @@ import { kazooLock } from '../../../../../src/systems/zookeeper/conventions/kazo
 import { valueOf } from '../../../../../src/domain/known.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';
 import { parseSequence } from '../../../../../src/systems/zookeeper/conventions/sequence.ts';
+import type {
+  ZooKeeperChild,
+  ZooKeeperRecord,
+} from '../../../../../src/systems/zookeeper/conventions/types.ts';
 
 function child(name: string, data: string, czxid: bigint, ephemeralOwner = 7n): ZooKeeperChild {
   return { name: stringToText(name), data: stringToText(data), czxid, version: 0, ephemeralOwner };

@@ -9,13 +9,13 @@ import {
 import { fencepostFenced } from '../../../../../../src/systems/redis/conventions/fencepost-fenced.ts';
 import { plainRedis } from '../../../../../../src/systems/redis/conventions/plain.ts';
 import { redisson } from '../../../../../../src/systems/redis/conventions/redisson.ts';
-import type { RedisRecord } from '../../../../../../src/locks/conventions/convention.ts';
 import { ConventionSet } from '../../../../../../src/locks/conventions/convention-set.ts';
 import { redisConventions } from '../../../../../../src/systems/redis/conventions/built-in.ts';
 import { InternalError } from '../../../../../../src/domain/errors.ts';
 import { known } from '../../../../../../src/domain/known.ts';
 import type { IdentityRecord } from '../../../../../../src/domain/lock/lock.ts';
 import { bytesToText, parseText } from '../../../../../../src/domain/text.ts';
+import type { RedisRecord } from '../../../../../../src/systems/redis/conventions/types.ts';
 
 const conventions = new ConventionSet([], redisConventions);
 const source = { database: 0, runId: 'r' };

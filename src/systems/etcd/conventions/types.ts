@@ -1,0 +1,37 @@
+/** The records and conventions of etcd. */
+import type { Text } from '../../../domain/text.ts';
+import type { Convention } from '../../../locks/conventions/convention.ts';
+import type { CustomDescription } from '../../../locks/conventions/custom/description.ts';
+
+/** All etcd keys of one candidate lock, by create revision. */
+export interface EtcdRecord {
+  readonly system: 'etcd';
+  /** The lock's name: the prefix without its last slash, or the single key. */
+  readonly name: Text;
+  readonly keys: readonly EtcdKey[];
+}
+
+export interface EtcdKey {
+  readonly key: Text;
+  readonly value: Text;
+  readonly createRevision: bigint;
+  readonly modRevision: bigint;
+  readonly version: bigint;
+  /** 0 when the key hangs on no lease. */
+  readonly lease: bigint;
+}
+
+export interface EtcdConvention extends Convention<EtcdRecord> {
+  /** `prefix`: contenders under `name/`; `key`: exactly one key. */
+  readonly layout: 'prefix' | 'key';
+  /** Service registrations have the same shape: only the name distinguishes them. */
+  readonly resemblesRegistration?: true;
+  /** What a plan of a forced release says of this layout. */
+  readonly warnings?: readonly string[];
+}
+
+/** A convention as a conventions file describes it. */
+export interface CustomEtcd extends CustomDescription {
+  /** `key`: one key. `queue`: contenders `<name>/<lease id in hex>`. */
+  readonly type: 'key' | 'queue';
+}

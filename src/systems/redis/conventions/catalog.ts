@@ -1,0 +1,153 @@
+import { z } from 'zod';
+import { redisConventions } from './built-in.ts';
+import { customRedis } from './custom.ts';
+import type { Wake } from './types.ts';
+import { parseText } from '../../../domain/text.ts';
+import type { Template } from '../../../locks/conventions/custom/template.ts';
+import { wholeKey } from '../../../locks/conventions/custom/description.ts';
+import { durationShape, entriesOf } from '../../../platform/files/shapes.ts';
+import {
+  type FileEntry,
+  commonFields,
+  templateShape,
+  fieldName,
+} from '../../../locks/conventions/custom/entry.ts';
+import type { ConventionCatalog } from '../../../locks/conventions/catalog.ts';
+
+const noText: Template = { source: '', parts: [], captures: [] };
+const one: Template = { source: '1', parts: [{ text: parseText('1') }], captures: [] };
+
+const publishShape = z.strictObject({
+  publish: templateShape,
+  message: z.union([z.literal(''), templateShape]).optional(),
+  sharded: z.boolean().optional(),
+});
+const pushShape = z.strictObject({
+  push: templateShape,
+  value: templateShape.optional(),
+  expires: durationShape.optional(),
+});
+
+const entryShape = z.strictObject({
+  ...commonFields,
+  type: z.enum(['string', 'hash']),
+  grant: z.array(fieldName).min(1).max(20).optional(),
+  fence: templateShape.optional(),
+  wake: z.array(z.unknown()).max(10).optional(),
+});
+
+export const catalog: ConventionCatalog = {
+  builtIn: redisConventions,
+  parseCustom(value, entry) {
+    const file = entry.check(entryShape, value);
+    if (file === undefined) return undefined;
+    if (file.type === 'hash') checkHash(entry, file);
+    else checkString(entry, file);
+    if (file.fence !== undefined) checkHelperKey(entry, file, file.fence, ['fence']);
+    return customRedis({
+      ...entry.describe(file, true),
+      type: file.type,
+      grantFields: file.grant,
+      fence: file.fence,
+      wake: (file.wake ?? []).flatMap((one, at) => parseWake(entry, file, one, ['wake', at]) ?? []),
+    });
+  },
+};
+
+type Fields = z.output<typeof entryShape>;
+
+function checkHash(entry: FileEntry, { owner, grant }: Fields): void {
+  if (owner?.field === undefined) {
+    const hint = 'owner: { field: NAME }';
+    entry.report(['owner'], 'a hash needs the field that holds the owner', hint);
+  } else if (grant?.includes(owner.field) === false) {
+    entry.report(['grant'], `"${owner.field}", the owner, is not among them`, 'add it');
+  }
+}
+
+function checkString(entry: FileEntry, { owner, grant }: Fields): void {
+  if (owner?.field !== undefined) {
+    entry.report(['owner', 'field'], 'a string has no fields', 'type: hash, or leave it out');
+  }
+  if (grant !== undefined) {
+    const hint = 'leave it out: the whole value is compared';
+    entry.report(['grant'], 'a string has no fields', hint);
+  }
+}
+
+function parseWake(
+  entry: FileEntry,
+  file: Fields,
+  value: unknown,
+  path: readonly PropertyKey[],
+): Wake | undefined {
+  const words = new Map(entriesOf(value));
+  if (words.has('publish') === words.has('push')) {
+    const hint = 'write a list entry for each';
+    entry.report(path, 'a wake-up has either "publish" or "push"', hint);
+    return undefined;
+  }
+  return words.has('publish')
+    ? parsePublish(entry, file, entry.check(publishShape, value, path), path)
+    : parsePush(entry, file, entry.check(pushShape, value, path), path);
+}
+
+function parsePublish(
+  entry: FileEntry,
+  file: Fields,
+  wake: z.output<typeof publishShape> | undefined,
+  path: readonly PropertyKey[],
+): Wake | undefined {
+  if (wake === undefined) return undefined;
+  const message = typeof wake.message === 'object' ? wake.message : noText;
+  checkCaptures(entry, file, wake.publish, [...path, 'publish']);
+  checkCaptures(entry, file, message, [...path, 'message']);
+  return { publish: wake.publish, message, sharded: wake.sharded ?? false };
+}
+
+function parsePush(
+  entry: FileEntry,
+  file: Fields,
+  wake: z.output<typeof pushShape> | undefined,
+  path: readonly PropertyKey[],
+): Wake | undefined {
+  if (wake === undefined) return undefined;
+  const value = wake.value ?? one;
+  checkHelperKey(entry, file, wake.push, [...path, 'push']);
+  checkCaptures(entry, file, value, [...path, 'value']);
+  return { push: wake.push, value, ttlMs: wake.expires ?? 1_000 };
+}
+
+/** A key that belongs to the lock leads back to it, and is not the lock itself. */
+function checkHelperKey(
+  entry: FileEntry,
+  file: Fields,
+  template: Template,
+  path: readonly PropertyKey[],
+): void {
+  checkCaptures(entry, file, template, path);
+  const named = [...template.captures];
+  const missing = file.key.captures.filter((name) => !named.includes(name));
+  if (template.source === file.key.source || template.source === `<${wholeKey}>`) {
+    entry.report(path, 'it is the key of the lock itself', 'name another key');
+  } else if (missing.length > 0 && !named.includes(wholeKey)) {
+    entry.report(
+      path,
+      `<${missing.join('>, <')}> of the key is not in "${template.source}"`,
+      `each lock needs one of its own: use every capture of the key, or <${wholeKey}>`,
+    );
+  }
+}
+
+function checkCaptures(
+  entry: FileEntry,
+  file: Fields,
+  template: Template,
+  path: readonly PropertyKey[],
+): void {
+  const known = [...file.key.captures, wholeKey];
+  for (const name of template.captures) {
+    if (known.includes(name)) continue;
+    entry.report(path, `<${name}> is no capture of the key`, `known: <${known.join('>, <')}>`);
+  }
+}
