@@ -6,7 +6,7 @@ import {
   type LockStore,
 } from '../../../chaos/app/services.ts';
 import { startHttp2Relay } from '../../../proxy/http2-relay.ts';
-import { leaseCall, rangeCall, type StoredKey } from '../client/calls.ts';
+import { leaseCall, rangeCall, type StoredKey } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';

@@ -12,7 +12,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import { readIdentity } from '../backend/identity.ts';
-import { covers, everyKey, keyRange, prefixRange, type KeyRange } from '../backend/key-range.ts';
+import { covers, everyKey, keyRange, prefixRange, type KeyRange } from '../client/key-range.ts';
 
 /** What a user may do: all, or some ranges of keys. */
 interface Rights {

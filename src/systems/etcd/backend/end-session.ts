@@ -11,7 +11,7 @@ import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, readUntil, type KeyEvent, type Watch } from '../client/watch.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';
-import { everyKey, prefixRange, type KeyRange } from './key-range.ts';
+import { everyKey, prefixRange, type KeyRange } from '../client/key-range.ts';
 import { readKey } from './range.ts';
 
 export interface ReleasedGrant {

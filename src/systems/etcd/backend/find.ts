@@ -2,10 +2,10 @@
 import { FencepostError, UsageError } from '../../../domain/errors.ts';
 import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
-import { statusCall, type Answer } from '../client/calls.ts';
+import { statusCall, type Answer } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
-import { prefixRange } from './key-range.ts';
+import { prefixRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { confidenceRank, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
 import { explainRefusal } from './refusal.ts';

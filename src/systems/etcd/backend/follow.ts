@@ -2,13 +2,13 @@
 import pLimit from 'p-limit';
 import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, textToBytes } from '../../../domain/text.ts';
-import { rangeCall } from '../client/calls.ts';
+import { rangeCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, type KeyEvent, type Watch } from '../client/watch.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
-import { prefixRange, type KeyRange } from './key-range.ts';
+import { prefixRange, type KeyRange } from '../client/key-range.ts';
 import { literalHead, rereadLocks } from './list.ts';
 import type { EtcdContext } from './context.ts';
 

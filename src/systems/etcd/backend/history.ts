@@ -15,7 +15,7 @@ import type { LockHistory } from '../../../locks/backend.ts';
 import { findLock } from './find.ts';
 import { readLeases } from './leases.ts';
 import type { toKey } from './range.ts';
-import { keyRange, prefixRange, type KeyRange } from './key-range.ts';
+import { keyRange, prefixRange, type KeyRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { explainRefusal } from './refusal.ts';
 import { Replay, type PastHold } from './replay.ts';

@@ -13,7 +13,7 @@ import { leaseHex } from '../conventions/queue.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';
 import { readLeases, type LeaseState } from './leases.ts';
-import { prefixRange } from './key-range.ts';
+import { prefixRange } from '../client/key-range.ts';
 import { readContext } from './server-view.ts';
 import { holderOf, toSnapshot } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';

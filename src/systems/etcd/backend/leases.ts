@@ -4,7 +4,7 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { unknown, known, type Known } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import type { Text } from '../../../domain/text.ts';
-import { leaseCall } from '../client/calls.ts';
+import { leaseCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import type { EtcdRecord } from '../conventions/types.ts';

@@ -4,7 +4,7 @@
  * asks only for the keys that share a beginning, longer while there are too many, shorter while
  * there are few.
  */
-import { prefixRange, type KeyRange } from './key-range.ts';
+import { prefixRange, type KeyRange } from '../client/key-range.ts';
 
 /** What a page says about the step that was asked for. */
 export interface StepAnswer {

@@ -5,9 +5,9 @@
 import type { IKeyValue } from 'etcd3';
 import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
-import { longestValue, rangeCall, type Answer, type RangeReply } from '../client/calls.ts';
+import { longestValue, rangeCall, type Answer, type RangeReply } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { keyRange, type KeyRange } from './key-range.ts';
+import { keyRange, type KeyRange } from '../client/key-range.ts';
 import { RangeSteps, type StepAnswer } from './range-steps.ts';
 import type { EtcdKey } from '../conventions/types.ts';
 

@@ -2,7 +2,7 @@
 import { FencepostError, PermissionError } from '../../../domain/errors.ts';
 import { bytesToText, type Text } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { prefixRange, type KeyRange } from './key-range.ts';
+import { prefixRange, type KeyRange } from '../client/key-range.ts';
 import { permissionsOf, rangeOf, reads } from '../audit/read-application.ts';
 
 /**

@@ -3,7 +3,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { leaseCall, statusCall } from '../client/calls.ts';
+import { leaseCall, statusCall } from '../client/reads.ts';
 import type { SnapshotContext } from './snapshot.ts';
 
 /** Asks the member in use for its status. @throws {FencepostError} when none can be used */

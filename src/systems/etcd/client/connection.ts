@@ -14,7 +14,7 @@ import {
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { clientCommonName } from '../../../platform/tls-files.ts';
-import { statusCall, type MemberStatus, type UnaryCall } from './calls.ts';
+import { statusCall, type MemberStatus, type UnaryCall } from './reads.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
 import { callOptions, Member, readCredentials, type CallSetup, type EtcdApi } from './member.ts';
 

@@ -18,7 +18,7 @@ import {
 import type { Etcd3, IOptions } from 'etcd3';
 import { displayEndpoint, type Endpoint, type TlsOptions } from '../../../domain/target.ts';
 import { readTlsFiles } from '../../../platform/tls-files.ts';
-import type { UnaryCall } from './calls.ts';
+import type { UnaryCall } from './reads.ts';
 import { tokenRefusal } from './errors.ts';
 import { MessageReader } from './protobuf.ts';
 

@@ -14,7 +14,7 @@ import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { NodeStat, Session } from '../client/session.ts';
 import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
-import { poll, namesBefore, type Poll } from './poll.ts';
+import { poll, namesBefore, type Poll } from './grant-state.ts';
 import { changed, gone, lost, nothingSent, refusal, type Refusal } from './outcomes.ts';
 import { impossible, noFloor } from './preview.ts';
 import type { ZooKeeperConventions } from './recognise.ts';

@@ -6,7 +6,7 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { autoLimitMs } from '../../../locks/lease-sampler.ts';
 import { readIdentity } from './identity.ts';
 import type { InspectContext } from './inspect.ts';
-import { poll, type Poll } from './poll.ts';
+import { poll, type Poll } from './grant-state.ts';
 import { readConnections } from '../client/members.ts';
 import { pause } from './rate.ts';
 

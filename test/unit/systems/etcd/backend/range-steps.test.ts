@@ -4,7 +4,7 @@ import {
   everyKey,
   prefixRange,
   type KeyRange,
-} from '../../../../../src/systems/etcd/backend/key-range.ts';
+} from '../../../../../src/systems/etcd/client/key-range.ts';
 import { RangeSteps } from '../../../../../src/systems/etcd/backend/range-steps.ts';
 
 /** Keys as etcd keeps them, and how many names it would have walked. */

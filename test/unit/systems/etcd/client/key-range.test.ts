@@ -4,7 +4,7 @@ import {
   everyKey,
   keyRange,
   prefixRange,
-} from '../../../../../src/systems/etcd/backend/key-range.ts';
+} from '../../../../../src/systems/etcd/client/key-range.ts';
 import { parseText, textToBytes } from '../../../../../src/domain/text.ts';
 
 const prefix = (name: string) => prefixRange(textToBytes(name));
