@@ -1,52 +1,32 @@
 /** Checks of an application's account, for `audit --as USER`: it must be able to let go what it takes. */
-import type { CheckDescription, Judgement } from '../domain/audit/audit-report.ts';
+import type { Judgement } from '../domain/audit/audit-report.ts';
 import type { ApplicationRights } from '../domain/audit/application-rights.ts';
-import { mapKnown, valueOf, type Known } from '../domain/known.ts';
-import type { EtcdCheck, LockSample, RedisCheck, ZooKeeperCheck } from './check.ts';
+import { mapKnown, valueOf } from '../domain/known.ts';
+import type { AuditFacts, Check, CommonFacts } from './check.ts';
 import { nothingSeen } from './locks.ts';
 import { judgeBy, notApplicable, reading } from './readings.ts';
 
 const steps = ['take', 'renew', 'release'] as const;
 
-const about = {
-  title: 'rights of the application',
-  severity: 'high',
-  why: 'an account that may take a lock and not release it leaves every lock to its lease; one that may do more ends the locks of others by a slip',
-} as const satisfies Partial<CheckDescription>;
-
-export const redisApplication: RedisCheck = {
-  ...about,
-  id: 'R23',
-  reads: [
-    'ACL DRYRUN USER, the commands of its library on the sampled locks that it may take',
-    'ACL DRYRUN USER FLUSHALL, KEYS, CONFIG SET, DEBUG',
-  ],
-  fix: 'ACL SETUSER with a ~ pattern for each helper key that is named, or %RW~; channels by &; -@dangerous',
-  judge: (facts) => judgeRights(facts, 'ACL DRYRUN'),
-};
-
-export const etcdApplication: EtcdCheck = {
-  ...about,
-  id: 'E17',
-  reads: ['user get USER', 'role get of each of its roles'],
-  fix: 'etcdctl role grant-permission ROLE readwrite PREFIX --prefix=true, with the prefix of its locks and no more',
-  judge: (facts) => judgeRights(facts, 'user get, role get'),
-};
-
-export const zooKeeperApplication: ZooKeeperCheck = {
-  ...about,
-  id: 'Z16',
-  reads: ['getAcl of at most 100 lock parents'],
-  fix: 'setAcl of the lock parents: crd for the application, and nothing but r for world:anyone',
-  judge: (facts) => judgeRights(facts, 'getAcl'),
-};
-
-interface Requested {
-  readonly server: { readonly application?: Known<ApplicationRights> };
-  readonly locks: Known<LockSample>;
+/** @param command the request that read the permissions, shown as evidence */
+export function applicationCheck(
+  command: string,
+  details: Pick<Check, 'id' | 'reads' | 'fix'>,
+): Check {
+  return {
+    ...details,
+    enabledBy: 'as',
+    title: 'rights of the application',
+    severity: 'high',
+    why: 'an account that may take a lock and not release it leaves every lock to its lease; one that may do more ends the locks of others by a slip',
+    judge: (facts) => judgeRights(facts, command),
+  };
 }
 
-function judgeRights({ server: { application }, locks }: Requested, command: string): Judgement {
+function judgeRights(
+  { server: { application }, locks }: AuditFacts<CommonFacts>,
+  command: string,
+): Judgement {
   if (application === undefined) return notApplicable('no account was named: --as USER');
   const { user, locks: tried = 0, denied = [], harm = [] } = valueOf(application) ?? {};
   if (user !== undefined && tried === 0 && harm.length === 0) {

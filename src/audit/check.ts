@@ -1,18 +1,29 @@
-/** What a check is: a pure judgement over facts that were read before, with its remedy. */
+/** An audit check is a pure function of facts that were read earlier. */
 import type { CheckDescription, Judgement } from '../domain/audit/audit-report.ts';
 import type { Known } from '../domain/known.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { LockGroup, Threshold } from '../domain/audit/profile.ts';
-import type { EtcdFacts } from '../systems/etcd/audit/facts.ts';
-import type { RedisFacts } from '../systems/redis/audit/facts.ts';
-import type {
-  ClusterFacts,
-  RedlockFacts,
-  SentinelFacts,
-} from '../systems/redis/audit/group-facts.ts';
-import type { ServerFacts, SingleFacts } from '../domain/audit/server-facts.ts';
+import type { ApplicationRights } from '../domain/audit/application-rights.ts';
+import type { TargetKind } from '../domain/target.ts';
 import type { Text } from '../domain/text.ts';
-import type { ZooKeeperFacts } from '../systems/zookeeper/audit/facts.ts';
+
+/** The fields that every system's facts have. */
+export interface TargetFacts {
+  readonly kind: TargetKind;
+  /** The `host:port` that answered. */
+  readonly server: string;
+  /** When the facts were read, in ISO format, by the local clock. */
+  readonly at: string;
+}
+
+/** The facts that the common checks require. */
+export interface CommonFacts extends TargetFacts {
+  /** The account that runs the audit. */
+  readonly account: Known<Text>;
+  readonly mayWrite: Known<boolean>;
+  /** The permissions of the account named by `--as`. */
+  readonly application?: Known<ApplicationRights>;
+}
 
 /** A bounded sample of the locks of the target. */
 export interface LockSample {
@@ -29,8 +40,8 @@ export interface LockSample {
   readonly ranges?: readonly string[] | undefined;
 }
 
-/** All that checks may look at. */
-export interface AuditFacts<S extends ServerFacts = ServerFacts> {
+/** The input of a check. */
+export interface AuditFacts<S extends TargetFacts = TargetFacts> {
   readonly server: S;
   readonly locks: Known<LockSample>;
 }
@@ -45,6 +56,8 @@ export interface Limits {
   readonly overrides?: ReadonlyMap<Threshold, number>;
   /** What the profile declares of the locks; none where there is no profile. */
   readonly groups?: readonly LockGroup[];
+  /** The fence source to suggest for locks that the profile does not declare. */
+  readonly suggestedFence?: string | undefined;
 }
 
 /** Where to say how long the leases are, or who said so. */
@@ -57,15 +70,11 @@ export function limit({ overrides }: Limits, threshold: Threshold): number {
   return overrides?.get(threshold) ?? threshold.value;
 }
 
-/** A check of one kind of service, or with the default of every kind. */
-export interface Check<S extends ServerFacts = SingleFacts> extends CheckDescription {
-  /** No I/O, no clock; the same facts give the same judgement. */
+export interface Check<S extends TargetFacts = CommonFacts> extends CheckDescription {
+  /** The option that enables the check, if it does not run by default. */
+  readonly enabledBy?: 'keys' | 'as';
+  /** The topologies that it applies to. Default: all topologies of its suite. */
+  readonly kinds?: readonly TargetKind[];
+  /** Does no I/O and reads no clock. */
   judge(facts: AuditFacts<S>, limits: Limits): Judgement;
 }
-
-export type RedisCheck = Check<RedisFacts>;
-export type SentinelCheck = Check<SentinelFacts>;
-export type ClusterCheck = Check<ClusterFacts>;
-export type RedlockCheck = Check<RedlockFacts>;
-export type EtcdCheck = Check<EtcdFacts>;
-export type ZooKeeperCheck = Check<ZooKeeperFacts>;

@@ -21,8 +21,8 @@ export const checkedFences: Check = {
 
 /** Fails for a group without a fence or a place that checks it; locks without a group are unknown. */
 export function judgeDeclaredFences(
-  { locks, server }: Pick<AuditFacts, 'locks' | 'server'>,
-  { groups = [] }: Limits,
+  { locks }: AuditFacts,
+  { groups = [], suggestedFence }: Limits,
 ): Judgement {
   const wanted = 'a fence, and a resource that checks it, for each group of locks';
   const needing = groups.filter(({ purpose }) => purpose !== 'efficiency');
@@ -40,7 +40,7 @@ export function judgeDeclaredFences(
     return {
       state: 'unknown',
       reason: `nothing says whether a resource checks the fence of ${whose}`,
-      remedy: declaration(ownerless?.ref.name, server.kind),
+      remedy: declaration(ownerless?.ref.name, suggestedFence),
       evidence,
     };
   }
@@ -51,9 +51,8 @@ export function judgeDeclaredFences(
     wanted,
     evidence,
   };
-  // Every etcd key and ZooKeeper node has a revision, but an unread Redis lock may lack a counter.
-  const usesCounters = needing.some(({ fenceSource }) => fenceSource === 'redis-counter');
-  return usesCounters ? nothingSeen(locks, pass) : pass;
+  // A lock outside the sample may lack an optional fence.
+  return needing.some((group) => group.fenceIsOptional) ? nothingSeen(locks, pass) : pass;
 }
 
 function faultOf(

@@ -3,9 +3,8 @@ import { formatDuration } from '../domain/duration.ts';
 import { valueOf } from '../domain/known.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { Threshold } from '../domain/audit/profile.ts';
-import { limit, type Check, type RedisCheck } from './check.ts';
-import { judgeLocks, nothingSeen, sampleReads } from './locks.ts';
-import { notApplicable } from './readings.ts';
+import { limit, type Check } from './check.ts';
+import { judgeLocks, sampleReads } from './locks.ts';
 
 /** Words that say only that it is a lock. */
 const bare = /^(?:locks?|mutex(?:es)?|leases?|leaders?|fencepost)$/i;
@@ -15,8 +14,9 @@ function partsOf(name: string): readonly string[] {
   return name.split(/[:/.|{}#]+/).filter((part) => part !== '' && !bare.test(part));
 }
 
-export const scoped: Check = {
+const scoped: Check = {
   id: 'N01',
+  enabledBy: 'keys',
   title: 'names with type and id',
   severity: 'low',
   reads: [sampleReads],
@@ -37,8 +37,9 @@ const maxLength: Threshold = {
 /** Blanks, bytes that are no text, addresses, documents, whole URLs. */
 const typed = /\s|\\x[0-9a-f]{2}|[^@\s]+@[^@\s]+\.[a-z]|["<>[\]]|:\/\//i;
 
-export const boundedNames: Check = {
+const boundedNames: Check = {
   id: 'N02',
+  enabledBy: 'keys',
   title: 'names without user input',
   severity: 'med',
   reads: [sampleReads],
@@ -54,48 +55,6 @@ export const boundedNames: Check = {
   },
 };
 
-/** What decides over the slot of a key: its hash tag, or all of it. */
-function tagOf(key: string): string {
-  return /\{([^}]+)\}/.exec(key)?.[1] ?? key;
-}
-
-/** So few may share a tag by chance. */
-const fewLocks = 10;
-
-export const spreadTags: RedisCheck = {
-  id: 'N03',
-  title: 'hash tags that spread locks',
-  severity: 'med',
-  reads: [sampleReads],
-  why: 'locks under one hash tag all lie in one slot: one node of the cluster serves them, and one loss takes them all',
-  fix: 'put the id into the braces, {order:42}:lock, not what all have in common',
-  judge: ({ locks }) => {
-    const names = (valueOf(locks)?.locks ?? []).map(({ ref }) => ref.name);
-    if (locks.kind !== 'unknown' && names.length < fewLocks) {
-      return nothingSeen(locks, notApplicable(`fewer than ${fewLocks} locks`));
-    }
-    const tags = new Set(names.map(tagOf));
-    const [tag = ''] = tags;
-    return judgeLocks(locks, 'a tag for each', () =>
-      tags.size === 1 ? `all in {${tag}}` : undefined,
-    );
-  },
-};
-
-export const tagsTogether: RedisCheck = {
-  id: 'N04',
-  title: 'lock and fence in one slot',
-  severity: 'high',
-  reads: [sampleReads],
-  why: 'in a cluster keys of different slots cannot change in one step: a fence beside its lock is then no fence',
-  fix: 'one hash tag for a lock and all that belongs to it: {order:42}:lock and {order:42}:fence',
-  judge: ({ locks }) =>
-    judgeLocks(locks, 'one hash tag for all keys of a lock', ({ ref, helpers }) => {
-      const apart = helpers.find((key) => tagOf(key) !== tagOf(ref.name));
-      return apart === undefined ? undefined : `${apart} has another hash tag`;
-    }),
-};
-
 const maxWaiters: Threshold = {
   name: 'maxWaiters',
   unit: 'count',
@@ -103,8 +62,9 @@ const maxWaiters: Threshold = {
   about: 'waiters of a lock whose name has no id',
 };
 
-export const fineLocks: Check = {
+const fineLocks: Check = {
   id: 'N05',
+  enabledBy: 'keys',
   title: 'one lock for each thing',
   severity: 'med',
   reads: [sampleReads],
@@ -134,8 +94,9 @@ const maxLeases: Threshold = {
   about: 'leases that one hold lasts, renewed',
 };
 
-export const holdsInLease: Check = {
+const holdsInLease: Check = {
   id: 'N06',
+  enabledBy: 'keys',
   title: 'leases against holds',
   severity: 'low',
   reads: [sampleReads],
@@ -165,3 +126,5 @@ export const holdsInLease: Check = {
     });
   },
 };
+
+export const keyChecks: readonly Check[] = [scoped, boundedNames, fineLocks, holdsInLease];

@@ -1,7 +1,6 @@
 /** Which group of the profile a lock belongs to, and how to declare one. */
 import { globMatcher } from '../domain/glob.ts';
-import type { FenceSource, LockGroup } from '../domain/audit/profile.ts';
-import type { ServerKind } from '../domain/audit/server-facts.ts';
+import type { LockGroup } from '../domain/audit/profile.ts';
 import type { Text } from '../domain/text.ts';
 
 /** The group that a lock belongs to: the first whose names match. */
@@ -14,19 +13,13 @@ export function isFencedElsewhere(name: Text, groups: readonly LockGroup[]): boo
   return groupOf(name, groups)?.fenceSource === 'sql-column';
 }
 
-/** Where the locks of a service usually have their fences from. */
-const usualSources: Partial<Record<ServerKind, FenceSource>> = {
-  etcd: 'revision',
-  zookeeper: 'czxid',
-};
-
 /** What to write into a profile for locks like this one: a whole file on one line, valid as it stands. */
-export function declaration(like: Text | undefined, kind: ServerKind): string {
+export function declaration(like: Text | undefined, fenceSource = 'sql-column'): string {
   const name = like === undefined ? 'order:*' : exampleOf(like);
   const group = [
     `names: ['${name.replaceAll("'", "''")}']`,
     'purpose: correctness',
-    `fenceSource: ${usualSources[kind] ?? 'redis-counter'}`,
+    `fenceSource: ${fenceSource}`,
     'checkedBy: orders.last_fence',
   ];
   return `declare what they are for in a --profile: { version: 1, locks: [{ ${group.join(', ')} }] }`;

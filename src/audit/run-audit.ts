@@ -16,7 +16,7 @@ import type { AuditFacts, Limits, LockSample } from './check.ts';
 import type { RegisteredCheck } from './registry.ts';
 import { waive } from './waive.ts';
 import { weigh } from './weigh.ts';
-import { serverMode } from '../systems/redis/audit/facts.ts';
+import type { AuditSuite } from './suite.ts';
 
 /** Locks that are looked at, and how long keys are read to find them: an audit stays cheap. */
 const sampledLocks = 1000;
@@ -43,23 +43,22 @@ export interface AuditProgress {
 
 /**
  * Audits one target.
- * @throws {UsageError} `audit-target`: a kind of target for which there are no checks
+ * @throws {UsageError} `audit-target`: the target is only part of a deployment
  * @throws {TargetError} unreachable
  */
 export async function auditTarget(
+  suite: AuditSuite,
   backend: Backend,
   plan: AuditPlan,
   signal: AbortSignal,
   progress: AuditProgress = {},
 ): Promise<AuditReport> {
-  if (backend.auditFacts === undefined) throw notAudited(backend.display);
   const locks = await sampleLocks(backend, signal, progress);
-  const found = await backend.auditFacts(valueOf(locks)?.locks ?? [], signal, plan.application);
-  if (found.kind === 'redis') {
-    const mode = serverMode(valueOf(found.info)) ?? 'standalone';
-    if (mode !== 'standalone') throw partOfMore(backend.display, mode);
-  }
-  const judged = judgeAll({ server: found, locks }, plan);
+  const sampled = valueOf(locks)?.locks ?? [];
+  const found = await suite.read(backend, { locks: sampled, signal, user: plan.application });
+  suite.validate?.(found, backend.display);
+  const limits = { ...plan.limits, suggestedFence: suite.fenceSource?.name };
+  const judged = judgeAll({ server: found, locks }, { ...plan, limits });
   if (judged.length === 0) throw nothingToJudge(backend.display, plan.checks);
   const { display: target } = backend;
   const { server, at } = found;
@@ -143,25 +142,4 @@ function nothingToJudge(target: string, checks: readonly RegisteredCheck[]): Usa
       definite: true,
     },
   );
-}
-
-function notAudited(target: string): UsageError {
-  return new UsageError(`audit has no checks for ${target}`, {
-    code: 'audit-target',
-    hint: '`fencepost audit --list` says what there are checks for',
-    definite: true,
-  });
-}
-
-/** One node of several tells half of the truth. */
-function partOfMore(target: string, mode: string): UsageError {
-  const hint =
-    mode === 'cluster'
-      ? 'audit the whole cluster: --target redis+cluster://HOST:PORT'
-      : 'name what it watches: --target redis+sentinel://HOST:PORT/PRIMARY_NAME';
-  return new UsageError(`${target} runs in ${mode} mode: one of several`, {
-    code: 'audit-target',
-    hint,
-    definite: true,
-  });
 }

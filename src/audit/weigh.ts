@@ -10,7 +10,6 @@ import {
 } from '../domain/audit/audit-report.ts';
 import { valueOf, type Known } from '../domain/known.ts';
 import type { LockGroup } from '../domain/audit/profile.ts';
-import type { ServerKind } from '../domain/audit/server-facts.ts';
 import type { Text } from '../domain/text.ts';
 import type { AuditFacts, Limits, LockSample } from './check.ts';
 import { declaration, groupOf } from './lock-group.ts';
@@ -26,8 +25,8 @@ export interface Weighed {
 export function weigh(
   check: { readonly severity: Severity; readonly weights?: Weights },
   judgement: Judgement,
-  { locks, server }: Pick<AuditFacts, 'locks' | 'server'>,
-  { groups = [] }: Limits,
+  { locks }: AuditFacts,
+  { groups = [], suggestedFence }: Limits,
 ): Weighed {
   const { weights, severity } = check;
   if (weights === undefined) return { judgement, severity, basis: undefined };
@@ -42,7 +41,7 @@ export function weigh(
   if (weights.undeclared !== undefined)
     return { judgement, severity: weights.undeclared, basis: undefined };
   return {
-    judgement: undecided(judgement, undeclared, server.kind),
+    judgement: undecided(judgement, undeclared, suggestedFence),
     severity,
     basis: 'purpose not declared',
   };
@@ -91,13 +90,13 @@ function undeclaredLocks(
 function undecided(
   judgement: Extract<Judgement, { readonly state: 'pass' | 'fail' }>,
   { whose, like }: Undeclared,
-  kind: ServerKind,
+  suggestedFence: string | undefined,
 ): Judgement {
   const { found, wanted, evidence } = judgement;
   return {
     state: 'unknown',
     reason: `${found}, want ${wanted}; how bad that is depends on the purpose ${whose}, which is not declared`,
-    remedy: declaration(like, kind),
+    remedy: declaration(like, suggestedFence),
     evidence,
   };
 }

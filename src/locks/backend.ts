@@ -24,7 +24,6 @@ import type {
   ReleaseResult,
   Preflight,
 } from '../domain/lock/release.ts';
-import type { ServerFacts } from '../domain/audit/server-facts.ts';
 import type { Text } from '../domain/text.ts';
 
 /** What to list. */
@@ -186,17 +185,6 @@ export interface Backend {
   release(seen: LockSnapshot, how: ReleaseOptions, signal: AbortSignal): Promise<ReleaseResult>;
   /** What of a dead holder or waiter can be cleaned here, or why nothing has to be. */
   readonly cleaning: Cleaning;
-  /**
-   * What an audit judges of the servers, read in one round of cheap commands; a refused one leaves its
-   * fact unknown. Of the `locks`, a bounded sample, only what their snapshots do not tell is read.
-   * Absent where the audit has no checks for this kind of target.
-   */
-  auditFacts?(
-    locks: readonly LockSnapshot[],
-    signal: AbortSignal,
-    /** Account of an application whose rights are asked for, where the server can tell them. */
-    application?: Text,
-  ): Promise<ServerFacts>;
   /** Idempotent. */
   close(): Promise<void>;
 }
@@ -215,4 +203,4 @@ export interface BackendOptions {
   readonly lockPatterns?: readonly string[];
 }
 
-export type OpenBackend = (target: Target, options: BackendOptions) => Backend | Promise<Backend>;
+export type OpenBackend<B> = (target: Target, options: BackendOptions) => B | Promise<B>;

@@ -13,6 +13,7 @@ import type { LockSystem } from './system.ts';
 import { zookeeper } from './zookeeper/system.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
+import type { AuditSuite } from '../audit/suite.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, runDatabase];
 
@@ -58,6 +59,15 @@ export function labRecipes(): Promise<readonly LabRecipe[]> {
 export async function labRecipe(topology: string): Promise<LabRecipe> {
   const { recipeByTopology } = await import('../lab/lab-spec.ts');
   return recipeByTopology(await labRecipes(), topology);
+}
+
+export function auditSuites(): Promise<readonly AuditSuite[]> {
+  return Promise.all(systems.flatMap(({ audit }) => ('load' in audit ? [audit.load()] : [])));
+}
+
+export function auditSuite(kind: TargetKind): Promise<AuditSuite> {
+  const { audit, title } = systemOf(kind);
+  return loadFeature(audit, `audit ${title}`);
 }
 
 /** Loads the client library that the target needs. Nothing is sent until the first request. */

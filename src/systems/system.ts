@@ -7,11 +7,13 @@
  */
 import type { Feature } from '../domain/feature.ts';
 import type { UrlScheme } from '../domain/target.ts';
-import type { OpenBackend } from '../locks/backend.ts';
+import type { Backend, OpenBackend } from '../locks/backend.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
+import type { AuditSuite } from '../audit/suite.ts';
 
-export interface LockSystem {
+/** `B` is the system's backend type. It can expose connections to the system's audit suite. */
+export interface LockSystem<B extends Backend = Backend> {
   /** The name in files and options, such as `zookeeper`. */
   readonly id: string;
   /** The name in messages, such as `ZooKeeper`. */
@@ -23,5 +25,7 @@ export interface LockSystem {
   /** Installs and starts throwaway servers, for `lab` and `--lab`. */
   readonly lab: Feature<LabRecipe>;
   /** Reads and releases locks, for `ls`, `show`, `history`, `watch`, `release` and `clean`. */
-  readonly backend: Feature<OpenBackend>;
+  readonly backend: Feature<OpenBackend<B>>;
+  /** Reads and checks the server configuration, for `audit` and `checklist`. */
+  readonly audit: Feature<AuditSuite<B>>;
 }

@@ -1,5 +1,6 @@
 /** Facts of a sound Redis for audit tests, in which a test changes what it is about. */
-import { checksOf, type RegisteredCheck } from '../../src/audit/registry.ts';
+import { checksOf } from './audit-checks.ts';
+import type { RegisteredCheck } from '../../src/audit/registry.ts';
 import type { AuditFacts, LockSample } from '../../src/audit/check.ts';
 import { known, unknown, type Known } from '../../src/domain/known.ts';
 import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
@@ -9,7 +10,6 @@ import {
   type RedisFacts,
 } from '../../src/systems/redis/audit/facts.ts';
 import type { LockGroup } from '../../src/domain/audit/profile.ts';
-import type { ServerKind } from '../../src/domain/audit/server-facts.ts';
 import { stringToText, type Text } from '../../src/domain/text.ts';
 
 const soundInfo = {
@@ -159,11 +159,12 @@ export const soundGroup: LockGroup = {
   names: ['*'],
   purpose: 'correctness',
   fenceSource: 'redis-counter',
+  fenceIsOptional: true,
   checkedBy: 'orders.last_fence',
 };
 
 /** The checks that ask a server: all but those that read nothing but the profile. */
-export function serverChecksOf(kind: ServerKind): readonly RegisteredCheck[] {
+export function serverChecksOf(kind: string): readonly RegisteredCheck[] {
   return checksOf(kind).filter(
     ({ reads }) => !reads.every((source) => source.startsWith('the profile')),
   );

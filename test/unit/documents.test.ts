@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
-import { allChecks } from '../../src/audit/registry.ts';
+import { allChecks, suites } from '../helpers/audit-checks.ts';
 import { appShape } from '../../src/chaos/app/file/schema.ts';
 import { parseScenario } from '../../src/chaos/scenario/schema.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
@@ -50,7 +50,7 @@ describe('the file', () => {
     contexts: (text) => parseContexts(text, 'page'),
     conventions: (text) => parseConventions(text, 'page', catalogs),
     waivers: (text) => parseWaivers(text, 'page', allChecks, Date.parse('2026-12-01')),
-    locks: (text) => parseProfile(text, 'page', allChecks),
+    locks: (text) => parseProfile(text, 'page', suites),
   };
 
   test.each(blocks.filter(({ language }) => language === 'yaml'))('$place is valid', (block) => {

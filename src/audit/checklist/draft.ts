@@ -2,15 +2,14 @@
 import { stringify } from 'yaml';
 import type { Answer, PointId } from '../../domain/audit/checklist.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
-import type { ServerKind } from '../../domain/audit/server-facts.ts';
 import { points, type Point } from './points.ts';
+import type { TargetKind } from '../../domain/target.ts';
+import type { AuditSuite } from '../suite.ts';
 
 export interface Draft {
   readonly service: string;
-  /** Ids of the checks that are about this kind of service. */
-  readonly checks: readonly string[];
-  /** Undefined: nobody said which kind it is. */
-  readonly kind: ServerKind | undefined;
+  /** Undefined if neither a target nor `--for` was given. */
+  readonly system: { readonly kind: TargetKind; readonly suite: AuditSuite } | undefined;
   readonly answers: ReadonlyMap<PointId, Answer>;
   /** What the target showed, a line each. */
   readonly seen: readonly string[];
@@ -34,8 +33,8 @@ export function draftChecklist(draft: Draft): string {
 
 function pointLines(point: Point, number: number, draft: Draft): readonly string[] {
   const { id, question, person } = point;
-  const scenarios = [...point.scenarios, ...failoverScenarios(id, draft.kind)];
-  const checks = point.checks.filter((check) => draft.checks.includes(check));
+  const scenarios = [...point.scenarios, ...failoverScenarios(id, draft)];
+  const checks = [...(point.checks ?? []), ...systemChecks(id, draft)];
   const answer = draft.answers.get(id);
   const fields = [
     ...(checks.length === 0 ? [] : [`    checks: [${checks.join(', ')}]`]),
@@ -54,17 +53,15 @@ function pointLines(point: Point, number: number, draft: Draft): readonly string
   ];
 }
 
-/** The shipped scenario in which a server of this kind is taken over by another. */
-const takenOver: Partial<Readonly<Record<ServerKind, string>>> = {
-  redis: 'fence-survives-primary',
-  'redis-sentinel': 'fence-survives-primary',
-  'redis-cluster': 'fence-survives-primary',
-  etcd: 'leader-changed',
-  zookeeper: 'leader-changed',
-};
+function systemChecks(point: PointId, { system }: Draft): readonly string[] {
+  if (system === undefined) return [];
+  const { kind, suite } = system;
+  const applicable = suite.checks.filter(({ kinds = suite.kinds }) => kinds.includes(kind));
+  return applicable.map(({ id }) => id).filter((id) => suite.checklist[point]?.includes(id));
+}
 
-function failoverScenarios(id: PointId, kind: ServerKind | undefined): readonly string[] {
-  const scenario = kind === undefined ? undefined : takenOver[kind];
+function failoverScenarios(id: PointId, { system }: Draft): readonly string[] {
+  const scenario = system?.suite.failoverScenarios?.[system.kind];
   return scenario !== undefined && (id === 'failover' || id === 'fault-tests') ? [scenario] : [];
 }
 

@@ -11,8 +11,8 @@ export interface Point {
    * team's worker in which these invariants held.
    */
   readonly codeInvariants?: readonly string[];
-  /** Checks and shipped scenarios that speak of it; those of other kinds of service are left out. */
-  readonly checks: readonly string[];
+  /** The common checks for this point. Each audit suite adds its own. */
+  readonly checks?: readonly string[];
   readonly scenarios: readonly string[];
 }
 
@@ -23,14 +23,13 @@ export const points: readonly Point[] = [
     question:
       'Which business resource does the lock protect, and is the key exactly its scope (tenant, type, id; encoded, bounded in length)?',
     person: 'only you know what the lock protects',
-    checks: ['X02', 'C02'],
+    checks: ['X02'],
     scenarios: [],
   },
   {
     id: 'writers',
     question: 'Do all writers go through this protocol; which scripts or old services bypass it?',
     person: 'a writer that takes no lock is not seen at the lock service',
-    checks: [],
     scenarios: [],
   },
   {
@@ -38,28 +37,24 @@ export const points: readonly Point[] = [
     question:
       'Is waiting bounded by the caller’s deadline, and is retry free of fixed-interval storms?',
     person: 'waiting and retrying happen in your code',
-    checks: ['Z07', 'R19'],
     scenarios: [],
   },
   {
     id: 'ttl',
     question: 'What data set the TTL; what happens when a task outlives it or the watchdog stops?',
     person: 'only your measurements say how long the work takes',
-    checks: ['R01', 'R02', 'R03', 'E07', 'E08', 'Z04', 'Z05'],
     scenarios: ['renewals-late', 'renewals-starve'],
   },
   {
     id: 'owner',
     question: 'Does the value identify one acquisition, and are release and renewal atomic on it?',
     codeInvariants: ['no-foreign-release'],
-    checks: ['R07', 'Z03'],
     scenarios: ['unlock-after-expiry'],
   },
   {
     id: 'isolation',
     question:
       'Is the lock service apart from evictable caches; which maxmemory-policy and persistence?',
-    checks: ['R04', 'R05', 'R06', 'R11', 'R22', 'E05', 'E06', 'Z13'],
     scenarios: [],
   },
   {
@@ -67,7 +62,6 @@ export const points: readonly Point[] = [
     question:
       'Can a failover lose the lock, does the client wait for replication, is the rest of the window acceptable?',
     person: 'whether the rest of the window is acceptable is yours to say',
-    checks: ['R10', 'S02', 'S03', 'C03', 'K01', 'K04', 'E01', 'E02', 'Z01', 'Z02'],
     scenarios: [],
   },
   {
@@ -80,14 +74,12 @@ export const points: readonly Point[] = [
   {
     id: 'fence-source',
     question: 'Are token scope, source and durability across restart settled?',
-    checks: ['R17', 'R18', 'E16', 'Z14'],
     scenarios: [],
   },
   {
     id: 'idempotence',
     question: 'How are repeats of one attempt made idempotent and results of old attempts refused?',
     person: 'operation ids and their checks are in your code',
-    checks: [],
     scenarios: ['reply-lost'],
   },
   {
@@ -95,14 +87,12 @@ export const points: readonly Point[] = [
     question:
       'Could a unique constraint, conditional update, partitioned queue or task table replace the lock?',
     person: 'it is a decision',
-    checks: [],
     scenarios: [],
   },
   {
     id: 'fault-tests',
     question: 'Do fault tests cover pause, expiry, takeover, resumption and failover?',
     codeInvariants: [],
-    checks: [],
     scenarios: ['paused-holder-resumes'],
   },
 ];

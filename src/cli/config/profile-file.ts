@@ -1,7 +1,7 @@
 /** Finds the profile of a target's locks: only where it was named, since it can make findings milder. */
-import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import type { Profile } from '../../domain/audit/profile.ts';
 import { readUserFile, type Environment, type NamedFile } from './user-file.ts';
+import type { AuditSuite } from '../../audit/suite.ts';
 
 const profileFile: NamedFile = {
   what: 'profile',
@@ -17,10 +17,10 @@ const profileFile: NamedFile = {
 export async function loadProfile(
   named: string | undefined,
   env: Environment,
-  checks: readonly CheckDescription[],
+  suites: readonly AuditSuite[],
 ): Promise<Profile | undefined> {
   const found = await readUserFile(profileFile, named, env);
   if (found === undefined) return undefined;
   const { parseProfile } = await import('./profile-schema.ts');
-  return parseProfile(found.text, found.file, checks);
+  return parseProfile(found.text, found.file, suites);
 }

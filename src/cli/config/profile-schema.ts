@@ -5,9 +5,10 @@
 import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import {
-  fenceSources,
   purposes,
   versionNumber,
+  type FenceSource,
+  type LockGroup,
   type Profile,
   type Threshold,
 } from '../../domain/audit/profile.ts';
@@ -19,17 +20,24 @@ import {
   type Path,
   type Problem,
 } from '../../platform/files/yaml-source.ts';
+import { combineChecks } from '../../audit/registry.ts';
+import type { AuditSuite } from '../../audit/suite.ts';
 
 const profileFile: FileKind = { code: 'bad-profile', consequence: 'nothing was asked' };
 
-const groupShape = z
-  .strictObject({
-    names: z.array(z.string().min(1).max(500)).min(1).max(100),
-    purpose: z.enum(purposes),
-    fenceSource: z.enum(fenceSources),
-    checkedBy: z.string().min(1).max(500).optional(),
-  })
-  .transform(({ checkedBy, ...group }) => ({ ...group, checkedBy }));
+const groupShape = (sources: readonly FenceSource[]): z.ZodType<LockGroup> =>
+  z
+    .strictObject({
+      names: z.array(z.string().min(1).max(500)).min(1).max(100),
+      purpose: z.enum(purposes),
+      fenceSource: z.enum([...sources.map(({ name }) => name), 'sql-column', 'none']),
+      checkedBy: z.string().min(1).max(500).optional(),
+    })
+    .transform(({ checkedBy, ...group }) => ({
+      ...group,
+      checkedBy,
+      fenceIsOptional: sources.find(({ name }) => name === group.fenceSource)?.optional,
+    }));
 
 const fileShape = z.strictObject({
   version: z.literal(1),
@@ -65,22 +73,19 @@ const valueShapes: Readonly<Record<Threshold['unit'], z.ZodType<number>>> = {
 
 /**
  * Parses and validates the text of a profile.
- * @param checks whose thresholds it may move
+ * @param suites define the valid thresholds and fence sources
  * @throws {InputFileError} with every error found, each with line and column
  */
-export function parseProfile(
-  text: string,
-  file: string,
-  checks: readonly CheckDescription[],
-): Profile {
+export function parseProfile(text: string, file: string, suites: readonly AuditSuite[]): Profile {
+  const shape = groupShape(suites.flatMap(({ fenceSource }) => fenceSource ?? []));
   const source = readYaml(text, file, profileFile);
   const problems: Problem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
   const groups = (parsed?.locks ?? []).flatMap((value, at) => {
-    const group = checkShape(groupShape, value, ['locks', at], problems);
+    const group = checkShape(shape, value, ['locks', at], problems);
     return group === undefined ? [] : [group];
   });
-  const overrides = readThresholds(parsed?.thresholds ?? {}, checks, problems);
+  const overrides = readThresholds(parsed?.thresholds ?? {}, combineChecks(suites), problems);
   throwProblems(problems, source, profileFile);
   return { file, leaseMs: parsed?.lease, overrides, groups };
 }

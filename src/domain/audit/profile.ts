@@ -4,16 +4,22 @@
 export const purposes = ['efficiency', 'correctness', 'leadership', 'long-task'] as const;
 export type Purpose = (typeof purposes)[number];
 
-/** Where the fencing tokens of a group of locks come from. */
-export const fenceSources = ['redis-counter', 'revision', 'czxid', 'sql-column', 'none'] as const;
-export type FenceSource = (typeof fenceSources)[number];
+/** Fencing tokens that a lock system issues. */
+export interface FenceSource {
+  /** The value of `fenceSource` in a profile. */
+  readonly name: string;
+  /** Set if a lock can exist without such a token. */
+  readonly optional?: true;
+}
 
 /** Locks that serve one purpose. */
 export interface LockGroup {
   /** Globs over lock names. */
   readonly names: readonly string[];
   readonly purpose: Purpose;
-  readonly fenceSource: FenceSource;
+  /** The name of a `FenceSource`, `sql-column` (the resource's database) or `none`. */
+  readonly fenceSource: string;
+  readonly fenceIsOptional?: true | undefined;
   /** The resource that refuses an older fence, such as `orders.last_fence`; undefined: none is named. */
   readonly checkedBy: string | undefined;
 }

@@ -1,10 +1,12 @@
 import type { LockSystem } from '../system.ts';
+import type { EtcdBackend } from './backend/etcd-backend.ts';
 
-export const etcd: LockSystem = {
+export const etcd: LockSystem<EtcdBackend> = {
   id: 'etcd',
   title: 'etcd',
   schemes: [{ kind: 'etcd', name: 'etcd', tlsName: 'etcds', defaultPort: 2379, options: [] }],
   conventions: { load: async () => (await import('./conventions/catalog.ts')).catalog },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
+  audit: { load: async () => (await import('./audit/suite.ts')).suite },
   backend: { load: async () => (await import('./backend/etcd-backend.ts')).openEtcdBackend },
 };

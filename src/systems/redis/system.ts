@@ -1,11 +1,13 @@
 import type { LockSystem } from '../system.ts';
 import { redisSchemes } from './target.ts';
+import type { RedisBackend } from './backend/open.ts';
 
-export const redis: LockSystem = {
+export const redis: LockSystem<RedisBackend> = {
   id: 'redis',
   title: 'Redis',
   schemes: redisSchemes,
   conventions: { load: async () => (await import('./conventions/catalog.ts')).catalog },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
+  audit: { load: async () => (await import('./audit/suite.ts')).suite },
   backend: { load: async () => (await import('./backend/open.ts')).openTopology },
 };

@@ -10,5 +10,6 @@ export const runDatabase: LockSystem = {
   schemes: [runDatabaseScheme],
   conventions: scenariosOnly,
   lab: scenariosOnly,
+  audit: scenariosOnly,
   backend: scenariosOnly,
 };

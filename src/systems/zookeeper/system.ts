@@ -1,12 +1,14 @@
 import type { LockSystem } from '../system.ts';
 import { zooKeeperScheme } from './target.ts';
+import type { ZooKeeperBackend } from './backend/zookeeper-backend.ts';
 
-export const zookeeper: LockSystem = {
+export const zookeeper: LockSystem<ZooKeeperBackend> = {
   id: 'zookeeper',
   title: 'ZooKeeper',
   schemes: [zooKeeperScheme],
   conventions: { load: async () => (await import('./conventions/catalog.ts')).catalog },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
+  audit: { load: async () => (await import('./audit/suite.ts')).suite },
   backend: {
     load: async () => (await import('./backend/zookeeper-backend.ts')).openZooKeeperBackend,
   },

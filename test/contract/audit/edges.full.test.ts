@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { findCheck } from '../../../src/audit/registry.ts';
+import { findCheck } from '../../helpers/audit-checks.ts';
 import { versionNumber, type LockGroup } from '../../../src/domain/audit/profile.ts';
 import type { Endpoint } from '../../../src/domain/target.ts';
 import { stringToText } from '../../../src/domain/text.ts';

@@ -7,8 +7,9 @@ import type { AuditReport, Judgement } from '../../../src/domain/audit/audit-rep
 import type { Text } from '../../../src/domain/text.ts';
 import { fixtures, type FixtureFile } from './fixtures.ts';
 import { forever } from '../locks/backend/subject.ts';
+import { auditSuite } from '../../../src/systems/registry.ts';
 
-export type AuditLimits = Parameters<typeof auditTarget>[1]['limits'];
+export type AuditLimits = Parameters<typeof auditTarget>[2]['limits'];
 export type Judgements = ReadonlyMap<string, Judgement>;
 
 /** What this test file has seen of real servers: `R01 pass`. */
@@ -24,6 +25,7 @@ export async function auditOf(
   const backend = await opening;
   try {
     const report = await auditTarget(
+      await auditSuite(backend.kind),
       backend,
       {
         checks,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findCheck } from '../../../src/audit/registry.ts';
+import { findCheck } from '../../helpers/audit-checks.ts';
 import type { Fence } from '../../../src/domain/lock/fence.ts';
 import type { LockGroup } from '../../../src/domain/audit/profile.ts';
 import { facts, lock, lockSample, soundGroup } from '../../helpers/audit-facts.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { allChecks } from '../../../src/audit/registry.ts';
+import { allChecks } from '../../helpers/audit-checks.ts';
 import { fixtures } from '../../contract/audit/fixtures.ts';
 
 test.each(['pass', 'fail'] as const)('every check is made to %s by some real server', (state) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { allChecks, findCheck, selectChecks } from '../../../src/audit/registry.ts';
+import { allChecks, findCheck, selectChecks } from '../../helpers/audit-checks.ts';
 import type { Judgement } from '../../../src/domain/audit/audit-report.ts';
 import { known, unknown } from '../../../src/domain/known.ts';
 import type { LockSnapshot } from '../../../src/domain/lock/lock.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { selectChecks } from '../../../src/audit/registry.ts';
+import { selectChecks } from '../../helpers/audit-checks.ts';
 import { judgeAll, verdictOf, type AuditPlan } from '../../../src/audit/run-audit.ts';
 import {
   facts,

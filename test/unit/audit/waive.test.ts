@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findCheck } from '../../../src/audit/registry.ts';
+import { findCheck } from '../../helpers/audit-checks.ts';
 import { judgeAll, verdictOf } from '../../../src/audit/run-audit.ts';
 import { waive } from '../../../src/audit/waive.ts';
 import { stateOf } from '../../../src/domain/audit/audit-report.ts';

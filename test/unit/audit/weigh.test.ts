@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findCheck } from '../../../src/audit/registry.ts';
+import { findCheck } from '../../helpers/audit-checks.ts';
 import { judgeAll, verdictOf } from '../../../src/audit/run-audit.ts';
 import type { LockGroup, Purpose } from '../../../src/domain/audit/profile.ts';
 import { facts, lock, lockSample } from '../../helpers/audit-facts.ts';

@@ -1,6 +1,6 @@
 /** The work of `audit`: has a target audited, and prints what the checks said. */
 import type { Limits } from '../../../audit/check.ts';
-import { allChecks, findCheck, selectChecks } from '../../../audit/registry.ts';
+import { combineChecks, findCheck, selectChecks } from '../../../audit/registry.ts';
 import { auditTarget, type AuditPlan, type AuditProgress } from '../../../audit/run-audit.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import { loadProfile } from '../../config/profile-file.ts';
@@ -21,6 +21,7 @@ import type { Io } from '../../io.ts';
 import { paintFor, progressOn, readWords, ticking } from '../../output.ts';
 import { version } from '../../version.ts';
 import { openEach, type TargetOptions } from '../../target-options.ts';
+import { auditSuite, auditSuites } from '../../../systems/registry.ts';
 
 export interface AuditOptions extends TargetOptions {
   readonly check?: readonly string[];
@@ -44,8 +45,9 @@ const usualLeaseMs = 10_000;
  * Tells one check in full.
  * @throws {UsageError} `unknown-check`
  */
-export function explain(id: string, io: Io): Promise<ExitCode> {
-  return print(explainCheck(findCheck(id)).join('\n'), io);
+export async function explain(id: string, io: Io): Promise<ExitCode> {
+  const check = findCheck(combineChecks(await auditSuites()), id);
+  return print(explainCheck(check).join('\n'), io);
 }
 
 /**
@@ -56,9 +58,11 @@ export function explain(id: string, io: Io): Promise<ExitCode> {
 export async function audit(options: AuditOptions, io: Io): Promise<ExitCode> {
   const unnamed = options.keys === true ? 'keys' : options.list === true ? 'all' : 'server';
   const { check, skip = [], as } = options;
-  const checks = selectChecks(check, skip, unnamed, as !== undefined);
+  const suites = await auditSuites();
+  const allChecks = combineChecks(suites);
+  const checks = selectChecks(allChecks, check, skip, unnamed, as !== undefined);
   if (options.list === true) return print(renderCheckList(checks).join('\n'), io);
-  const profile = await loadProfile(options.profile, io.env, allChecks);
+  const profile = await loadProfile(options.profile, io.env, suites);
   const plan: AuditPlan = {
     checks,
     ...(options.as === undefined ? {} : { application: stringToText(options.as) }),
@@ -68,7 +72,7 @@ export async function audit(options: AuditOptions, io: Io): Promise<ExitCode> {
     },
     failOn: options.failOn,
     waivers: await loadWaivers(options.waivers, io.env, allChecks),
-    allowUnknown: new Set((options.allowUnknown ?? []).map((id) => findCheck(id).id)),
+    allowUnknown: new Set((options.allowUnknown ?? []).map((id) => findCheck(allChecks, id).id)),
   };
   const { reports, several, failure } = await auditEach(options, plan, io);
   for (const note of new Set(reports.flatMap(({ idleWaivers = [] }) => idleWaivers))) {
@@ -119,7 +123,7 @@ function auditOne(backend: Backend, plan: AuditPlan, io: Io): Promise<AuditRepor
   return ticking(
     progressOn(io),
     (elapsedMs) => progressWords(progress, elapsedMs),
-    () => auditTarget(backend, plan, io.signal, progress),
+    async () => auditTarget(await auditSuite(backend.kind), backend, plan, io.signal, progress),
   );
 }
 

@@ -6,6 +6,7 @@ import { addConventionsOption, addTargetOptions } from '../../target-options.ts'
 import type { ChecklistInitOptions } from './init.ts';
 import type { ChecklistOptions } from './run.ts';
 import type { RegisterCommand } from '../command.ts';
+import { systems } from '../../../systems/registry.ts';
 
 const usualFile = 'fencepost.checklist.yaml';
 
@@ -55,11 +56,9 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .option('--expires <day>', 'last day on which the answers count')
     .option('--answer <text>', 'POINT=TEXT; may be given several times', listValue)
     .addOption(
-      new Option('--for <kind>', 'kind of service, where no target is named').choices([
-        'redis',
-        'etcd',
-        'zookeeper',
-      ]),
+      new Option('--for <kind>', 'kind of service, where no target is named').choices(
+        systems.flatMap(({ audit, schemes }) => ('load' in audit ? (schemes[0]?.kind ?? []) : [])),
+      ),
     )
     .option('--force', 'write over a file that is there');
   addConventionsOption(init);

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { draftChecklist, seenOf } from '../../../audit/checklist/draft.ts';
 import { points } from '../../../audit/checklist/points.ts';
-import { checksOf } from '../../../audit/registry.ts';
 import { sampleLocks } from '../../../audit/run-audit.ts';
 import { pointIds, type Answer, type PointId } from '../../../domain/audit/checklist.ts';
 import { dayStartMs } from '../../../domain/day.ts';
@@ -16,11 +15,11 @@ import {
 } from '../../../domain/errors.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { nearestName } from '../../../domain/nearest.ts';
-import type { ServerKind } from '../../../domain/audit/server-facts.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
+import { auditSuite } from '../../../systems/registry.ts';
 
 export interface ChecklistInitOptions extends TargetOptions {
   readonly service?: string;
@@ -28,12 +27,12 @@ export interface ChecklistInitOptions extends TargetOptions {
   readonly expires?: string;
   /** `POINT=TEXT`. */
   readonly answer?: readonly string[];
-  readonly for?: ServerKind;
+  readonly for?: string;
   readonly force?: true;
 }
 
-interface Poll {
-  readonly kind: ServerKind | undefined;
+interface TargetSummary {
+  readonly kind: string | undefined;
   readonly seen: readonly string[];
 }
 
@@ -51,13 +50,11 @@ export async function checklistInit(
   // Before anything is asked: nobody should answer ten questions for nothing.
   if (options.force !== true && existsSync(file)) throw unwritable(file, undefined);
   const service = await given(options.service, serviceQuestion, io);
-  const { kind, seen } = await poll(options, io);
-  if (io.inIsTerminal) await queryTexts(texts, io);
+  const { kind, seen } = await summarizeTarget(options, io);
+  if (io.inIsTerminal) await promptForAnswers(texts, io);
   const answers = texts.size === 0 ? new Map<PointId, Answer>() : await sign(texts, options, io);
-  const ids = checksOf(kind ?? 'redis').filter(
-    ({ id }) => kind !== undefined || id.startsWith('X'),
-  );
-  const text = draftChecklist({ service, kind, checks: ids.map(({ id }) => id), answers, seen });
+  const system = kind === undefined ? undefined : { kind, suite: await auditSuite(kind) };
+  const text = draftChecklist({ service, system, answers, seen });
   await write(file, text, options.force === true);
   io.err(`wrote ${printable(file)}: ${answers.size} of ${points.length} points have an answer\n`);
   return exitCodes.ok;
@@ -83,7 +80,7 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
 }
 
 /** What only a person can answer, one question each; an empty line leaves it open. */
-async function queryTexts(texts: Map<PointId, string>, io: Io): Promise<void> {
+async function promptForAnswers(texts: Map<PointId, string>, io: Io): Promise<void> {
   for (const { id, question, person } of points) {
     if (person === undefined || texts.has(id)) continue;
     const text = (await askLine(`${question}\n  (empty: leave it open) > `, io)).trim();
@@ -172,15 +169,16 @@ async function given(value: string | undefined, question: Question, io: Io): Pro
   }
 }
 
-async function poll(options: ChecklistInitOptions, io: Io): Promise<Poll> {
+async function summarizeTarget(options: ChecklistInitOptions, io: Io): Promise<TargetSummary> {
   const fromEnvironment = options.for === undefined ? (io.env['FENCEPOST_TARGET'] ?? '') : '';
   if ((options.target ?? options.context) === undefined && fromEnvironment === '') {
     return { kind: options.for, seen: [] };
   }
   return withTarget(options, io, async (backend) => {
     const locks = valueOf(await sampleLocks(backend, io.signal))?.locks ?? [];
-    const facts = await backend.auditFacts?.(locks, io.signal);
-    return { kind: options.for ?? facts?.kind, seen: seenOf(backend.display, locks) };
+    const suite = await auditSuite(backend.kind);
+    const facts = await suite.read(backend, { locks, signal: io.signal });
+    return { kind: options.for ?? facts.kind, seen: seenOf(backend.display, locks) };
   });
 }
 

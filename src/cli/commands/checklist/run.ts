@@ -1,6 +1,6 @@
 /** The work of `checklist`: gathers what was kept, has the points judged, and prints them. */
 import { judgeChecklist } from '../../../audit/checklist/judge.ts';
-import { allChecks } from '../../../audit/registry.ts';
+import { combineChecks } from '../../../audit/registry.ts';
 import { parseChecklist } from '../../config/checklist-schema.ts';
 import { readKeptAudits } from '../../config/saved-audit.ts';
 import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
@@ -16,6 +16,7 @@ import type { Io } from '../../io.ts';
 import { paintFor } from '../../output.ts';
 import { readText, writtenByHand } from '../../../platform/files/bounded-text.ts';
 import { readSavedRuns } from './saved-runs.ts';
+import { auditSuites } from '../../../systems/registry.ts';
 
 export interface ChecklistOptions {
   readonly audit?: readonly string[];
@@ -33,6 +34,7 @@ export async function checklist(
   io: Io,
 ): Promise<ExitCode> {
   const nowMs = Date.now();
+  const allChecks = combineChecks(await auditSuites());
   const given = parseChecklist(await readChecklist(file), file, allChecks, nowMs);
   const audits = (await Promise.all((options.audit ?? []).map(readKeptAudits))).flat();
   const runs = readSavedRuns(options.runs);

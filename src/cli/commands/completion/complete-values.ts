@@ -8,7 +8,7 @@ import type { LabRecord } from '../../../lab/records.ts';
 import type { Wanted } from './complete.ts';
 import type { Io } from '../../io.ts';
 import { openTarget } from '../../target-options.ts';
-import { targetKinds } from '../../../systems/registry.ts';
+import { auditSuites, targetKinds } from '../../../systems/registry.ts';
 
 /** Nobody waits longer for a Tab; what was found by then is offered. */
 const timeoutMs = 1000;
@@ -66,8 +66,8 @@ async function ownLabs({ env }: Io): Promise<readonly LabRecord[]> {
 }
 
 async function ofChecks(): Promise<readonly string[]> {
-  const { allChecks } = await import('../../../audit/registry.ts');
-  return allChecks.map(({ id, title }) => `${id}\t${title}`);
+  const { combineChecks } = await import('../../../audit/registry.ts');
+  return combineChecks(await auditSuites()).map(({ id, title }) => `${id}\t${title}`);
 }
 
 async function ofContexts(words: readonly string[], { env }: Io): Promise<readonly string[]> {

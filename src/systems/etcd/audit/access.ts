@@ -1,8 +1,8 @@
 /** Checks of who can reach the cluster, and of what its users may do. */
 import { valueOf } from '../../../domain/known.ts';
-import type { EtcdCheck } from '../../../audit/check.ts';
 import { judgeDeclaredFences } from '../../../audit/declared.ts';
 import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import type { EtcdCheck } from './facts.ts';
 
 export const openCluster: EtcdCheck = {
   id: 'E11',

@@ -2,7 +2,7 @@
  * What an audit reads of an etcd cluster: the word of every member that the target names, its metrics,
  * and what the cluster tells of its leases and users. What was refused is unknown.
  */
-import type { ApplicationRights } from '../../../domain/audit/application-rights.ts';
+import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 
@@ -34,12 +34,10 @@ export interface EtcdMemberFacts {
   readonly leases: Known<readonly (readonly string[])[]>;
 }
 
-export interface EtcdFacts {
+export type EtcdCheck = Check<EtcdFacts>;
+
+export interface EtcdFacts extends CommonFacts {
   readonly kind: 'etcd';
-  /** `host:port` that answered. */
-  readonly server: string;
-  /** ISO time of this machine at which the facts were read. */
-  readonly at: string;
   /** Whether our own connection is encrypted, and whether we showed a certificate. */
   readonly encrypted: boolean;
   readonly certificate: boolean;
@@ -53,9 +51,4 @@ export interface EtcdFacts {
   readonly leaseKeys: Known<ReadonlyMap<Text, readonly Text[]>>;
   /** Roles other than root that may write every key. */
   readonly wideRoles: Known<readonly Text[]>;
-  /** Undefined: no account of an application was named. */
-  readonly application?: Known<ApplicationRights>;
-  /** The account of this audit, and whether it may write. */
-  readonly account: Known<Text>;
-  readonly mayWrite: Known<boolean>;
 }

@@ -3,9 +3,10 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type EtcdCheck, type Limits } from '../../../audit/check.ts';
+import { limit, type Limits } from '../../../audit/check.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import { judgeBy, reading } from '../../../audit/readings.ts';
+import type { EtcdCheck } from './facts.ts';
 
 export const immortalKeys: EtcdCheck = {
   id: 'E07',

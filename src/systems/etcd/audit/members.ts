@@ -1,7 +1,7 @@
 /** Checks of the cluster: its size, its leader, its versions. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { versionNumber, versionWord, type Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type EtcdCheck } from '../../../audit/check.ts';
+import { limit } from '../../../audit/check.ts';
 import {
   inForm,
   judgeBy,
@@ -11,6 +11,7 @@ import {
   reading,
 } from '../../../audit/readings.ts';
 import { everyMember, metrics, statuses } from './readings.ts';
+import type { EtcdCheck } from './facts.ts';
 
 export const clusterSize: EtcdCheck = {
   id: 'E01',

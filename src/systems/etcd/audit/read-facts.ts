@@ -5,41 +5,33 @@ import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { displayEndpoint } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
-import type { BackendOptions } from '../../../locks/backend.ts';
 import { readAccount } from './read-account.ts';
 import { permissionsOf, readApplication, writesAll } from './read-application.ts';
 import { readLeases } from '../backend/leases.ts';
 import { pause } from '../backend/pause.ts';
 import { orUnknown, readAlarms, readMembers } from '../backend/probe.ts';
+import type { FactRequest } from '../../../audit/suite.ts';
+import type { EtcdBackend } from '../backend/etcd-backend.ts';
 
 /** Leases whose keys are asked for. */
 const maxLeases = 100;
 /** Between two looks at the lease lists, which follow the leader with a delay. */
 const secondPollMs = 500;
 
-/** How the cluster is reached. */
-interface Route {
-  readonly connection: EtcdConnection;
-  readonly target: Target;
-  readonly options: BackendOptions;
-}
-
 /** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
 export async function readAuditFacts(
-  route: Route,
-  locks: readonly LockSnapshot[],
-  signal: AbortSignal,
-  user?: Text,
+  backend: EtcdBackend,
+  { locks, signal, user }: FactRequest,
 ): Promise<EtcdFacts> {
-  const { connection, target } = route;
+  const { connection, target } = backend;
   const at = new Date().toISOString();
   const peers = await orUnknown(readMembers(connection, signal));
   const { openToAll, account, mayWrite } = await readAccount(
     connection,
     target,
-    route.options,
+    backend.options,
     signal,
   );
   return {
@@ -58,7 +50,7 @@ export async function readAuditFacts(
               learner: isLearner,
             })),
           ),
-    members: await readEach(route, signal),
+    members: await readEach(backend, signal),
     alarms: await orUnknown(readAlarms(connection, signal)),
     openToAll,
     leaseKeys: await readLeaseKeys(connection, locks, signal),
@@ -71,8 +63,11 @@ export async function readAuditFacts(
   };
 }
 
-async function readEach(route: Route, signal: AbortSignal): Promise<readonly EtcdMemberFacts[]> {
-  const { connection, target, options } = route;
+async function readEach(
+  backend: EtcdBackend,
+  signal: AbortSignal,
+): Promise<readonly EtcdMemberFacts[]> {
+  const { connection, target, options } = backend;
   const answers = await connection.queryAll(signal);
   const metrics = await Promise.all(
     target.endpoints.map((one) => readMetrics(one, target.tls, options.connectTimeoutMs)),

@@ -1,8 +1,9 @@
 /** Checks of what keeps the writes of locks waiting, or refuses them: disk, quota, alarms. */
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type EtcdCheck } from '../../../audit/check.ts';
+import { limit } from '../../../audit/check.ts';
 import { judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
 import { metrics, statuses } from './readings.ts';
+import type { EtcdCheck } from './facts.ts';
 
 const disks = [
   {

@@ -7,7 +7,6 @@ import { etcdConventions } from '../conventions/built-in.ts';
 import { etcdColumns } from './columns.ts';
 import type { Backend, BackendOptions } from '../../../locks/backend.ts';
 import { flatten } from '../../../locks/streams.ts';
-import { readAuditFacts } from '../audit/read-facts.ts';
 import { followLocks } from './follow.ts';
 import { lockHistory } from './history.ts';
 import { inspectLock } from './inspect.ts';
@@ -19,8 +18,14 @@ import { sampleLease } from './sample.ts';
 import type { EtcdContext } from './context.ts';
 import { preflightRelease } from './preflight.ts';
 
+export interface EtcdBackend extends Backend {
+  readonly connection: EtcdConnection;
+  readonly target: Target;
+  readonly options: BackendOptions;
+}
+
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a path or a bad TLS file */
-export function openEtcdBackend(target: Target, options: BackendOptions): Promise<Backend> {
+export function openEtcdBackend(target: Target, options: BackendOptions): Promise<EtcdBackend> {
   if (target.path !== '') {
     throw new UsageError(`"${displayTarget(target)}" has a path`, {
       code: 'bad-target',
@@ -37,8 +42,9 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
       target.username === undefined && target.tls === undefined
         ? Promise.resolve({ result: 'ok' } as const)
         : preflightRelease({ connection, conventions }, ...args),
-    auditFacts: (...requested: Parameters<NonNullable<Backend['auditFacts']>>) =>
-      readAuditFacts({ connection, target, options }, ...requested),
+    connection,
+    target,
+    options,
   });
 }
 

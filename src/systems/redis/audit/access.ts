@@ -1,8 +1,8 @@
 /** Checks of who can reach and release locks. */
 import { valueOf } from '../../../domain/known.ts';
-import type { RedisCheck } from '../../../audit/check.ts';
 import { judgeBy, reading, type Reading } from '../../../audit/readings.ts';
 import { setting } from './readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 /** Addresses at which only this machine reaches the server. */
 const loopback = /^-?(?:127(?:\.\d+){3}|::1|localhost)$/;

@@ -1,8 +1,9 @@
 /** Checks of clocks and of leases against the network: what makes a TTL other than it seems. */
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { leaseSource, limit, type RedisCheck } from '../../../audit/check.ts';
+import { leaseSource, limit } from '../../../audit/check.ts';
 import { judgeBy, reading } from '../../../audit/readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 const minTtl: Threshold = {
   name: 'minTtl',

@@ -1,6 +1,5 @@
 /** Checks of a Redis Cluster: its slots, its replicas, and locks that lie across slots. */
-import type { ClusterLine, ClusterNodeFacts } from './group-facts.ts';
-import type { ClusterCheck } from '../../../audit/check.ts';
+import type { ClusterLine, ClusterNodeFacts, ClusterCheck } from './group-facts.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import { judgeEach, reading, type Reading } from '../../../audit/readings.ts';
 import { setting } from './readings.ts';

@@ -2,9 +2,10 @@
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Weights } from '../../../domain/audit/audit-report.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type RedisCheck } from '../../../audit/check.ts';
+import { limit } from '../../../audit/check.ts';
 import { either, judgeBy, notApplicable, whole } from '../../../audit/readings.ts';
 import { info, setting } from './readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 const maxLag: Threshold = {
   name: 'maxLag',

@@ -2,7 +2,7 @@
  * What an audit reads of one Redis server, in one round of cheap commands. A command that was refused
  * leaves its fact unknown, with the permission that would answer it.
  */
-import type { ApplicationRights } from '../../../domain/audit/application-rights.ts';
+import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 
@@ -66,12 +66,10 @@ export interface UserRights {
   readonly may: readonly string[];
 }
 
-export interface RedisFacts {
+export type RedisCheck = Check<RedisFacts>;
+
+export interface RedisFacts extends CommonFacts {
   readonly kind: 'redis';
-  /** `host:port` that answered. */
-  readonly server: string;
-  /** ISO time of this machine at which the facts were read. */
-  readonly at: string;
   /** Whether our own connection is encrypted. */
   readonly encrypted: boolean;
   /** Fields of INFO by name. */
@@ -87,11 +85,6 @@ export interface RedisFacts {
   readonly fenceKeys: Known<readonly FenceKey[]>;
   /** Of all users that are switched on, but this account. */
   readonly users: Known<readonly UserRights[]>;
-  /** Undefined: no account of an application was named. */
-  readonly application?: Known<ApplicationRights>;
-  /** The account of this audit, and whether it may write. */
-  readonly account: Known<Text>;
-  readonly mayWrite: Known<boolean>;
 }
 
 /** `standalone`, `cluster` or `sentinel`, from the fields of INFO. Valkey 8 renamed the field. */

@@ -1,10 +1,10 @@
 /** Check of the counters that give out fencing tokens: a number that falls back fences nobody. */
 import type { Weights } from '../../../domain/audit/audit-report.ts';
 import { valueOf } from '../../../domain/known.ts';
-import type { RedisCheck } from '../../../audit/check.ts';
 import { nothingSeen } from '../../../audit/locks.ts';
 import { either, judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
 import { info, setting } from './readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 /** A fence counter shows that its locks rely on fencing, so a hazard fails without a profile. */
 const weights: Weights = { efficiency: 'low', undeclared: 'high' };

@@ -2,18 +2,13 @@
 import type { Known } from '../../../domain/known.ts';
 import type { RedisFacts } from './facts.ts';
 import type { Text } from '../../../domain/text.ts';
+import type { Check, TargetFacts } from '../../../audit/check.ts';
 
 /** One of the servers. */
 export interface RedisNode {
   /** `host:port`, as reached from here. */
   readonly endpoint: string;
   readonly facts: Known<RedisFacts>;
-}
-
-interface Group {
-  readonly server: string;
-  /** ISO time of this machine at which the facts were read. */
-  readonly at: string;
 }
 
 /** What one sentinel says of the primary. */
@@ -29,7 +24,7 @@ export interface SentinelWord {
   readonly ckquorum: Known<Text>;
 }
 
-export interface SentinelFacts extends Group {
+export interface SentinelFacts extends TargetFacts {
   readonly kind: 'redis-sentinel';
   /** The primary. */
   readonly nodes: readonly RedisNode[];
@@ -52,15 +47,20 @@ export interface ClusterNodeFacts extends RedisNode {
   readonly lines: Known<readonly ClusterLine[]>;
 }
 
-export interface ClusterFacts extends Group {
+export interface ClusterFacts extends TargetFacts {
   readonly kind: 'redis-cluster';
   /** The primaries. */
   readonly nodes: readonly ClusterNodeFacts[];
 }
 
-export interface RedlockFacts extends Group {
+export interface RedlockFacts extends TargetFacts {
   readonly kind: 'redlock';
   readonly nodes: readonly RedisNode[];
 }
 
 export type RedisGroupFacts = SentinelFacts | ClusterFacts | RedlockFacts;
+export type TopologyFacts = RedisFacts | RedisGroupFacts;
+
+export type SentinelCheck = Check<SentinelFacts>;
+export type ClusterCheck = Check<ClusterFacts>;
+export type RedlockCheck = Check<RedlockFacts>;

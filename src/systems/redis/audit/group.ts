@@ -1,8 +1,39 @@
-/** Judges a check of one Redis server on each of several, and joins what it says of them. */
+/** Applies checks to the Redis topologies, and combines the results of several servers. */
 import type { Judgement } from '../../../domain/audit/audit-report.ts';
-import type { RedisFacts } from './facts.ts';
-import type { RedisGroupFacts } from './group-facts.ts';
+import { serverMode, type RedisFacts } from './facts.ts';
+import type { RedisGroupFacts, TopologyFacts } from './group-facts.ts';
 import type { AuditFacts, Check, Limits } from '../../../audit/check.ts';
+import { UsageError } from '../../../domain/errors.ts';
+import { valueOf } from '../../../domain/known.ts';
+
+export function onlyFor<F extends RedisGroupFacts>(
+  kind: F['kind'],
+  checks: readonly Check<F>[],
+): readonly Check<F>[] {
+  return checks.map((check) => ({ ...check, kinds: [kind] }));
+}
+
+export function onEveryNode(check: Check<RedisFacts>): Check<TopologyFacts> {
+  return {
+    ...check,
+    judge: ({ server, locks }, limits) =>
+      server.kind === 'redis'
+        ? check.judge({ server, locks }, limits)
+        : judgeEveryNode(check, { server, locks }, limits),
+  };
+}
+
+/** Rejects a `redis://` target that is a cluster node or a sentinel. */
+export function requireWholeDeployment(facts: TopologyFacts, target: string): void {
+  const mode = facts.kind === 'redis' ? serverMode(valueOf(facts.info)) : undefined;
+  if (mode === undefined || mode === 'standalone') return;
+  const hint =
+    mode === 'cluster'
+      ? 'audit the whole cluster: --target redis+cluster://HOST:PORT'
+      : 'name what it watches: --target redis+sentinel://HOST:PORT/PRIMARY_NAME';
+  const message = `${target} runs in ${mode} mode: one of several`;
+  throw new UsageError(message, { code: 'audit-target', hint, definite: true });
+}
 
 interface OnNode {
   readonly endpoint: string;
@@ -10,7 +41,7 @@ interface OnNode {
 }
 
 /** One failing server fails it; one of which nothing is known leaves it unknown. */
-export function judgeEveryNode(
+function judgeEveryNode(
   check: Pick<Check<RedisFacts>, 'judge'>,
   { server: { nodes }, locks }: AuditFacts<RedisGroupFacts>,
   limits: Limits,

@@ -1,8 +1,11 @@
 /** Checks of Redis locks themselves. */
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type RedisCheck } from '../../../audit/check.ts';
-import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import { limit } from '../../../audit/check.ts';
+import { judgeLocks, sampleReads, nothingSeen } from '../../../audit/locks.ts';
+import { valueOf } from '../../../domain/known.ts';
+import { notApplicable } from '../../../audit/readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 const maxTtl: Threshold = {
   name: 'maxTtl',
@@ -40,4 +43,48 @@ export const longTtl: RedisCheck = {
         : undefined,
     );
   },
+};
+
+/** The part of a key that determines its slot. */
+function tagOf(key: string): string {
+  return /\{([^}]+)\}/.exec(key)?.[1] ?? key;
+}
+
+/** So few may share a tag by chance. */
+const fewLocks = 10;
+
+export const spreadTags: RedisCheck = {
+  id: 'N03',
+  enabledBy: 'keys',
+  title: 'hash tags that spread locks',
+  severity: 'med',
+  reads: [sampleReads],
+  why: 'locks under one hash tag all lie in one slot: one node of the cluster serves them, and one loss takes them all',
+  fix: 'put the id into the braces, {order:42}:lock, not what all have in common',
+  judge: ({ locks }) => {
+    const names = (valueOf(locks)?.locks ?? []).map(({ ref }) => ref.name);
+    if (locks.kind !== 'unknown' && names.length < fewLocks) {
+      return nothingSeen(locks, notApplicable(`fewer than ${fewLocks} locks`));
+    }
+    const tags = new Set(names.map(tagOf));
+    const [tag = ''] = tags;
+    return judgeLocks(locks, 'a tag for each', () =>
+      tags.size === 1 ? `all in {${tag}}` : undefined,
+    );
+  },
+};
+
+export const tagsTogether: RedisCheck = {
+  id: 'N04',
+  enabledBy: 'keys',
+  title: 'lock and fence in one slot',
+  severity: 'high',
+  reads: [sampleReads],
+  why: 'in a cluster keys of different slots cannot change in one step: a fence beside its lock is then no fence',
+  fix: 'one hash tag for a lock and all that belongs to it: {order:42}:lock and {order:42}:fence',
+  judge: ({ locks }) =>
+    judgeLocks(locks, 'one hash tag for all keys of a lock', ({ ref, helpers }) => {
+      const apart = helpers.find((key) => tagOf(key) !== tagOf(ref.name));
+      return apart === undefined ? undefined : `${apart} has another hash tag`;
+    }),
 };

@@ -3,10 +3,11 @@ import { countWord } from '../../../domain/amount.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type RedisCheck } from '../../../audit/check.ts';
+import { limit } from '../../../audit/check.ts';
 import { sampleReads } from '../../../audit/locks.ts';
 import { either, judgeBy, reading, whole } from '../../../audit/readings.ts';
 import { info, setting } from './readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 const maxUsed: Threshold = {
   name: 'maxUsed',

@@ -1,8 +1,8 @@
 /** Checks of what the records of locks tell: whose they are, what fences them, what is left behind. */
 import { valueOf } from '../../../domain/known.ts';
-import type { RedisCheck } from '../../../audit/check.ts';
 import { isFencedElsewhere } from '../../../audit/lock-group.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import type { RedisCheck } from './facts.ts';
 
 export const tokens: RedisCheck = {
   id: 'R07',

@@ -1,9 +1,10 @@
 /** Checks of what makes renewals late or cuts their connections. */
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type Limits, type RedisCheck } from '../../../audit/check.ts';
+import { limit, type Limits } from '../../../audit/check.ts';
 import { judgeBy, notApplicable, reading, whole } from '../../../audit/readings.ts';
 import { info, setting } from './readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 const maxPause: Threshold = {
   name: 'maxPause',

@@ -3,7 +3,6 @@ import type { ApplicationRights, DeniedStep } from '../../../domain/audit/applic
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type { Backend } from '../../../locks/backend.ts';
 import { answered } from './read-answer.ts';
 import { dangerousFor } from './read-rights.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
@@ -27,17 +26,7 @@ export interface Sampled {
   readonly locks: readonly LockSnapshot[];
   readonly signal: AbortSignal;
   /** With locks of every server: each has rules of its own for all of them. */
-  readonly application?: Application;
-}
-
-export type AuditArguments = Parameters<NonNullable<Backend['auditFacts']>>;
-
-/** Nothing where no account was named. */
-export function applicationOf(
-  user: Text | undefined,
-  locks: readonly LockSnapshot[],
-): Pick<Sampled, 'application'> {
-  return user === undefined ? {} : { application: { user, locks } };
+  readonly application: Application | undefined;
 }
 
 /** A lock with the commands that its library sends. */

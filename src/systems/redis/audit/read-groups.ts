@@ -8,6 +8,7 @@ import type {
   RedlockFacts,
   SentinelFacts,
   SentinelWord,
+  TopologyFacts,
 } from './group-facts.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
@@ -18,6 +19,28 @@ import type { Command, RedisConnection } from '../client/connection.ts';
 import { isRefusal, tolerated } from '../client/errors.ts';
 import { asArray, asBuffer } from '../client/replies.ts';
 import type { Sentinels } from '../client/sentinel.ts';
+import type { FactRequest } from '../../../audit/suite.ts';
+import type { RedisBackend } from '../backend/open.ts';
+import { firstGrant } from '../backend/topologies/redlock-release.ts';
+
+export async function readTopologyFacts(
+  { servers }: RedisBackend,
+  { locks, signal, user }: FactRequest,
+): Promise<TopologyFacts> {
+  const { encrypted } = servers;
+  const grants = 'members' in servers ? locks.flatMap(firstGrant) : locks;
+  const application = user === undefined ? undefined : { user, locks: grants };
+  const sampled = { locks, signal, application };
+  if ('members' in servers) return readRedlockFacts(servers.members, encrypted, sampled);
+  if ('cluster' in servers) {
+    const { primaries } = await servers.cluster.refresh(signal);
+    const nodes = primaries.map(({ endpoint }) => servers.cluster.at(endpoint));
+    return readClusterFacts(nodes, encrypted, sampled);
+  }
+  return servers.sentinels === undefined
+    ? readAuditFacts(servers.connection, encrypted, sampled)
+    : readSentinelFacts(servers.sentinels, servers.connection, encrypted, sampled);
+}
 
 /** One server of several: that it does not answer is a fact of its own. */
 async function readNode(
@@ -37,7 +60,7 @@ async function readNode(
 }
 
 /** @throws {TargetError} no sentinel can be asked */
-export async function readSentinelFacts(
+async function readSentinelFacts(
   sentinels: Sentinels,
   primary: RedisConnection,
   encrypted: boolean,
@@ -92,7 +115,7 @@ function quorumWord(reply: unknown): Known<Text> {
 }
 
 /** Of every primary. */
-export async function readClusterFacts(
+async function readClusterFacts(
   primaries: readonly RedisConnection[],
   encrypted: boolean,
   sampled: Sampled,
@@ -146,7 +169,7 @@ function toLine(line: string): readonly ClusterLine[] {
 }
 
 /** Of every server that locks are taken on. */
-export async function readRedlockFacts(
+async function readRedlockFacts(
   members: readonly { readonly connection: RedisConnection }[],
   encrypted: boolean,
   sampled: Omit<Sampled, 'locks'>,

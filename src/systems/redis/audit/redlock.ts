@@ -1,9 +1,8 @@
 /** Checks of the servers of Redlock: that a majority of them means something. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { mapKnown, valueOf } from '../../../domain/known.ts';
-import type { RedisNode } from './group-facts.ts';
+import type { RedisNode, RedlockCheck } from './group-facts.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { RedlockCheck } from '../../../audit/check.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {
   judgeBy,

@@ -1,7 +1,6 @@
 /** Checks of the sentinels that decide over failovers. */
 import { formatDuration } from '../../../domain/duration.ts';
-import type { SentinelFacts, SentinelWord } from './group-facts.ts';
-import type { SentinelCheck } from '../../../audit/check.ts';
+import type { SentinelFacts, SentinelWord, SentinelCheck } from './group-facts.ts';
 import { isFencedElsewhere } from '../../../audit/lock-group.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {

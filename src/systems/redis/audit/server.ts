@@ -1,8 +1,9 @@
 /** Checks of the server itself: its role and its version. */
 import { versionNumber, versionWord, type Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type Limits, type RedisCheck } from '../../../audit/check.ts';
+import { limit, type Limits } from '../../../audit/check.ts';
 import { either, inForm, judgeBy, reading } from '../../../audit/readings.ts';
 import { info } from './readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 export const lockRole: RedisCheck = {
   id: 'R09',

@@ -1,6 +1,6 @@
 /** Check of what the users of a server may do beside their locks. */
-import type { RedisCheck } from '../../../audit/check.ts';
 import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import type { RedisCheck } from './facts.ts';
 
 export const dangerousRights: RedisCheck = {
   id: 'R15',

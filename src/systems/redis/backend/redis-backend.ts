@@ -8,8 +8,6 @@ import { known, valueOf } from '../../../domain/known.ts';
 import type { ServerView, LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../domain/lock/server-info.ts';
 import type { ReleaseResult } from '../../../domain/lock/release.ts';
-import { applicationOf, type AuditArguments } from '../audit/read-application.ts';
-import { readAuditFacts } from '../audit/read-facts.ts';
 import { cleanLeftovers } from './release/clean.ts';
 import { redisColumns } from './columns.ts';
 import { RedisConnection } from '../client/connection.ts';
@@ -31,23 +29,18 @@ import {
 } from '../client/sentinel.ts';
 import { readServerFacts, toServerView, oneNode } from './server-view.ts';
 import { sampleLease } from './sample.ts';
-import { readSentinelFacts } from '../audit/read-groups.ts';
+import type { RedisBackend } from './open.ts';
 import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './release/preflight.ts';
 import { noteOtherDatabases } from './databases.ts';
 import { slotOf } from '../client/hash-slot.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
-export function openRedisBackend(target: Target, options: BackendOptions): Promise<Backend> {
+export function openRedisBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   const connection = new RedisConnection(target, options);
   return Promise.resolve({
     ...redisBackend(target, connection, options, undefined),
-    auditFacts: (...[locks, signal, user]: AuditArguments) =>
-      readAuditFacts(connection, target.tls !== undefined, {
-        locks,
-        signal,
-        ...applicationOf(user, locks),
-      }),
+    servers: { connection, encrypted: target.tls !== undefined },
   });
 }
 
@@ -55,19 +48,17 @@ export function openRedisBackend(target: Target, options: BackendOptions): Promi
  * Opens nothing yet. Every new connection goes to whom the sentinels name then.
  * @throws {UsageError} when the target names no primary, or on a bad TLS file
  */
-export function openSentinelBackend(target: Target, options: BackendOptions): Promise<Backend> {
+export function openSentinelBackend(
+  target: Target,
+  options: BackendOptions,
+): Promise<RedisBackend> {
   const sentinels = new Sentinels(target, options);
   const located = async (signal: AbortSignal): Promise<Endpoint> =>
     (await sentinels.request(signal)).primary;
   const connection = new RedisConnection(target, options, located);
   return Promise.resolve({
     ...redisBackend(target, connection, options, sentinels),
-    auditFacts: (...[locks, signal, user]: AuditArguments) =>
-      readSentinelFacts(sentinels, connection, target.tls !== undefined, {
-        locks,
-        signal,
-        ...applicationOf(user, locks),
-      }),
+    servers: { connection, sentinels, encrypted: target.tls !== undefined },
   });
 }
 

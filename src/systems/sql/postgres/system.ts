@@ -8,5 +8,6 @@ export const postgres: LockSystem = {
   schemes: [],
   conventions: dependencyOnly,
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
+  audit: dependencyOnly,
   backend: dependencyOnly,
 };

@@ -1,9 +1,9 @@
 /** Checks of who can delete locks or read along, and of what an operator gets to see. */
 import { known } from '../../../domain/known.ts';
-import type { ZooKeeperCheck } from '../../../audit/check.ts';
 import { noLocks, nothingSeen } from '../../../audit/locks.ts';
 import { inForm, judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
 import { settings } from './readings.ts';
+import type { ZooKeeperCheck } from './facts.ts';
 
 export const openParents: ZooKeeperCheck = {
   id: 'Z09',

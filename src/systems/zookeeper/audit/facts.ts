@@ -2,7 +2,7 @@
  * What an audit reads of a ZooKeeper ensemble: the word of every member that the target names, and what
  * the tree tells of the sampled locks. What was refused or is switched off is unknown.
  */
-import type { ApplicationRights } from '../../../domain/audit/application-rights.ts';
+import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 
@@ -54,12 +54,10 @@ export interface LockQueue {
   readonly stranded: readonly string[];
 }
 
-export interface ZooKeeperFacts {
+export type ZooKeeperCheck = Check<ZooKeeperFacts>;
+
+export interface ZooKeeperFacts extends CommonFacts {
   readonly kind: 'zookeeper';
-  /** `host:port` that answered. */
-  readonly server: string;
-  /** ISO time of this machine at which the facts were read. */
-  readonly at: string;
   /** Whether the target names loopback addresses only: nobody else reaches those. */
   readonly local: boolean;
   /** Members that vote, as the configuration lists them; empty for a server that stands alone. */
@@ -71,9 +69,4 @@ export interface ZooKeeperFacts {
   readonly queues: Known<readonly LockQueue[]>;
   readonly parents: Known<readonly LockParent[]>;
   readonly folders: Known<readonly LockFolder[]>;
-  /** Undefined: no account of an application was named. */
-  readonly application?: Known<ApplicationRights>;
-  /** The account of this audit, and whether it may write. */
-  readonly account: Known<Text>;
-  readonly mayWrite: Known<boolean>;
 }

@@ -1,8 +1,8 @@
 /** Checks of the locks in the tree: what frees them, who waits, what is left behind, whose they are. */
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import type { LockFolder } from './facts.ts';
-import { limit, type ZooKeeperCheck } from '../../../audit/check.ts';
+import type { LockFolder, ZooKeeperCheck } from './facts.ts';
+import { limit } from '../../../audit/check.ts';
 import { judgeLocks, noLocks, nothingSeen, sampleReads } from '../../../audit/locks.ts';
 import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
 

@@ -1,7 +1,7 @@
 /** Checks of the ensemble: its size, its leader, and what it writes to disk. */
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type ZooKeeperCheck } from '../../../audit/check.ts';
+import { limit } from '../../../audit/check.ts';
 import {
   judgeBy,
   judgeEach,
@@ -10,6 +10,7 @@ import {
   reading,
 } from '../../../audit/readings.ts';
 import { everyVoter, numbers, properties, settings } from './readings.ts';
+import type { ZooKeeperCheck } from './facts.ts';
 
 export const ensembleSize: ZooKeeperCheck = {
   id: 'Z01',

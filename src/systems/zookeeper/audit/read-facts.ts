@@ -6,9 +6,8 @@ import { readConnections } from '../client/members.ts';
 import { readMonitor, readProperties, readSettings, type Requested } from '../client/reports.ts';
 import type { AclEntry, Session } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { stringToText } from '../../../domain/text.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import type { ZooKeeperFacts, ZooKeeperMemberFacts } from './facts.ts';
 import { anyone, bitsOf, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
@@ -16,8 +15,9 @@ import { applicationRights } from './read-application.ts';
 import { readFolders, readParents, sessionsOf, readQueues } from './read-locks.ts';
 import { readMembers, type MemberState } from '../backend/ensemble.ts';
 import { readConfig } from '../backend/fingerprint.ts';
-import type { InspectContext } from '../backend/inspect.ts';
 import { pause } from '../backend/rate.ts';
+import type { FactRequest } from '../../../audit/suite.ts';
+import type { ZooKeeperBackend } from '../backend/zookeeper-backend.ts';
 
 /** More requests than this that wait make a second look worth while. */
 const manyOutstanding = 10;
@@ -25,11 +25,10 @@ const secondPollMs = 500;
 
 /** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
 export async function readAuditFacts(
-  context: InspectContext,
-  locks: readonly LockSnapshot[],
-  signal: AbortSignal,
-  user?: Text,
+  backend: ZooKeeperBackend,
+  { locks, signal, user }: FactRequest,
 ): Promise<ZooKeeperFacts> {
+  const context = await backend.context(signal);
   const { target, session, server, timeoutMs } = context;
   const at = new Date().toISOString();
   const states = await readMembers(target, timeoutMs);

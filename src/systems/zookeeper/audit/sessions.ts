@@ -2,8 +2,8 @@
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
-import type { ZooKeeperFacts } from './facts.ts';
-import { leaseSource, limit, type Limits, type ZooKeeperCheck } from '../../../audit/check.ts';
+import type { ZooKeeperFacts, ZooKeeperCheck } from './facts.ts';
+import { leaseSource, limit, type Limits } from '../../../audit/check.ts';
 import { nothingSeen } from '../../../audit/locks.ts';
 import {
   judgeBy,

@@ -7,7 +7,6 @@ import { displayTarget, type Target } from '../../../domain/target.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { zookeeperColumns } from './columns.ts';
 import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.ts';
-import { readAuditFacts } from '../audit/read-facts.ts';
 import { Connection, memberTimeoutMs } from './connection.ts';
 import { followLocks } from './follow.ts';
 import { presentContenders } from './history.ts';
@@ -20,6 +19,10 @@ import { releaseNode } from './release.ts';
 import { sampleSession } from './sample.ts';
 import { preflightRelease } from './preflight.ts';
 
+export interface ZooKeeperBackend extends Backend {
+  context(signal: AbortSignal): Promise<InspectContext>;
+}
+
 const cleaning: Backend['cleaning'] = {
   can: false,
   reason:
@@ -28,7 +31,10 @@ const cleaning: Backend['cleaning'] = {
 };
 
 /** Opens the adapter; it connects with the first request. */
-export function openZooKeeperBackend(target: Target, options: BackendOptions): Promise<Backend> {
+export function openZooKeeperBackend(
+  target: Target,
+  options: BackendOptions,
+): Promise<ZooKeeperBackend> {
   const connection = new Connection(target, options);
   const conventions = selectConventions(zookeeperConventions, options);
   const context = async (signal: AbortSignal): Promise<InspectContext> => {
@@ -74,8 +80,7 @@ export function openZooKeeperBackend(target: Target, options: BackendOptions): P
       untilAborted(preflightRelease(await context(signal), seen), signal),
     release: (seen, how, signal) =>
       releaseNode({ open: () => connection.session(), conventions }, seen, how, signal),
-    auditFacts: async (...[locks, signal, user]) =>
-      readAuditFacts(await context(signal), locks, signal, user),
+    context,
     close: () => connection.close(),
   });
 }

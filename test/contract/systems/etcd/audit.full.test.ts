@@ -1,7 +1,7 @@
 /** What the audit reads of real etcd clusters: each check that a lab can be made to pass and to fail. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { findCheck } from '../../../../src/audit/registry.ts';
+import { findCheck } from '../../../helpers/audit-checks.ts';
 import type { AuditReport } from '../../../../src/domain/audit/audit-report.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
 import { serverChecksOf } from '../../../helpers/audit-facts.ts';

@@ -1,6 +1,6 @@
 /** Names and scope of the locks of a real Redis, bad and good. */
 import { describe, expect, test } from 'vitest';
-import { selectChecks } from '../../../../src/audit/registry.ts';
+import { selectChecks } from '../../../helpers/audit-checks.ts';
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { auditOf, testClaims } from '../../audit/stage.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { checksOf, findCheck } from '../../../../src/audit/registry.ts';
+import { checksOf, findCheck } from '../../../helpers/audit-checks.ts';
 import type { Lab } from '../../../../src/lab/lab.ts';
 import { reservePorts } from '../../../../src/lab/ports.ts';
 import { stringToText } from '../../../../src/domain/text.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { draftChecklist } from '../../../../src/audit/checklist/draft.ts';
-import { allChecks } from '../../../../src/audit/registry.ts';
+import { suite } from '../../../../src/systems/etcd/audit/suite.ts';
+import { allChecks } from '../../../helpers/audit-checks.ts';
 import { parseChecklist } from '../../../../src/cli/config/checklist-schema.ts';
 import { pointIds, type Answer, type PointId } from '../../../../src/domain/audit/checklist.ts';
 
@@ -18,8 +19,7 @@ const answer: Answer = {
 describe('a draft of a checklist', () => {
   const draft = {
     service: 'orders: "west"',
-    kind: 'etcd' as const,
-    checks: allChecks.map(({ id }) => id),
+    system: { kind: 'etcd', suite },
     answers: new Map<PointId, Answer>([
       ['writers', answer],
       ['alternatives', answer],
@@ -32,7 +32,7 @@ describe('a draft of a checklist', () => {
     expect(service).toBe(draft.service);
     expect([...points.keys()]).toEqual(pointIds);
     expect(points.get('writers')?.answer).toEqual(answer);
-    expect(points.get('isolation')?.checks).toContain('R04');
+    expect(points.get('isolation')?.checks).toEqual(['E05', 'E06']);
     expect(points.get('fault-tests')?.scenarios).toContain('leader-changed');
   });
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { allChecks, findCheck } from '../../../../src/audit/registry.ts';
+import { suites, findCheck } from '../../../helpers/audit-checks.ts';
 import { parseProfile } from '../../../../src/cli/config/profile-schema.ts';
 
-const parse = (text: string) => parseProfile(text, 'p.yaml', allChecks);
+const parse = (text: string) => parseProfile(text, 'p.yaml', suites);
 const threshold = (id: string, name: string) => {
   const found = findCheck(id).thresholds?.find((one) => one.name === name);
   if (found === undefined) throw new Error(`${id} has no ${name}`);

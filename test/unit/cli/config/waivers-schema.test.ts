@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { allChecks } from '../../../../src/audit/registry.ts';
+import { allChecks } from '../../../helpers/audit-checks.ts';
 import { parseWaivers } from '../../../../src/cli/config/waivers-schema.ts';
 
 const nowMs = Date.parse('2026-12-01T12:00:00Z');

@@ -14,11 +14,9 @@ import { displayEndpoint, type Target } from '../../../../domain/target.ts';
 import { textToBytes, type Text } from '../../../../domain/text.ts';
 import { cleanLeftovers } from '../release/clean.ts';
 import { redisColumns } from '../columns.ts';
-import type { ClusterFacts } from '../../audit/group-facts.ts';
 import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
-import { applicationOf, type AuditArguments } from '../../audit/read-application.ts';
-import { readClusterFacts } from '../../audit/read-groups.ts';
+import type { RedisBackend } from '../open.ts';
 import { differingSlot, type ClusterMap, type ClusterNode } from '../../client/cluster-map.ts';
 import { ClusterSender } from '../../client/cluster-sender.ts';
 import { Cluster } from '../../client/cluster.ts';
@@ -45,7 +43,7 @@ import { grantOf } from '../release/grant.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
 
 /** Opens nothing yet. @throws {UsageError} when the target names a database, or on a bad TLS file */
-export function openClusterBackend(target: Target, options: BackendOptions): Promise<Backend> {
+export function openClusterBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   const conventions = selectConventions(redisConventions, options);
   return Promise.resolve(new ClusterBackend(new Cluster(target, options), conventions));
 }
@@ -215,11 +213,8 @@ class ClusterBackend implements Backend {
     return releaseLock(context, seen, how, signal);
   }
 
-  async auditFacts(...[locks, signal, user]: AuditArguments): Promise<ClusterFacts> {
-    const { primaries } = await this.#cluster.refresh(signal);
-    const nodes = primaries.map(({ endpoint }) => this.#cluster.at(endpoint));
-    const sampled = { locks, signal, ...applicationOf(user, locks) };
-    return readClusterFacts(nodes, this.#cluster.encrypted, sampled);
+  get servers(): RedisBackend['servers'] {
+    return { cluster: this.#cluster, encrypted: this.#cluster.encrypted };
   }
 
   close(): Promise<void> {

@@ -9,7 +9,6 @@ import type { RenewalSample } from '../../../../domain/lock/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
 import type { ReleasePreview, ReleaseResult, Preflight } from '../../../../domain/lock/release.ts';
-import type { RedlockFacts } from '../../audit/group-facts.ts';
 import { displayTarget, type Target } from '../../../../domain/target.ts';
 import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
 import { redlockColumns } from '../columns.ts';
@@ -21,8 +20,7 @@ import type {
   LockQuery,
 } from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
-import { applicationOf, type AuditArguments } from '../../audit/read-application.ts';
-import { readRedlockFacts } from '../../audit/read-groups.ts';
+import type { RedisBackend } from '../open.ts';
 import { RedisConnection } from '../../client/connection.ts';
 import { tolerated } from '../../client/errors.ts';
 import { toDetail, type InspectContext } from '../inspect.ts';
@@ -66,7 +64,7 @@ import { noteOtherDatabases } from '../databases.ts';
 import { serverTarget } from '../../target.ts';
 
 /** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
-export function openRedlockBackend(target: Target, options: BackendOptions): Promise<Backend> {
+export function openRedlockBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   return Promise.resolve(new RedlockBackend(target, options));
 }
 
@@ -349,12 +347,8 @@ class RedlockBackend implements Backend {
     return joinPreflights(nodes, await Promise.all(checks));
   }
 
-  auditFacts(...[locks, signal, user]: AuditArguments): Promise<RedlockFacts> {
-    const application = applicationOf(user, locks.flatMap(firstGrant));
-    return readRedlockFacts(this.#members, this.#target.tls !== undefined, {
-      signal,
-      ...application,
-    });
+  get servers(): RedisBackend['servers'] {
+    return { members: this.#members, encrypted: this.#target.tls !== undefined };
   }
 
   close(): Promise<void> {

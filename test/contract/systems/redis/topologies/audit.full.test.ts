@@ -2,9 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
-import { checksOf, findCheck } from '../../../../../src/audit/registry.ts';
+import { checksOf, findCheck } from '../../../../helpers/audit-checks.ts';
 import { fencedKeys } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
-import type { ServerKind } from '../../../../../src/domain/audit/server-facts.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';
 import { useClockAhead } from '../../../../helpers/clock-ahead.ts';
 import { useLab, type LabHandle } from '../../../../helpers/servers.ts';
@@ -26,7 +25,7 @@ const group = {
   checkedBy: undefined,
 } as const;
 
-async function judgements(kind: ServerKind, url: string, leaseMs = 10_000): Promise<Judgements> {
+async function judgements(kind: string, url: string, leaseMs = 10_000): Promise<Judgements> {
   const limits = { leaseMs, groups: [group] };
   return judgementsOf(await auditOf(openTarget(url), checksOf(kind), limits));
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { AuditFacts } from '../../../../../src/audit/check.ts';
-import { findCheck } from '../../../../../src/audit/registry.ts';
+import { findCheck } from '../../../../helpers/audit-checks.ts';
 import type { Judgement } from '../../../../../src/domain/audit/audit-report.ts';
 import { known, unknown } from '../../../../../src/domain/known.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';

@@ -1,11 +1,12 @@
 /** Checks of Redis servers that belong together: what is judged of all, and of each. */
 import { describe, expect, test } from 'vitest';
 import type { AuditFacts, LockSample } from '../../../../../src/audit/check.ts';
-import { checksOf, findCheck } from '../../../../../src/audit/registry.ts';
+import { checksOf, findCheck } from '../../../../helpers/audit-checks.ts';
 import type { Judgement } from '../../../../../src/domain/audit/audit-report.ts';
 import { known, unknown, type Known } from '../../../../../src/domain/known.ts';
 import type {
   ClusterNodeFacts,
+  RedisGroupFacts,
   RedisGroupFacts,
   RedisNode,
   SentinelWord,
@@ -49,7 +50,7 @@ const soundWord: SentinelWord = {
 function sentinels(
   changes: Partial<SentinelWord> = {},
   locks: Known<LockSample> = lockSample([lock('a', 9000)]),
-): AuditFacts {
+): AuditFacts<RedisGroupFacts> {
   const words = [soundWord, { ...soundWord, ...changes }, soundWord];
   const told = words.map((word, at) => ({ sentinel: `10.0.0.${at + 1}:26379`, word: known(word) }));
   return { server: { kind: 'redis-sentinel', ...heard, nodes: [node(1)], sentinels: told }, locks };
@@ -71,7 +72,7 @@ function clusterNode(number: number, changes: Partial<ClusterNodeFacts> = {}): C
 function cluster(
   changes: Partial<ClusterNodeFacts> = {},
   locks: Known<LockSample> = lockSample([lock('a', 9000)]),
-): AuditFacts {
+): AuditFacts<RedisGroupFacts> {
   const nodes = [clusterNode(1), clusterNode(2, changes), clusterNode(3)];
   return { server: { kind: 'redis-cluster', ...heard, nodes }, locks };
 }
@@ -79,7 +80,7 @@ function cluster(
 function redlock(
   nodes: readonly RedisNode[] = [node(1), node(2), node(3)],
   locks: Known<LockSample> = lockSample([lock('a', 9000)]),
-): AuditFacts {
+): AuditFacts<RedisGroupFacts> {
   return { server: { kind: 'redlock', ...heard, nodes }, locks };
 }
 
@@ -229,7 +230,7 @@ describe('every check of servers that belong together', () => {
   test('is unknown where nothing was told', () => {
     const silent: RedisNode = { endpoint: '10.0.0.1:6379', facts: refused };
     const word = { sentinel: '10.0.0.1:26379', word: refused };
-    const none: Readonly<Record<string, AuditFacts>> = {
+    const none: Readonly<Record<string, AuditFacts<RedisGroupFacts>>> = {
       S: {
         server: { kind: 'redis-sentinel', ...heard, nodes: [silent], sentinels: [word] },
         locks: unfenced,

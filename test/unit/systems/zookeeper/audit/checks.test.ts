@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { AuditFacts } from '../../../../../src/audit/check.ts';
-import { checksOf, findCheck } from '../../../../../src/audit/registry.ts';
+import { checksOf, findCheck } from '../../../../helpers/audit-checks.ts';
 import type { Judgement } from '../../../../../src/domain/audit/audit-report.ts';
 import { known, partial, unknown } from '../../../../../src/domain/known.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';

@@ -1,16 +1,22 @@
-/** Checks that make sense for every kind of lock service. */
+/** Checks that apply to every lock system. */
 import { valueOf } from '../domain/known.ts';
 import type { Check } from './check.ts';
 import { partOnly, rangeNote, sampleReads } from './locks.ts';
 import { judgeBy, reading } from './readings.ts';
+import { checkedFences } from './declared.ts';
+import { keyChecks } from './keys.ts';
 
-const requested = {
-  redis: { account: 'ACL WHOAMI', rights: 'ACL DRYRUN user SET fencepost:audit' },
-  etcd: { account: 'the target', rights: 'get without a user, user get, role get' },
-  zookeeper: { account: 'the target', rights: 'getAcl of the lock parents, or of /' },
-} as const;
+/** @param commands the requests that read `account` and `mayWrite`, shown as evidence */
+export function commonChecks(commands: AccountCommands): readonly Check[] {
+  return [checkedFences, knownConventions, readOnlyAccount(commands), ...keyChecks];
+}
 
-export const knownLayouts: Check = {
+interface AccountCommands {
+  readonly account: string;
+  readonly rights: string;
+}
+
+const knownConventions: Check = {
   id: 'X02',
   title: 'locks in a known layout',
   severity: 'low',
@@ -38,20 +44,18 @@ export const knownLayouts: Check = {
     ),
 };
 
-export const readOnlyAccount: Check = {
+const readOnlyAccount = (commands: AccountCommands): Check => ({
   id: 'X03',
   title: 'rights of this account',
   severity: 'med',
-  reads: Object.values(requested).flatMap(({ account, rights }) => [account, rights]),
+  reads: [commands.account, commands.rights],
   why: 'an inspection needs no writes, and a slip with this account can take or break a lock',
   fix: 'inspect with an account that may only read: ACL SETUSER with +@read on Redis (docs/targets-and-accounts.md has the line), a role with `read` on etcd, r in the ACLs of ZooKeeper',
   judge: ({ server }) =>
     judgeBy(
       [
-        reading(requested[server.kind].account, server.account, String),
-        reading(requested[server.kind].rights, server.mayWrite, (may) =>
-          may ? 'may write' : 'may not write',
-        ),
+        reading(commands.account, server.account, String),
+        reading(commands.rights, server.mayWrite, (may) => (may ? 'may write' : 'may not write')),
       ],
       ([account = '', may = '']) => ({
         ok: may !== 'may write',
@@ -59,4 +63,4 @@ export const readOnlyAccount: Check = {
         wanted: 'a read-only account',
       }),
     ),
-};
+});
