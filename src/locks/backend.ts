@@ -1,6 +1,10 @@
 /**
- * The inspection adapter: reads any library's locks on one target, and deletes exactly one grant.
- * One contract suite (test/contract/locks/backend/backend.contract.ts) runs against every implementation.
+ * A backend reads the locks on one target and releases single grants. Terms used here:
+ * - record: a key, node or row on the server
+ * - convention: the format in which a lock library stores its records
+ * - grant: one acquisition of a lock by one owner
+ *
+ * test/contract/locks/backend/backend.contract.ts tests every built-in implementation.
  */
 import type { CustomConventions } from './conventions/convention-set.ts';
 import type { ColumnMeanings } from '../domain/lock/column-meanings.ts';
@@ -30,15 +34,15 @@ import type { Text } from '../domain/text.ts';
 export interface LockQuery {
   /** Glob over names (`*`, `?`, `[…]`), or undefined for everything that counts as a lock. */
   readonly pattern: Text | undefined;
-  /** Names that make a plain record a lock. Undefined: those that the backend was opened with. */
+  /** Overrides `BackendOptions.lockPatterns`. */
   readonly lockPatterns?: readonly string[];
-  /** List every record, also those that nothing claims as a lock. */
+  /** Also list the records that are not recognized as locks. */
   readonly all: boolean;
   /** Only these conventions; undefined for all. */
   readonly conventions: readonly ConventionId[] | undefined;
   /** Upper bound of keys or nodes read per second; undefined for no limit. */
   readonly ratePerSecond: number | undefined;
-  /** Nobody looks at the leases: where they cost requests of their own they may be left unknown. */
+  /** The caller ignores leases, so the backend may skip extra requests for them. */
   readonly withoutLeases?: boolean;
   /** If the account may read only some key ranges, list those instead of failing. */
   readonly readableOnly?: boolean;
@@ -48,54 +52,30 @@ export interface LockQuery {
 export interface ListTally {
   /** Keys or nodes read. */
   read: number;
-  /** Read, but neither lock nor helper. */
+  /** Records that are neither locks nor auxiliary records of a lock. */
   others: number;
-  /** Exist, but this account may not read them. */
+  /** Records that this account may not read. */
   hidden: number;
-  /** Names of some of the others that match a lock pattern: locks in a layout that is not known? */
+  /** A sample of the other records that have a lock name but match no convention. */
   alike?: Text[];
   /** Other records that may be locks: they have a random token, lease or session, but no lock name. */
   perhaps?: Perhaps;
   /** The key ranges to which `readableOnly` limited the listing. */
   ranges?: readonly string[];
-  /** Who answered: it matters most where no lock was found to say it. */
+  /** The server that answered, so that an empty listing can name it. */
   server?: ServerView;
-  /** Sentences about parts that could not be listed, or not as of one moment. */
+  /** A message for each part that could not be listed, or not listed consistently. */
   readonly holes: string[];
   /** Parts that this URL or account can never list. Unlike holes, they are the same in every listing. */
   outOfReach?: string[];
-  /** Where else to look, if no lock was found. */
+  /** Suggestions to print if no lock was found. */
   hints?: string[];
 }
 
 export interface Perhaps {
   count: number;
-  /** Of the first few. */
+  /** The names of the first few records. */
   readonly names: Text[];
-}
-
-/** Names that are kept of those that only look like locks, or are only held like one. */
-const maxAlike = 20;
-const maxPerhaps = 3;
-
-/** What speaks for a record that is not listed. */
-export interface OtherSigns {
-  readonly isLockName: boolean;
-  /** A layout claims it, if with low confidence. */
-  readonly isClaimed: boolean;
-}
-
-/** Counts one that is no lock, and keeps its name where something speaks for it. */
-export function countOther(tally: ListTally, name: Text, signs: OtherSigns, keys = 1): void {
-  tally.others += keys;
-  if (signs.isLockName) {
-    tally.alike ??= [];
-    if (tally.alike.length < maxAlike) tally.alike.push(name);
-  } else if (signs.isClaimed) {
-    tally.perhaps ??= { count: 0, names: [] };
-    tally.perhaps.count += 1;
-    if (tally.perhaps.names.length < maxPerhaps) tally.perhaps.names.push(name);
-  }
 }
 
 export interface Listing {
@@ -104,68 +84,66 @@ export interface Listing {
   readonly tally: ListTally;
 }
 
-/** Past grants, and from when on they are all there. */
+/** The past grants of one lock. */
 export interface LockHistory {
   /** Oldest first. */
   readonly records: AsyncIterable<FenceRecord>;
-  /** E.g. `since revision 9`. Final when `records` has ended (compaction can move it). */
+  /** The period covered, such as `since revision 9`. Final when `records` has ended. */
   completeness(): Known<string>;
 }
 
-/**
- * How much of what happens to the locks of a query the server tells by itself: all of it; what is
- * written, but not the renewals of leases; or nothing.
- */
+/** The changes that a server sends notifications for. `writes` excludes lease renewals. */
 export type ReportedByServer = 'everything' | 'writes' | 'nothing';
 
-/** Keeps up with the locks of one query: cheaper than listing them again and again. */
+/** Tracks the locks of one query at a lower cost than repeated listings. */
 export interface LockFollower {
-  /** Locks read again in a second: what is kind to the server, and to this machine. */
+  /** The maximum number of locks to pass to `reread` per second. */
   readonly maxPerSecond: number;
   /**
-   * Lets the server tell of locks, where it does so already; nothing is switched on for it. After
-   * the promise has resolved, no lock of the query that is written goes untold until `onLost`.
+   * Subscribes to change notifications, without changing the server configuration. Once the promise
+   * resolves, every change of the returned kind is reported until `lost` is called.
    */
   listen(
     on: {
-      /** This lock may have changed, come or gone. Names come again and again. */
+      /** The lock may have been created, changed or deleted. Duplicate calls are possible. */
       readonly touched: (ref: LockRef) => void;
-      /** Nothing more is told. Called once at most. */
+      /** The subscription has ended. Called at most once. */
       readonly lost: () => void;
     },
     signal: AbortSignal,
   ): Promise<ReportedByServer>;
-  /**
-   * These locks as they are, in few requests and without evidence. One that is not there, or is no
-   * lock of the query, is not in the answer.
-   */
+  /** Reads locks in batches. Omits those that no longer exist or do not match the query. */
   reread(refs: readonly LockRef[], signal: AbortSignal): Promise<readonly LockSnapshot[]>;
 }
 
-/** Holds connections. Every method honours its signal and has its own deadline besides. */
+/** Owns the connections to a target. Every request has a timeout and stops on its abort signal. */
 export interface Backend {
-  /** For display only: nothing outside registry.ts decides by it. */
+  /** The topology, for output and for finding the system in the registry. Do not branch on it. */
   readonly kind: TargetKind;
-  /** Target as it may be printed. */
+  /** The target URL without secrets. */
   readonly display: string;
-  /** What the columns of a listing are read from here. */
+  /** Describes the source of each column, for `ls --explain`. */
   readonly columns: ColumnMeanings;
-  /** @throws {TargetError} unreachable (within two seconds) @throws {PermissionError} refused */
-  probe(signal: AbortSignal): Promise<ServerInfo>;
-  /** Streams with flat memory, pages on the server, never blocks it. One bad record stops nothing. */
-  list(query: LockQuery, signal: AbortSignal): Listing;
-  /** Absent where locks can only be listed. */
-  follow?(query: LockQuery): LockFollower;
   /**
-   * One lock in full, or undefined when there is no such record (gone is not "no expiry").
-   * With `ref.convention` the layout is forced.
-   * @throws {UsageError} `wrong-type` when the forced layout cannot be this record
+   * Reads the server's version, role and health, and this account's capabilities.
+   * @throws {TargetError} the target is unreachable
+   * @throws {PermissionError} access is denied
+   */
+  probe(signal: AbortSignal): Promise<ServerInfo>;
+  /** Streams locks page by page in constant memory. A malformed record does not end the listing. */
+  list(query: LockQuery, signal: AbortSignal): Listing;
+  /** If this is unsupported, `watch` prints the reason and repeats `list` instead. */
+  readonly follow: ((query: LockQuery) => LockFollower) | { readonly unsupported: string };
+  /**
+   * Reads one lock with evidence about its owner. Returns undefined if it does not exist.
+   * @throws {UsageError} `wrong-type` if the record cannot have the convention `ref.convention`
    */
   inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined>;
+  /** Returns the lock's past grants, as far as the server stores them. */
   history(ref: LockRef, signal: AbortSignal): LockHistory;
   /**
-   * Watches one grant. `forMs` 'auto' ends when a renewal is seen or overdue, within 20 s.
-   * Samples across a role, term or epoch change are discarded, and the outcome says so.
+   * Observes one grant's lease. With `auto`, stops when a renewal is seen or overdue, within 20 s.
+   * The outcome is `discarded` if the server's role, term or epoch changes meanwhile.
    */
   sample(
     seen: LockSnapshot,
@@ -173,33 +151,33 @@ export interface Backend {
     signal: AbortSignal,
     onProgress?: (elapsedMs: number, totalMs: number) => void,
   ): Promise<RenewalSample>;
-  /** What `release` would do. No I/O. */
+  /** Describes what `release` would do, without any I/O. */
   preview(seen: LockSnapshot, how: PreviewOptions): ReleasePreview;
   /** Checks, without changing anything, that the server would accept a possible `release`. */
   preflight(seen: LockSnapshot, how: PreviewOptions, signal: AbortSignal): Promise<Preflight>;
   /**
-   * Deletes (or with `hold` replaces) exactly the grant in `seen.identity`, in one atomic step of
-   * the server, raises the fence where there is one and wakes the waiters as the library would.
-   * Never re-sent: after a lost reply the outcome comes from a read, or is `unknown`.
+   * Atomically deletes the grant `seen.identity` (or replaces it, with `hold`) if it is unchanged.
+   * Also raises the fencing token, if any, and notifies waiters as the lock library would.
+   * The write is never retried: after a lost reply, a read decides the outcome, or it is `unknown`.
    */
   release(seen: LockSnapshot, how: ReleaseOptions, signal: AbortSignal): Promise<ReleaseResult>;
-  /** What of a dead holder or waiter can be cleaned here, or why nothing has to be. */
+  /** Removes the records that dead holders and waiters left, or gives the reason why it cannot. */
   readonly cleaning: Cleaning;
-  /** Idempotent. */
+  /** Closes the connections. It is safe to call more than once. */
   close(): Promise<void>;
 }
 
 export interface BackendOptions {
-  /** Deadline of connecting and of every single request. Default 2,000 for connecting, 5,000 for requests. */
+  /** The command line defaults to 2,000 for connecting and 5,000 for each request. */
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  /** Identifies us to the server (CLIENT SETNAME). */
+  /** The name under which the server lists our connections. */
   readonly clientName: string;
-  /** Conventions of the team, asked before the built-in ones. */
+  /** Custom conventions, which are tried before the built-in ones. */
   readonly conventions?: CustomConventions;
-  /** Globs over ids: records are read in these conventions only. Undefined: in all. */
+  /** Globs that select the conventions to use, by id. Default: all. */
   readonly onlyConventions?: readonly string[];
-  /** Names that make a plain record a lock. Default: the words lock, mutex, lease and leader. */
+  /** Globs for names that mark a plain record as a lock. Default: `defaultLockPatterns`. */
   readonly lockPatterns?: readonly string[];
 }
 

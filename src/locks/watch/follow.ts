@@ -100,7 +100,7 @@ class Pursuit {
     this.#options = options;
     this.#signal = signal;
     this.#wake = new Wakeable(signal);
-    const follower = backend.follow?.(options.query);
+    const follower = 'unsupported' in backend.follow ? undefined : backend.follow(options.query);
     const max = Math.min(options.rereadsPerSecond ?? Infinity, follower?.maxPerSecond ?? 1);
     this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: max });
     this.#listener = new Listener(follower, {

@@ -5,6 +5,7 @@ import { loadConventions } from '../../config/conventions-file.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { parseText } from '../../../domain/text.ts';
 import { watchLocks, type WatchOneOptions } from '../../../locks/watch/watch-locks.ts';
+import { printable } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
 import { openEach } from '../../target-options.ts';
 import { lineView } from './lines.ts';
@@ -68,6 +69,10 @@ async function opened(
 ): Promise<Pick<ViewPlace, 'backends' | 'names'>> {
   const targets = (await openEach(options, io)).map((one) => {
     if ('failure' in one) throw one.failure;
+    const { follow, display } = one.backend;
+    if ('unsupported' in follow) {
+      io.err(`fencepost: polling ${printable(display)}: ${follow.unsupported}\n`);
+    }
     return one;
   });
   return {

@@ -8,7 +8,7 @@ import { globMatcher } from '../../../domain/glob.ts';
 import { markMaybeData, type LockRef, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import { bytesToText, textToBytes, type Text, parseText } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { countOther, type ListTally, type LockQuery } from '../../../locks/backend.ts';
+import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import { findLock } from './find.ts';
 import { Grouper } from './groups.ts';
@@ -22,6 +22,7 @@ import { readContext } from './server-view.ts';
 import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
+import { countOther } from '../../../locks/tally.ts';
 
 /** Locks whose leases are asked for together, so that rows flow while pages are long. */
 const batchSize = 200;

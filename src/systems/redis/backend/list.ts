@@ -13,7 +13,7 @@ import {
 } from '../../../domain/lock/lock.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
-import { countOther, type ListTally, type LockQuery } from '../../../locks/backend.ts';
+import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import type { Sender } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
@@ -24,6 +24,7 @@ import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
 import type { RedisRecord } from '../conventions/types.ts';
+import { countOther } from '../../../locks/tally.ts';
 
 export interface ListContext {
   readonly sender: Sender;

@@ -3,7 +3,7 @@
  * are read, the others are counted by name.
  */
 import { Interrupted } from '../../../domain/errors.ts';
-import { countOther, type LockQuery, type ListTally } from '../../../locks/backend.ts';
+import type { LockQuery, ListTally } from '../../../locks/backend.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { valueOf, unknown } from '../../../domain/known.ts';
@@ -30,6 +30,7 @@ import {
 import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
+import { countOther } from '../../../locks/tally.ts';
 
 export interface ListContext {
   readonly session: Session;

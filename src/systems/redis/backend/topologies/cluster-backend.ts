@@ -58,6 +58,7 @@ interface Shard {
 class ClusterBackend implements Backend {
   readonly kind = 'redis-cluster';
   readonly columns = redisColumns;
+  readonly follow = { unsupported: 'change notifications are not supported on Redis Cluster' };
   readonly cleaning: Cleaning = {
     can: true,
     preflight: async (seen, signal) =>

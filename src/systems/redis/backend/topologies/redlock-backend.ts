@@ -74,6 +74,7 @@ const atOnce = 64;
 class RedlockBackend implements Backend {
   readonly kind = 'redlock';
   readonly columns = redlockColumns;
+  readonly follow = { unsupported: 'change notifications are not supported on Redlock' };
   readonly cleaning: Cleaning = {
     can: false,
     reason: 'what is left of a lock is left on each server by itself, not on a majority',

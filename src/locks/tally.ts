@@ -1,0 +1,25 @@
+/** Counts the records that a listing reads but does not list. */
+import type { Text } from '../domain/text.ts';
+import type { ListTally } from './backend.ts';
+
+const maxAlike = 20;
+const maxPerhaps = 3;
+
+interface OtherSigns {
+  readonly isLockName: boolean;
+  /** A convention matches the record with low confidence. */
+  readonly isClaimed: boolean;
+}
+
+/** Counts a record that is not a lock, and saves its name if it resembles one. */
+export function countOther(tally: ListTally, name: Text, signs: OtherSigns, keys = 1): void {
+  tally.others += keys;
+  if (signs.isLockName) {
+    tally.alike ??= [];
+    if (tally.alike.length < maxAlike) tally.alike.push(name);
+  } else if (signs.isClaimed) {
+    tally.perhaps ??= { count: 0, names: [] };
+    tally.perhaps.count += 1;
+    if (tally.perhaps.names.length < maxPerhaps) tally.perhaps.names.push(name);
+  }
+}
