@@ -7,7 +7,6 @@ import { known, unknown, type Known } from '../../../../../src/domain/known.ts';
 import type {
   ClusterNodeFacts,
   RedisGroupFacts,
-  RedisGroupFacts,
   RedisNode,
   SentinelWord,
 } from '../../../../../src/systems/redis/audit/group-facts.ts';
