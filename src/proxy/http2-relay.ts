@@ -20,9 +20,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { displayEndpoint } from '../domain/target.ts';
 import { endToEnd } from './headers.ts';
 import { listenOnLoopback } from './listen.ts';
-import type { WireRequest } from '../chaos/protocol/protocol.ts';
 import type { Tap, TapOutput } from './tap.ts';
-import { grpcSplitter } from './framing.ts';
+import { grpcSplitter, type RequestFrame } from './framing.ts';
 import { Halves } from './half-open.ts';
 import { ProxyFaults, type Exchange } from './proxy-faults.ts';
 import type { Direction, RequestAction, TcpProxyOptions, WorkerProxy } from './proxy.ts';
@@ -32,7 +31,7 @@ export interface Http2RelayOptions extends Pick<
   'name' | 'upstream' | 'tls' | 'workerTls' | 'originNs'
 > {
   /** Which operation a request message carries out; undefined for handshakes, watches, reads. */
-  readonly requestAction: (request: WireRequest) => RequestAction | undefined;
+  readonly requestAction: (request: RequestFrame) => RequestAction | undefined;
   /** Decodes and gates the messages of a call that no fault dropped. */
   readonly tap?: (output: TapOutput, path: string) => Tap;
 }

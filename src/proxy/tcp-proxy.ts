@@ -7,6 +7,9 @@ import { createServer as createTlsServer } from 'node:tls';
 import type { Evidence } from '../domain/lock/evidence.ts';
 import { displayEndpoint } from '../domain/target.ts';
 import { listenOnLoopback } from './listen.ts';
+import { rawFraming } from './framing.ts';
+import { Tap } from './tap.ts';
+import type { WireCodec, OpenWireProxy } from './wire.ts';
 import { Halves } from './half-open.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { ProxyFaults } from './proxy-faults.ts';
@@ -60,4 +63,18 @@ export async function startTcpProxy(
       await listener.close();
     },
   };
+}
+
+/** The wire proxy of a TCP protocol. Each connection gets a new codec. */
+export function tcpWireProxy(newCodec: () => WireCodec): OpenWireProxy {
+  return ({ endpoint, tls }, gate) =>
+    startTcpProxy({
+      name: 'application',
+      upstream: endpoint,
+      tls,
+      framing: rawFraming,
+      requestAction: () => undefined,
+      originNs: process.hrtime.bigint(),
+      tap: (output) => new Tap(newCodec(), gate, output),
+    });
 }

@@ -1,4 +1,7 @@
 /** Protocol-independent view of the requests that a program sends through a proxy. */
+import type { ConnectionOptions } from 'node:tls';
+import type { Listener } from './listen.ts';
+import type { Endpoint } from '../domain/target.ts';
 
 /**
  * - `read`: known not to change data
@@ -88,3 +91,9 @@ export interface RequestGate {
   /** Reports traffic that could not be decoded. */
   undecodable(reason: string): void;
 }
+
+/** Starts a proxy that decodes every request to `server` and passes it to `gate`. */
+export type OpenWireProxy = (
+  server: { readonly endpoint: Endpoint; readonly tls?: ConnectionOptions | undefined },
+  gate: RequestGate,
+) => Promise<Listener>;

@@ -1,5 +1,4 @@
 /** The list of lock systems. Only `cli/` imports it, and passes down what a command needs. */
-import type { ServiceRegistry } from '../chaos/app/services.ts';
 import { InternalError } from '../domain/errors.ts';
 import { loadFeature } from '../domain/feature.ts';
 import { parseTargetUrl } from '../domain/parse-target.ts';
@@ -14,6 +13,10 @@ import { zookeeper } from './zookeeper/system.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
+import type { ChaosSupport } from '../chaos/support.ts';
+import type { ChaosSystems } from '../chaos/systems.ts';
+import type { ChaosCatalog } from '../chaos/catalog.ts';
+import type { AppSystem, AppSystems } from '../chaos/app/services.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, runDatabase];
 
@@ -76,16 +79,26 @@ export async function openBackend(target: Target, options: BackendOptions): Prom
   return (await loadFeature(backend, `inspect ${title}`))(target, options);
 }
 
-export const appServices: ServiceRegistry = {
-  locks: {
-    redis: async (target) => (await import('./redis/app/app-service.ts')).openRedis(target),
-    etcd: async (target) => (await import('./etcd/app/app-service.ts')).openEtcd(target),
-    zookeeper: async (target) =>
-      (await import('./zookeeper/app/app-service.ts')).openZooKeeper(target),
-  },
-  dependencies: {
-    redis: async (url) => (await import('./redis/app/app-service.ts')).openRedis(parseTarget(url)),
-    postgres: async (url) =>
-      (await import('./sql/postgres/app/app-service.ts')).openPostgresService(url),
-  },
-};
+/** The systems that support scenarios. Loads no protocol and no fault. */
+export async function chaosSystems(): Promise<ChaosSystems> {
+  const supports = new Map<TargetKind, ChaosSupport>();
+  for (const { schemes, chaos } of systems) {
+    if ('load' in chaos) for (const { kind } of schemes) supports.set(kind, await chaos.load());
+  }
+  return (await import('../chaos/systems.ts')).combineSystems(supports, parseTarget);
+}
+
+export async function chaosCatalog(): Promise<ChaosCatalog> {
+  return (await import('../chaos/catalog.ts')).loadCatalog(await chaosSystems());
+}
+
+export const openProtocol: ChaosSystems['openProtocol'] = async (name, kind) =>
+  (await chaosSystems()).openProtocol(name, kind);
+
+export async function appSystems(): Promise<AppSystems> {
+  const found = new Map<string, AppSystem>();
+  for (const { id, app, wire } of systems) {
+    if ('load' in app) found.set(id, { ...(await app.load()), wire });
+  }
+  return found;
+}

@@ -11,6 +11,9 @@ import type { Backend, OpenBackend } from '../locks/backend.ts';
 import type { LabRecipe } from '../lab/recipe.ts';
 import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
 import type { AuditSuite } from '../audit/suite.ts';
+import type { ChaosSupport } from '../chaos/support.ts';
+import type { AppSupport } from '../chaos/app/services.ts';
+import type { OpenWireProxy } from '../proxy/wire.ts';
 
 /** `B` is the system's backend type. It can expose connections to the system's audit suite. */
 export interface LockSystem<B extends Backend = Backend> {
@@ -22,6 +25,12 @@ export interface LockSystem<B extends Backend = Backend> {
   readonly schemes: readonly UrlScheme[];
   /** The formats of lock libraries: the built-in ones, and the syntax of custom ones. */
   readonly conventions: Feature<ConventionCatalog>;
+  /** Lock protocols, faults and undo handlers, for `run` and `heal`. */
+  readonly chaos: Feature<ChaosSupport>;
+  /** A proxy that decodes the requests of any client library. `app` requires it. */
+  readonly wire: Feature<OpenWireProxy>;
+  /** The system as the lock service or a dependency of a program, for `test`. */
+  readonly app: Feature<AppSupport>;
   /** Installs and starts throwaway servers, for `lab` and `--lab`. */
   readonly lab: Feature<LabRecipe>;
   /** Reads and releases locks, for `ls`, `show`, `history`, `watch`, `release` and `clean`. */

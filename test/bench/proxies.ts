@@ -5,10 +5,9 @@
 import { openServiceProxies } from '../../src/chaos/workers/open-proxy.ts';
 import { stringToText } from '../../src/domain/text.ts';
 import type { LockProtocol } from '../../src/chaos/protocol/protocol.ts';
-import { openProtocol } from '../../src/chaos/protocol/registry.ts';
 import { compare, quantile, type Bench, type Contestant, type Row } from './bench.ts';
 import { withLab } from './lab.ts';
-import { parseTarget } from '../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../src/systems/registry.ts';
 
 const systems: readonly string[] = ['redis', 'zookeeper', 'etcd'];
 const shares = [0.5, 0.99];

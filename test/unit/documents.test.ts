@@ -15,8 +15,10 @@ import { parseConventions } from '../../src/cli/config/conventions-schema.ts';
 import { parseProfile } from '../../src/cli/config/profile-schema.ts';
 import { parseWaivers } from '../../src/cli/config/waivers-schema.ts';
 import { blocksOf, pages, textOf } from '../helpers/documents.ts';
-import { conventionCatalogs } from '../../src/systems/registry.ts';
+import { conventionCatalogs, appSystems } from '../../src/systems/registry.ts';
+import { catalog } from '../helpers/chaos.ts';
 
+const appFile = appShape(await appSystems());
 const catalogs = await conventionCatalogs();
 
 const root = new URL('../../', import.meta.url);
@@ -46,7 +48,7 @@ describe('the file', () => {
   const base = z.record(z.string(), z.unknown()).parse(parse(read('scenarios/request-lost.yaml')));
   /** A file of each kind has a key that no other has; a part of a scenario has none of them. */
   const readers: Readonly<Record<string, (text: string) => unknown>> = {
-    app: (text) => appShape.parse(parse(text)),
+    app: (text) => appFile.parse(parse(text)),
     contexts: (text) => parseContexts(text, 'page'),
     conventions: (text) => parseConventions(text, 'page', catalogs),
     waivers: (text) => parseWaivers(text, 'page', allChecks, Date.parse('2026-12-01')),
@@ -62,7 +64,9 @@ describe('the file', () => {
     else if ('steps' in value) expect(shipped).toContain(text);
     else {
       const whole = { ...base, expect: {}, controls: [], ...value };
-      expect(parseScenario(stringify(whole), 'page', invariantLevels).name).toBe(base.name);
+      expect(parseScenario(stringify(whole), 'page', invariantLevels, catalog).name).toBe(
+        base.name,
+      );
     }
   });
 });

@@ -8,6 +8,7 @@ import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { UsageError } from '../../src/domain/errors.ts';
 import { textOf } from '../helpers/documents.ts';
 import { targetKinds } from '../../src/systems/registry.ts';
+import { catalog } from '../helpers/chaos.ts';
 
 const root = new URL('../../', import.meta.url);
 const columns: readonly Column[] = [
@@ -38,11 +39,11 @@ test('the tables have the mark of every scenario on every column', async () => {
   const expected = new Map<string, ReadonlyMap<string, string>>();
   for (const file of files) {
     const text = readFileSync(new URL(`scenarios/${file}`, root), 'utf8');
-    const scenario = parseScenario(text, file, invariantLevels);
+    const scenario = parseScenario(text, file, invariantLevels, catalog);
     const breaks = Object.values(scenario.expect).includes('violated');
     const marks = new Map<string, string>();
     for (const column of columns) {
-      const chosen = await onColumn(scenario, column, undefined);
+      const chosen = await onColumn(scenario, column, { catalog });
       marks.set(column.name, chosen instanceof UsageError ? '–' : breaks ? '✗' : '✓');
     }
     expected.set(scenario.name, marks);

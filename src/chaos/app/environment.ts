@@ -15,15 +15,18 @@ import {
   type Variables,
 } from './file/templates.ts';
 import { httpServer, httpStub } from './http-service.ts';
-import type { LockService, Service, ServiceRegistry } from './services.ts';
-import { parseTarget, labRecipe } from '../../systems/registry.ts';
+import type { LockService, Service, AppSystem, AppSystems, ServerConnection } from './services.ts';
+import type { LabRecipe } from '../../lab/recipe.ts';
+import { loadFeature } from '../../domain/feature.ts';
 
 export interface EnvironmentRequest {
   readonly file: AppFile;
   readonly lockSystem: string;
   /** Undefined: the lab starts the lock service. */
   readonly target: Target | undefined;
-  readonly registry: ServiceRegistry;
+  readonly systems: AppSystems;
+  readonly parseTarget: (url: string) => Target;
+  readonly labRecipe: (topology: string) => Promise<LabRecipe>;
   readonly env: Variables;
   readonly onProgress: (text: string) => void;
 }
@@ -45,7 +48,7 @@ export async function openEnvironment(
   undoing: Undoing,
   signal: AbortSignal,
 ): Promise<AppEnvironment> {
-  const { file, lockSystem, target, registry, env } = request;
+  const { file, lockSystem, target, systems, parseTarget, env } = request;
   const labUrls = await startLabs(request, undoing, signal);
   const services = new Map<string, Service>();
   const variables = { ...environmentVariables(env) };
@@ -54,15 +57,14 @@ export async function openEnvironment(
     services.set(name, service);
     Object.assign(variables, addressVariables(name, service));
   };
-  const lock = await registered(
-    registry.locks,
-    lockSystem,
-  )(target ?? parseTarget(labUrls.get(lockChannel) ?? ''));
+  const lock = await openService(systems.get(lockSystem), ({ openLock }) =>
+    openLock?.(target ?? parseTarget(labUrls.get(lockChannel) ?? '')),
+  );
   add(lockChannel, lock);
   for (const [name, dependency] of Object.entries(file.dependencies)) {
     const url =
       dependency.url === undefined ? labUrls.get(name) : expand(dependency.url, variables).trim();
-    add(name, await openDependency(dependency, url, registry));
+    add(name, await openDependency(dependency, url, systems));
   }
   const temporary = [...labUrls.keys()].flatMap((name) => services.get(name) ?? []);
   return { lock, live: target !== undefined, services, temporary, variables };
@@ -87,7 +89,7 @@ async function startLabs(
   undoing: Undoing,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  const { env, onProgress } = request;
+  const { env, onProgress, labRecipe } = request;
   const servers = labServers(request);
   const systems = [...new Set(servers.values())];
   const recipes = new Set(await Promise.all(systems.map(labRecipe)));
@@ -113,17 +115,24 @@ async function startLabs(
 async function openDependency(
   { type, respond }: Dependency,
   url: string | undefined,
-  registry: ServiceRegistry,
+  systems: AppSystems,
 ): Promise<Service> {
   if (url === undefined) {
     const headers = { 'content-type': 'application/json', ...respond?.headers };
     return httpStub({ status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' });
   }
-  return type === 'http' ? httpServer(url) : registered(registry.dependencies, type)(url);
+  return type === 'http'
+    ? httpServer(url)
+    : openService(systems.get(type), ({ dependency }) => dependency?.open(url));
 }
 
-function registered<T>(systems: Readonly<Record<string, T>>, name: string): T {
-  const system = systems[name];
-  if (system === undefined) throw new InternalError(`"${name}" is not registered`, { code: 'bug' });
-  return system;
+async function openService<T extends ServerConnection>(
+  system: AppSystem | undefined,
+  connect: (system: AppSystem) => Promise<T> | undefined,
+): Promise<T & Pick<Service, 'openProxy'>> {
+  const openProxy = system && (await loadFeature(system.wire, 'start a proxy'));
+  const server = system && (await connect(system));
+  if (openProxy === undefined || server === undefined)
+    throw new InternalError('the file names an unsupported system', { code: 'bug' });
+  return { ...server, openProxy: (gate) => openProxy(server, gate) };
 }

@@ -1,22 +1,25 @@
 /** What application tests require of a lock system and of a dependency. `systems/` implements it. */
 import type { ConnectionOptions } from 'node:tls';
+import type { Feature } from '../../domain/feature.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { Listener } from '../../proxy/listen.ts';
-import { Tap } from '../../proxy/tap.ts';
-import type { LockSession, RequestGate, WireCodec } from '../../proxy/wire.ts';
-import { rawFraming } from '../../proxy/framing.ts';
-import { startTcpProxy } from '../../proxy/tcp-proxy.ts';
+import type { LockSession, RequestGate, OpenWireProxy } from '../../proxy/wire.ts';
 
 /** The timeout of fencepost's own requests to a service. */
 export const serviceTimeoutMs = 10_000;
 
 /** A server that the program reaches through a proxy. */
-export interface Service {
+export interface Service extends ServerConnection {
+  openProxy(gate: RequestGate): Promise<Listener>;
+}
+
+/** The direct connection that fencepost uses to prepare and inspect a server. */
+export interface ServerConnection {
+  readonly tls?: ConnectionOptions | undefined;
   /** The server's own address. */
   readonly endpoint: Endpoint;
   /** The URL that client libraries accept, with credentials: of `proxy`, or else of the server. */
   url(proxy?: Endpoint): string;
-  openProxy(gate: RequestGate): Promise<Listener>;
   /** Deletes all data. Called only on lab servers. */
   erase(): Promise<void>;
   close(): Promise<void>;
@@ -65,32 +68,38 @@ export interface LockStore {
   ): Promise<void>;
 }
 
-export interface LockService extends Service {
+export interface LockConnection extends ServerConnection {
   readonly store: LockStore;
 }
 
+export type LockService = LockConnection & Service;
+
 /** Each function connects, and rejects with a `FencepostError` if the server does not answer. */
-export interface ServiceRegistry {
-  readonly locks: Readonly<Record<string, (target: Target) => Promise<LockService>>>;
-  readonly dependencies: Readonly<Record<string, (url: string) => Promise<Service>>>;
+export interface AppSupport {
+  /** Present if the system can be the lock service. */
+  readonly openLock?: (target: Target) => Promise<LockConnection>;
+  /** Present if the system can be the `type` of a dependency. */
+  readonly dependency?: {
+    readonly urlPattern: RegExp;
+    /** Its connections have `sql`. */
+    readonly sql?: true;
+    open(url: string): Promise<ServerConnection>;
+  };
 }
 
-/** A TCP fault proxy whose connections are decoded and gated. */
-export function startGatedProxy(
-  upstream: Endpoint,
-  tls: ConnectionOptions | undefined,
-  newCodec: () => WireCodec,
-  gate: RequestGate,
-): Promise<Listener> {
-  return startTcpProxy({
-    name: 'application',
-    upstream,
-    tls,
-    framing: rawFraming,
-    requestAction: () => undefined,
-    originNs: process.hrtime.bigint(),
-    tap: (output) => new Tap(newCodec(), gate, output),
-  });
+export type AppSystem = AppSupport & { readonly wire: Feature<OpenWireProxy> };
+
+/** By system ID. */
+export type AppSystems = ReadonlyMap<string, AppSystem>;
+
+/** The IDs of the systems that can take a role in a test. */
+export function systemsFor(systems: AppSystems, role: 'lock' | 'dependency' | 'sql'): string[] {
+  return [...systems]
+    .filter(
+      ([, { openLock, dependency }]) =>
+        ({ lock: openLock, dependency, sql: dependency?.sql })[role] !== undefined,
+    )
+    .map(([id]) => id);
 }
 
 /** The host and port of a URL. */

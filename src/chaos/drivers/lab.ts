@@ -3,11 +3,16 @@ import type { Lab } from '../../lab/lab.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
 import { moveAddress, type MovedAddress } from './moved-address.ts';
-import { parseTarget, labRecipe } from '../../systems/registry.ts';
 import { topologyOf } from '../../lab/lab-spec.ts';
+import type { ChaosSystems } from '../systems.ts';
+import type { LabRecipe } from '../../lab/recipe.ts';
 
 /** @param env tells where servers and records are */
-export function labDriver(env: Readonly<Record<string, string | undefined>>): Driver {
+export function labDriver(
+  { parseTarget }: ChaosSystems,
+  labRecipe: (topology: string) => Promise<LabRecipe>,
+  env: Readonly<Record<string, string | undefined>>,
+): Driver {
   return {
     async open(kind, min, signal) {
       const recipe = await labRecipe(kind);

@@ -6,19 +6,19 @@ import { isDeepStrictEqual } from 'node:util';
 import { FaultNotApplied, UndoFailed, UsageError } from '../../domain/errors.ts';
 import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../domain/target.ts';
 import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
-import { openProtocol } from '../protocol/registry.ts';
-import { factsOf, linkTo } from '../../systems/redis/faults/redis-servers.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
 import { workersOnly, type LiveMeans } from './live-means.ts';
 import { endServer, runServerCommand, settledWithinMs, startServer } from './server-command.ts';
+import type { ChaosSystems } from '../systems.ts';
 
 /** @param means what may be done to its servers; default: nothing */
-export function liveDriver(target: Target, means = workersOnly): Driver {
+export function liveDriver(systems: ChaosSystems, target: Target, means = workersOnly): Driver {
   return {
     async open(_kind, _members, signal, journal) {
-      const servers = means.allowed.length === 0 ? undefined : await reachServers(target, means);
+      const servers =
+        means.allowed.length === 0 ? undefined : await reachServers(systems, target, means);
       return {
         target,
         throwaway: false,
@@ -37,10 +37,14 @@ export function liveDriver(target: Target, means = workersOnly): Driver {
 type Reached = DeploymentServers['all'][number] & { readonly hooked: HookedServer | undefined };
 
 /** Every server that a client may be sent to, by the name that the user gave it, if any. */
-async function reachServers(target: Target, { servers }: LiveMeans): Promise<readonly Reached[]> {
-  // The address of a lone Redis may move between its servers, and is none of theirs.
-  if (target.kind === 'redis' && servers.length > 0) return replicated(target, servers);
-  const protocol = await openProtocol('unfenced', target.kind);
+async function reachServers(
+  systems: ChaosSystems,
+  target: Target,
+  { servers }: LiveMeans,
+): Promise<readonly Reached[]> {
+  const readId = systems.supportOf(target.kind).replicationId?.[target.kind];
+  if (readId !== undefined && servers.length > 0) return replicated(target, servers, readId);
+  const protocol = await systems.openProtocol('unfenced', target.kind);
   const clientName = 'fencepost-run';
   const reported = (await protocol.servers?.({ target, requestTimeoutMs, clientName })) ?? [];
   // What Sentinel or a Cluster tell is complete; else the target names its servers itself.
@@ -58,18 +62,13 @@ async function reachServers(target: Target, { servers }: LiveMeans): Promise<rea
 async function replicated(
   target: Target,
   servers: readonly HookedServer[],
+  readId: (target: Target, server: Endpoint) => Promise<string | undefined>,
 ): Promise<readonly Reached[]> {
-  const historyAt = async (endpoint: Endpoint): Promise<string | undefined> => {
-    const link = linkTo(target, endpoint);
-    const { replicationId } = await factsOf(link);
-    link.close();
-    return replicationId;
-  };
-  const own = await historyAt(target.endpoints[0]);
+  const id = await readId(target, target.endpoints[0]);
   return Promise.all(
     servers.map(async (hooked) => {
       const { name, endpoint } = hooked;
-      if (own === undefined || (await historyAt(endpoint)) !== own) {
+      if (id === undefined || (await readId(target, endpoint)) !== id) {
         throw notAmong(hooked, target, ['the primary and its replicas']);
       }
       return { name, endpoint, hooked };

@@ -14,15 +14,18 @@ export const serversOption = {
 
 /** Why it cannot be aimed at some servers there; undefined: it can, or is not. */
 export function cannotAim(
-  { kind }: FaultPlace,
+  { kind, support }: FaultPlace,
   { servers }: FaultContext['options'],
 ): string | undefined {
-  if (servers === undefined || kind === 'redlock') return undefined;
+  if (servers === undefined || support.independentKinds?.includes(kind) === true) return undefined;
   return 'only a Redlock has servers that are independent of each other';
 }
 
 /** The worker's proxies that it concerns: to the servers it names, or to all. */
-export function aimedProxies({ proxies, options }: FaultContext): readonly ServiceProxy[] {
+export function aimedProxies({
+  worker: { proxies },
+  options,
+}: FaultContext): readonly ServiceProxy[] {
   const { servers } = options;
   if (servers === undefined) return proxies.service;
   const numbers = String(servers).split(',').map(Number);

@@ -8,7 +8,6 @@ import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { AcquireRequest } from '../protocol/protocol.ts';
 import type { FaultContext } from './fault.ts';
-import { parseTarget } from '../../systems/registry.ts';
 
 export interface CanaryClient {
   /** Asks once. @returns whether it was answered within the time limit */
@@ -24,14 +23,14 @@ export async function openCanaryClient(
   context: FaultContext,
   requestTimeoutMs: number,
 ): Promise<CanaryClient> {
-  const { protocol, proxies, prefix, id, worker } = context;
+  const { protocol, prefix, id, worker } = context;
   const notOpen = (cause: unknown): FaultNotApplied =>
     new FaultNotApplied(`the way of worker ${worker.id} was not open before the fault`, {
       code: 'fault-not-applied',
       cause,
       definite: true,
     });
-  const target = parseTarget(proxies.probeUrl);
+  const target = worker.proxies.probeTarget;
   const clientName = `fencepost-probe-${worker.id}`;
   const client = await protocol
     .connect({ target, requestTimeoutMs, clientName, mutation: undefined })

@@ -6,7 +6,6 @@
 import { z } from 'zod';
 import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
-import { moveEtcdLeader } from '../../systems/etcd/protocols/members.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
@@ -25,11 +24,11 @@ const byKilling: LeaderEnder = {
 
 /** Servers of others hand over by the service's own command, where it has one; nobody dies. */
 const byCommand: LeaderEnder = {
-  async end({ members, target }, leader) {
+  async end({ access, members, target }, leader) {
     const from = members.find(({ name }) => name === leader);
     const to = members.find(({ name }) => name !== leader);
     if (from === undefined || to === undefined) return;
-    await moveEtcdLeader(target, from.endpoint, to.endpoint, requestTimeoutMs);
+    await access.moveLeader?.(target, from.endpoint, to.endpoint, requestTimeoutMs);
   },
   bringBack: () => Promise.resolve(),
 };
@@ -49,11 +48,11 @@ export function createChangeLeader(
     silences: false,
     needsServers: minMembers,
     unavailable: withoutMembers,
-    live: ({ protocol }) => (protocol.family === 'etcd' ? [] : ['kill', 'start']),
+    live: ({ support }) => (support.members?.moveLeader === undefined ? ['kill', 'start'] : []),
     undo: 'a killed member is started again with its data; the new leader stays it',
     begin(context) {
-      const { servers, protocol } = context;
-      const handsOver = servers?.shared === true && protocol.family === 'etcd';
+      const { servers, support } = context;
+      const handsOver = servers?.shared === true && support.members?.moveLeader !== undefined;
       const shipped = handsOver ? byCommand : byKilling;
       return beginChange(context, { ...shipped, ...broken }, withinMs);
     },

@@ -11,6 +11,7 @@ import { durationShape } from '../../platform/files/shapes.ts';
 import type { ClockCheck, Received, WorkerHandle } from '../workers/worker.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { untilTrue } from './until-true.ts';
+import { channelOf } from './participant.ts';
 
 /** How a worker is told; tests break it to see that the evidence notices. @param byMs 0: right again */
 export type ClockSetter = (worker: WorkerHandle, byMs: number) => void;
@@ -51,7 +52,8 @@ async function beginJump(
   setter: ClockSetter,
   withinMs: number,
 ): Promise<ActiveFault> {
-  const { worker, options, signal } = context;
+  const worker = channelOf(context.worker);
+  const { options, signal } = context;
   const byMs = parseDuration(String(options['by'])) * (options['way'] === 'back' ? -1 : 1);
   const clock = new WallClock(worker);
   try {
@@ -150,7 +152,7 @@ async function queryClock(worker: WorkerHandle): Promise<ClockCheck | undefined>
 }
 
 async function monotonicEvidence({ worker, nowNs }: FaultContext): Promise<Evidence> {
-  const check = await queryClock(worker);
+  const check = await queryClock(channelOf(worker));
   return {
     source: 'ping',
     atNs: nowNs(),

@@ -3,11 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { FaultNotApplied } from '../../domain/errors.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
-import type { WorkerHandle } from '../workers/worker.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
+import type { Participant } from './participant.ts';
 
 /** How it is killed; tests break it to see that the evidence notices. @returns whether it was there */
-export type Killer = (worker: WorkerHandle) => Promise<boolean>;
+export type Killer = (worker: Participant) => Promise<boolean>;
 
 const endsWithinMs = 5000;
 

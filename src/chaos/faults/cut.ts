@@ -257,9 +257,9 @@ class Probing {
 }
 
 /** A worker that went round its proxies would not feel the cut. */
-async function usedEvidence({ worker, proxies, observer, nowNs }: FaultContext): Promise<Evidence> {
-  const bytes = workerBytes(proxies.service);
-  const ours = proxies.service.flatMap((one) => one.upstreamAddresses());
+async function usedEvidence({ worker, observer, nowNs }: FaultContext): Promise<Evidence> {
+  const bytes = workerBytes(worker.proxies.service);
+  const ours = worker.proxies.service.flatMap((one) => one.upstreamAddresses());
   const seen = await observer.clientAddresses();
   const strangers = seen === undefined ? [] : ours.filter((address) => !seen.includes(address));
   const reported =

@@ -60,9 +60,9 @@ export function createDrop(
   };
 }
 
-function notAimed({ protocol, kind }: FaultPlace): string | undefined {
+function notAimed({ protocol, kind, support }: FaultPlace): string | undefined {
   if (protocol.wire === undefined) return 'its requests cannot be told apart on the wire';
-  if (kind !== 'redlock') return undefined;
+  if (support.independentKinds?.includes(kind) !== true) return undefined;
   return 'an operation is a request to each of its servers, and one of them decides nothing';
 }
 
@@ -71,14 +71,14 @@ async function beginDrop(
   what: What,
   swallower: Swallower,
 ): Promise<ActiveFault> {
-  const { worker, proxies, options } = context;
+  const { worker, options } = context;
   const operation = operations.find((known) => known === options['of']) ?? 'acquire';
   const nth = typeof options['nth'] === 'number' ? options['nth'] : 1;
-  const aimed = operation === 'write' ? [proxies.resource] : proxies.service;
+  const aimed = operation === 'write' ? [worker.proxies.resource] : worker.proxies.service;
   await context.willDo(`one ${operation} ${what} of worker ${worker.id} lost`, {
     type: 'ends-with-run',
   });
-  const answers = new Answers(worker, operation);
+  const answers = worker.channel && new Answers(worker.channel, operation);
   const before = await inspect(context, operation);
   const frames = (): number =>
     aimed.reduce((sum, proxy) => sum + proxy.counters(directionOf(what)).framesDropped, 0);
@@ -99,13 +99,13 @@ async function beginDrop(
     disarm();
     await done;
     if (loss === undefined) {
-      answers.close();
+      answers?.close();
       return [neverCame(context, operation)];
     }
     return [
       exchangeEvidence(context, operation, what, loss),
       ...stateEvidence(context, operation, what, before, loss),
-      await answers.evidence(context),
+      ...(answers === undefined ? [] : [await answers.evidence(context)]),
       ...(operation === 'write' ? [] : [await openEvidence(context)]),
     ];
   };

@@ -15,6 +15,7 @@ import {
 } from './fault.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import { untilTrue } from './until-true.ts';
+import { channelOf } from './participant.ts';
 
 /** How the worker is told; tests break it to see that the evidence notices. */
 type PoolExhauster = (worker: WorkerHandle, exhausted: boolean) => void;
@@ -46,19 +47,20 @@ export function createExhaustPool(tell: PoolExhauster = byMessage): Fault {
 
 export const exhaustPool: Fault = createExhaustPool();
 
-function unavailable({ protocol }: FaultPlace): string | undefined {
-  return protocol.family === 'zookeeper'
+function unavailable({ support }: FaultPlace): string | undefined {
+  return support.renewsInBackground === true
     ? 'the client keeps its session on a connection of its own, whatever waits beside it'
     : undefined;
 }
 
 async function beginExhaustion(context: FaultContext, tell: PoolExhauster): Promise<ActiveFault> {
-  const { worker, proxies, nowNs, signal } = context;
+  const { nowNs, signal } = context;
+  const worker = channelOf(context.worker);
   await context.willDo(`connections of worker ${worker.id} used up`, { type: 'ends-with-run' });
   tell(worker, true);
   // One question and its answer: what the worker sent before it was told has left by now.
   await worker.checkClock(2000);
-  const sent = (): number => workerBytes(proxies.service);
+  const sent = (): number => workerBytes(context.worker.proxies.service);
   const [sentBefore, sinceMs, sinceNs] = [sent(), performance.now(), process.hrtime.bigint()];
   const waiting = new Set<string>();
   let beats = 0;

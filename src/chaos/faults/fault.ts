@@ -12,11 +12,12 @@ import type { DeploymentServers } from '../drivers/driver.ts';
 import type { LiveMeans } from '../drivers/live-means.ts';
 import type { NewEvent } from '../../history/recorder.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
-import type { WorkerProxies } from '../workers/worker-proxies.ts';
-import type { WorkerHandle } from '../workers/worker.ts';
+import type { ChaosSupport } from '../support.ts';
+import type { Participant } from './participant.ts';
 
 /** What the faults of one execution act upon, besides its workers. */
 export interface FaultLogContext {
+  readonly support: ChaosSupport;
   readonly protocol: LockProtocol;
   /** Of our own connections: round the proxies. */
   readonly target: Target;
@@ -38,6 +39,7 @@ export interface FaultLogContext {
 
 /** Where a fault is planned. */
 export interface FaultPlace {
+  readonly support: ChaosSupport;
   readonly protocol: LockProtocol;
   readonly kind: TargetKind;
   /** What may be done to servers that are not ours; undefined: they are, and end with the run. */
@@ -47,8 +49,7 @@ export interface FaultPlace {
 export interface FaultContext extends FaultLogContext {
   /** Id of the step: names the fault in history and journal. */
   readonly id: string;
-  readonly worker: WorkerHandle;
-  readonly proxies: WorkerProxies;
+  readonly worker: Participant;
   /** Owner token of the worker's latest acquire by now, granted or not. */
   readonly owner: OwnerToken | undefined;
   /** As the scenario gave them, checked by the fault's own `options`. */

@@ -41,8 +41,8 @@ export function createHalfOpen(broken: Partial<Halver> = {}): Fault {
 export const halfOpen: Fault = createHalfOpen();
 
 async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<ActiveFault> {
-  const { worker, proxies, nowNs } = context;
-  const before = proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
+  const { worker, nowNs } = context;
+  const before = worker.proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
   if (before.length === 0) {
     throw new FaultNotApplied(`worker ${worker.id} has no connection to the lock service`, {
       code: 'fault-not-applied',
@@ -51,13 +51,13 @@ async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<Act
   }
   await context.willDo(`connections of worker ${worker.id} half open`, { type: 'ends-with-run' });
   const count = (what: 'open' | 'closed'): number =>
-    proxies.service.reduce((sum, proxy) => sum + proxy.halves()[what], 0);
+    worker.proxies.service.reduce((sum, proxy) => sum + proxy.halves()[what], 0);
   const reportedBefore = count('closed');
-  for (const proxy of proxies.service) halver.halve(proxy);
+  for (const proxy of worker.proxies.service) halver.halve(proxy);
   const open = count('open');
   const end = (): Promise<readonly Evidence[]> => {
     const [left, reported] = [count('open'), count('closed') - reportedBefore];
-    for (const proxy of proxies.service) halver.close(proxy);
+    for (const proxy of worker.proxies.service) halver.close(proxy);
     const itself = open - left - reported;
     return Promise.resolve([
       {
@@ -85,14 +85,14 @@ async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<Act
 }
 
 async function closedEvidence(
-  { observer, proxies, nowNs, signal }: FaultContext,
+  { observer, worker, nowNs, signal }: FaultContext,
   before: readonly string[],
 ): Promise<Evidence> {
   let seen: readonly string[] | undefined;
   const gone = async (): Promise<boolean> => {
     seen = await observer.clientAddresses();
     // A service that does not tell its clients: our own ends are closed, at least.
-    const open = seen ?? proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
+    const open = seen ?? worker.proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
     return !before.some((address) => open.includes(address));
   };
   const holds = await untilTrue(gone, seenWithinMs, signal);

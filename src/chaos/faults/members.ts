@@ -1,36 +1,26 @@
 /** The members of an etcd or ZooKeeper ensemble as faults see them: each asked directly, about itself. */
-import { connect } from 'node:net';
 import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
-import { etcdRole } from '../../systems/etcd/protocols/members.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
-
-/** What one member says: it leads, it follows, or nothing (it is gone, or knows no leader). */
-export type MemberRole = 'leader' | 'follower' | undefined;
+import type { MemberAccess, MemberRole } from '../support.ts';
 
 export interface Member {
   readonly name: string;
   readonly endpoint: Endpoint;
 }
 
-type QueryRole = (target: Target, endpoint: Endpoint) => Promise<MemberRole>;
-
-const askers: Readonly<Record<string, QueryRole>> = {
-  etcd: (target, endpoint) => etcdRole(target, endpoint, requestTimeoutMs),
-  zookeeper: queryZooKeeper,
-};
-
 export const minMembers = 3;
 
 /** Why no fault can act on the members of an ensemble there; undefined: one can. */
-export function withoutMembers({ protocol }: FaultPlace): string | undefined {
-  if (askers[protocol.family] !== undefined) return undefined;
+export function withoutMembers({ support }: FaultPlace): string | undefined {
+  if (support.members !== undefined) return undefined;
   return 'only etcd and ZooKeeper elect a leader';
 }
 
 export interface Ensemble {
+  readonly access: MemberAccess;
   readonly target: Target;
   readonly servers: DeploymentServers;
   readonly members: readonly Member[];
@@ -39,10 +29,10 @@ export interface Ensemble {
 }
 
 /** @throws {FaultNotApplied} unless the servers may be acted on, and are enough to lose one */
-export function openEnsemble({ servers, protocol, target }: FaultContext): Ensemble {
-  const request = askers[protocol.family];
+export function openEnsemble({ servers, support, target }: FaultContext): Ensemble {
+  const access = support.members;
   const members = servers?.all ?? [];
-  if (servers === undefined || request === undefined || members.length < minMembers) {
+  if (servers === undefined || access === undefined || members.length < minMembers) {
     throw new FaultNotApplied(`there is no ensemble of ${minMembers} servers to act on`, {
       code: 'fault-not-applied',
       hint: 'name every member in the target, or run it on throwaway servers: --lab',
@@ -50,11 +40,14 @@ export function openEnsemble({ servers, protocol, target }: FaultContext): Ensem
     });
   }
   return {
+    access,
     target,
     servers,
     members,
     async roles() {
-      const roles = await Promise.all(members.map(({ endpoint }) => request(target, endpoint)));
+      const roles = await Promise.all(
+        members.map(({ endpoint }) => access.role(target, endpoint, requestTimeoutMs)),
+      );
       return new Map(members.map(({ name }, index) => [name, roles[index]]));
     },
   };
@@ -66,19 +59,4 @@ export function leaderIn(roles: ReadonlyMap<string, MemberRole>): string | undef
     [...roles].filter(([, one]) => one === role).map(([name]) => name);
   const [leader, ...others] = having('leader');
   return others.length === 0 && having('follower').length > 0 ? leader : undefined;
-}
-
-function queryZooKeeper(_: Target, { host, port }: Endpoint): Promise<MemberRole> {
-  return new Promise((resolve) => {
-    let text = '';
-    const socket = connect({ host, port, timeout: requestTimeoutMs }, () => socket.write('srvr'));
-    socket.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-    socket.on('timeout', () => socket.destroy());
-    // The close that follows is what counts.
-    socket.on('error', () => undefined);
-    socket.once('close', () => {
-      const mode = /^Mode: (\w+)/m.exec(text)?.[1];
-      resolve(mode === 'leader' || mode === 'follower' ? mode : undefined);
-    });
-  });
 }

@@ -13,13 +13,13 @@ import {
   waitUntilStopped,
 } from '../../platform/processes/pause-evidence.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
-import type { WorkerHandle } from '../workers/worker.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
+import type { Participant } from './participant.ts';
 
 export const pause: Fault = createPause((worker, name) => worker.signal(name));
 
-type SendSignal = (worker: WorkerHandle, name: 'SIGSTOP' | 'SIGCONT') => Promise<boolean>;
+type SendSignal = (worker: Participant, name: 'SIGSTOP' | 'SIGCONT') => Promise<boolean>;
 
 /** @param send how signals are sent; tests break it to see that the evidence notices */
 export function createPause(send: SendSignal): Fault {
@@ -48,7 +48,7 @@ async function beginPause(context: FaultContext, send: SendSignal): Promise<Acti
   }
   const subject = `worker ${worker.id}`;
   const before = await waitUntilStopped(await openProcessReader().readGroup(worker.group.pid));
-  const beats = new HeartbeatWatch(worker);
+  const beats = worker.channel && new HeartbeatWatch(worker.channel);
   const evidence = [{ ...stoppedEvidence(subject, before), atNs: nowNs() }];
   const end = async (): Promise<readonly Evidence[]> => {
     const after = await readProcesses(await openProcessReader().readGroup(worker.group.pid));
@@ -57,6 +57,7 @@ async function beginPause(context: FaultContext, send: SendSignal): Promise<Acti
     const resumingNs = process.hrtime.bigint();
     await send(worker, 'SIGCONT');
     await waitUntilRunning(after);
+    if (beats === undefined) return [still, idle];
     return [still, idle, await beats.evidence('pause', resumingNs, nowNs)];
   };
   return { target: worker.id, evidence, end: endOnce(end) };

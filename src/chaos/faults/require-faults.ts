@@ -1,17 +1,12 @@
 /** What the faults of a scenario need: refused, before anything is touched, where it cannot be had. */
 import { UsageError } from '../../domain/errors.ts';
-import type { Scenario, Step } from '../../domain/run/scenario.ts';
-import type { LockProtocol } from '../protocol/protocol.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
 import { missingPermission } from '../drivers/live-means.ts';
 import type { Fault, FaultContext, FaultPlace } from './fault.ts';
-import { findFault as shippedFault } from './registry.ts';
+import type { ChaosCatalog, FindFault } from '../catalog.ts';
 
 /** @throws {UsageError} `fault-unavailable` with every step whose fault cannot be had, and why */
-export function requireFaults(
-  scenario: Scenario,
-  place: FaultPlace,
-  findFault: (name: string) => Fault | undefined,
-): void {
+export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: FindFault): void {
   const reasons = scenario.steps.flatMap((step) => {
     if (step.kind !== 'fault') return [];
     const fault = findFault(step.fault);
@@ -42,27 +37,18 @@ export function whyUnavailable(
   return missingPermission(fault.name, needed, place.live);
 }
 
-/** The faults of a scenario that act on servers, which on a live target somebody must allow. */
-export function serverFaults({ steps }: Scenario): readonly string[] {
-  const names = steps.flatMap((step) =>
-    step.kind === 'fault' && shippedFault(step.fault)?.live !== undefined ? [step.fault] : [],
-  );
-  return [...new Set(names)];
+function faultsOf({ steps }: Scenario, { findFault }: ChaosCatalog): readonly Fault[] {
+  return steps.flatMap((step) => (step.kind === 'fault' ? (findFault(step.fault) ?? []) : []));
 }
 
-/** Fewest servers that its faults and the protocol need; 0: whatever there is. */
-export function serversNeeded(
-  { steps }: Scenario,
-  { replicas = 0 }: Pick<LockProtocol, 'replicas'>,
-): number {
-  return Math.max(replicas > 0 ? 3 : 0, ...steps.map(serversFor));
+/** The faults that act on servers. On a live target, they require permission. */
+export function serverFaults(scenario: Scenario, catalog: ChaosCatalog): readonly string[] {
+  const faults = faultsOf(scenario, catalog).filter((fault) => fault.live !== undefined);
+  return [...new Set(faults.map(({ name }) => name))];
 }
 
-/** Whether a fault of it acts on the servers: they would be gone for other arms, too. */
-export function actsOnServers({ steps }: Scenario): boolean {
-  return steps.some((step) => serversFor(step) > 0);
-}
-
-function serversFor(step: Step): number {
-  return step.kind === 'fault' ? (shippedFault(step.fault)?.needsServers ?? 0) : 0;
+/** The number of servers that the faults and a protocol's replicas require, or 0 for any number. */
+export function serversNeeded(scenario: Scenario, catalog: ChaosCatalog, replicas = 0): number {
+  const counts = faultsOf(scenario, catalog).map(({ needsServers }) => needsServers ?? 0);
+  return Math.max(replicas > 0 ? 3 : 0, ...counts);
 }

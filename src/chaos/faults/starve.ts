@@ -12,6 +12,7 @@ import type { WorkerHandle } from '../workers/worker.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
+import { channelOf } from './participant.ts';
 
 /** How the worker is told, and how it is let go; tests break these to see that the evidence notices. */
 export interface Starver {
@@ -61,7 +62,8 @@ async function beginStarve(
   starver: Starver,
   beginMs: number,
 ): Promise<ActiveFault> {
-  const { worker, nowNs, lifetimeMs, folder, id } = context;
+  const worker = channelOf(context.worker);
+  const { nowNs, lifetimeMs, folder, id } = context;
   await context.willDo(`worker ${worker.id} starved`, { type: 'kill-group', group: worker.group });
   const file = join(folder, `starving-${id}`);
   const before = await groupOf(worker);
@@ -119,7 +121,7 @@ function cpuMs(group: readonly ProcessFacts[]): number {
   return group.reduce((sum, facts) => sum + facts.cpuMs, 0);
 }
 
-function bytesToServers({ proxies }: FaultContext): number {
+function bytesToServers({ worker: { proxies } }: FaultContext): number {
   return workerBytes(proxies.service);
 }
 

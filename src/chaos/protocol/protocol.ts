@@ -7,6 +7,7 @@
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type { NatEntry, Target } from '../../domain/target.ts';
+import type { Framing, RequestFrame } from '../../proxy/framing.ts';
 
 /** Mutation roles that scenarios name in `controls`. */
 export const mutationRoles = [
@@ -165,19 +166,11 @@ export interface ProtocolContext {
   readonly random?: () => number;
 }
 
-/** One request as a proxy sees it on its way to the server. */
-export interface WireRequest {
-  /** The whole frame. */
-  readonly bytes: Uint8Array;
-  /** HTTP/2 only: the gRPC path. */
-  readonly path?: string;
-}
-
 /** What a proxy must know to drop exactly one exchange of a protocol. */
 export interface WireFormat {
-  readonly framing: 'resp' | 'zookeeper' | 'grpc' | 'lines';
+  readonly framing: Framing | 'grpc';
   /** Which lock operation this request carries out; undefined: none (handshake, ping, watch). */
-  requestAction(request: WireRequest): 'acquire' | 'confirm' | 'renew' | 'release' | undefined;
+  requestAction(request: RequestFrame): 'acquire' | 'confirm' | 'renew' | 'release' | undefined;
 }
 
 /** What whoever has access to the server can do to a hold, past its holder. */

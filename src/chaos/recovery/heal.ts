@@ -11,7 +11,6 @@ import {
   type ProcessIdentity,
 } from '../../platform/processes/process-evidence.ts';
 import { signalTagged } from '../../platform/processes/tagged-processes.ts';
-import { openProtocol } from '../protocol/registry.ts';
 import { withoutPassword } from '../resource/resource-url.ts';
 import { settledWithinMs, startServer, untilDown } from '../drivers/server-command.ts';
 import { removeMarker } from '../run/run-marker.ts';
@@ -25,7 +24,7 @@ import {
   type JournalState,
   type Undo,
 } from './undo-journal.ts';
-import { parseTarget } from '../../systems/registry.ts';
+import type { ChaosSystems } from '../systems.ts';
 
 /** What the journal leaves out. */
 export interface HealSecrets {
@@ -56,14 +55,22 @@ export interface HealResult {
  * Heals every run that is over and left something, also one that is stopped (SIGSTOP, Ctrl-Z): it
  * is ended first, or it would go on with what is undone. Runs that still go on are not touched.
  */
-export async function heal(env: Environment, secrets: HealSecrets): Promise<readonly HealResult[]> {
+export async function heal(
+  systems: ChaosSystems,
+  env: Environment,
+  secrets: HealSecrets,
+): Promise<readonly HealResult[]> {
   const results: HealResult[] = [];
   for (const journal of listJournals(env)) {
     const owner = await ownerOf(journal);
     if (owner === 'runs') continue;
     const ended = owner === 'stopped' ? [await endStopped(journal)] : [];
     // What it wrote last is on disk by now.
-    const { undone, left } = await healJournal(readJournal(journal.file) ?? journal, secrets);
+    const { undone, left } = await healJournal(
+      systems,
+      readJournal(journal.file) ?? journal,
+      secrets,
+    );
     results.push({ runId: journal.runId, undone: [...ended, ...undone], left });
   }
   return [...results, ...unknownJournals(env).map(notRead)];
@@ -95,6 +102,7 @@ export async function endStopped(journal: JournalState): Promise<string> {
 
 /** Undoes one journal. Idempotent; what fails stays in the journal. */
 export async function healJournal(
+  systems: ChaosSystems,
   journal: JournalState,
   secrets: HealSecrets,
 ): Promise<HealResult> {
@@ -103,7 +111,7 @@ export async function healJournal(
   let deadline = performance.now();
   for (const { id, what, undo } of journal.pending) {
     try {
-      await applyUntil(deadline, undo, secrets);
+      await applyUntil(systems, deadline, undo, secrets);
       markDone(journal.file, id);
       undone.push(what);
     } catch (error) {
@@ -156,22 +164,18 @@ function stoppedRun({ runId, owner: { pid } }: JournalState): UndoFailed {
   });
 }
 
-/** Reads a journal again and heals it, once its run is over. For the watchdog. */
-export async function healFile(
-  file: string,
-  secrets: HealSecrets,
-): Promise<HealResult | undefined> {
-  const journal = readJournal(file);
-  return journal === undefined ? undefined : healJournal(journal, secrets);
-}
-
 const readyWithinMs = 60_000;
 
 /** Again and again while the target does not answer and the deadline is not over. */
-async function applyUntil(deadline: number, undo: Undo, secrets: HealSecrets): Promise<void> {
+async function applyUntil(
+  systems: ChaosSystems,
+  deadline: number,
+  undo: Undo,
+  secrets: HealSecrets,
+): Promise<void> {
   for (;;) {
     try {
-      await apply(undo, secrets);
+      await apply(systems, undo, secrets);
       return;
     } catch (error) {
       if (!(error instanceof TargetError) || performance.now() > deadline) throw error;
@@ -180,7 +184,7 @@ async function applyUntil(deadline: number, undo: Undo, secrets: HealSecrets): P
   }
 }
 
-async function apply(undo: Undo, secrets: HealSecrets): Promise<void> {
+async function apply(systems: ChaosSystems, undo: Undo, secrets: HealSecrets): Promise<void> {
   switch (undo.type) {
     case 'kill-group':
       await signalGroup(undo.group, 'SIGKILL', openProcessReader());
@@ -191,9 +195,13 @@ async function apply(undo: Undo, secrets: HealSecrets): Promise<void> {
     case 'end-resource':
       return endResource(undo.group);
     case 'remove-keys':
-      return removeKeys(undo, secrets.password);
+      return removeKeys(systems, undo, secrets.password);
     case 'release-marker':
-      return removeMarker(fullTarget(undo.target, secrets.password), stringToText(undo.owner));
+      return removeMarker(
+        systems,
+        fullTarget(systems, undo.target, secrets.password),
+        stringToText(undo.owner),
+      );
     case 'drop-schema': {
       // Loads a client that most heals do without.
       const { dropPostgresRun } = await import('../resource/postgres-database.ts');
@@ -205,19 +213,31 @@ async function apply(undo: Undo, secrets: HealSecrets): Promise<void> {
     }
     case 'await-command':
       return awaitCommand(undo);
-    case 'unpause-writes': {
-      const { host, port } = undo;
-      // As above.
-      const { unpauseWrites } = await import('../../systems/redis/faults/pause-writes.ts');
-      return unpauseWrites(fullTarget(undo.target, secrets.password), { host, port });
-    }
+    case 'server-change':
+    case 'unpause-writes':
+      return revertServer(systems, undo, secrets.password);
     case 'ends-with-run':
       return;
     case 'not-known':
-      throw new UndoFailed('another version of fencepost did it: heal with that one', {
-        code: 'undo-not-known',
-      });
+      throw unknownUndo();
   }
+}
+
+function unknownUndo(): UndoFailed {
+  return new UndoFailed('another version of fencepost did it: heal with that one', {
+    code: 'undo-not-known',
+  });
+}
+
+function revertServer(
+  systems: ChaosSystems,
+  undo: Extract<Undo, { target: string; host: string }>,
+  password: Secret | undefined,
+): Promise<void> {
+  const target = fullTarget(systems, undo.target, password);
+  const revert = systems.supportOf(target.kind).undoHandlers?.[undo.handler ?? undo.type];
+  if (revert === undefined) throw unknownUndo();
+  return revert(target, { host: undo.host, port: undo.port });
 }
 
 async function awaitCommand({ endsMs, down }: Undo & { type: 'await-command' }): Promise<void> {
@@ -250,17 +270,18 @@ function fullUrl(url: string, given: Secret | undefined): string {
 
 const requestTimeoutMs = 5000;
 
-function fullTarget(url: string, password: Secret | undefined): Target {
-  const parsed = parseTarget(url);
+function fullTarget(systems: ChaosSystems, url: string, password: Secret | undefined): Target {
+  const parsed = systems.parseTarget(url);
   return { ...parsed, password: parsed.password ?? password };
 }
 
 async function removeKeys(
+  systems: ChaosSystems,
   undo: Extract<Undo, { type: 'remove-keys' }>,
   password: Secret | undefined,
 ): Promise<void> {
-  const target = fullTarget(undo.target, password);
-  const protocol = await openProtocol(undo.protocol, target.kind);
+  const target = fullTarget(systems, undo.target, password);
+  const protocol = await systems.openProtocol(undo.protocol, target.kind);
   try {
     const clientName = 'fencepost-heal';
     const observer = await protocol.observe({ target, requestTimeoutMs, clientName });

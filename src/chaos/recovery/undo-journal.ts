@@ -65,9 +65,11 @@ const undoShape = z.discriminatedUnion('type', [
     /** It has done its work once this server lets nobody in. */
     down: z.object({ host: z.string(), port: z.int() }).optional(),
   }),
-  /** Writes held up on one server of a target without password: let go before their time. */
+  /** A change to one server, reverted by an undo handler of its system. `target` has no password. */
   z.object({
-    type: z.literal('unpause-writes'),
+    type: z.literal(['server-change', 'unpause-writes']),
+    /** Defaults to `type`. */
+    handler: z.string().optional(),
     target: z.string(),
     host: z.string(),
     port: z.int(),

@@ -1,5 +1,5 @@
 /** The business database of an execution as a lock target: the `sql` column of the matrix. */
-import type { Endpoint, Target, UrlScheme } from '../../domain/target.ts';
+import type { Endpoint, Target, UrlScheme, TargetKind } from '../../domain/target.ts';
 
 export const runDatabaseScheme: UrlScheme = {
   kind: 'sql',
@@ -21,4 +21,8 @@ export function runDatabaseAt(endpoint: Endpoint): Target {
     natMap: [],
     options: {},
   };
+}
+
+export function isRunDatabase(kind: TargetKind): boolean {
+  return kind === runDatabaseScheme.kind;
 }

@@ -25,8 +25,7 @@ import type { ExecutionRequest } from './execution-request.ts';
 import { runExecution } from './execution.ts';
 import type { Deployment } from '../drivers/driver.ts';
 import { runDatabaseDeployment } from '../drivers/own-database.ts';
-import { findFault as shippedFault } from '../faults/registry.ts';
-import { actsOnServers, serverFaults, serversNeeded } from '../faults/require-faults.ts';
+import { serverFaults, serversNeeded } from '../faults/require-faults.ts';
 import { planControl, seedOfRound } from './plan.ts';
 import { type EarlyEnd, interrupted } from './early-end.ts';
 import {
@@ -46,6 +45,7 @@ import {
 import { SetUpGate } from './set-up-gate.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import { cellReasons, judgeCell, judgeControl } from './verdicts.ts';
+import { isRunDatabase } from '../resource/run-database.ts';
 
 const executionsAtOnce = 3;
 /** For clients of a live service to recover between two faults. */
@@ -80,7 +80,8 @@ export class CellRunner {
     this.#context = context;
     this.#journal = journal;
     this.#shared =
-      request.live !== undefined && request.scenarios.some((one) => serverFaults(one).length > 0);
+      request.live !== undefined &&
+      request.scenarios.some((one) => serverFaults(one, request.catalog).length > 0);
     this.#executions = pLimit(this.#shared ? 1 : executionsAtOnce);
     this.#end = end;
   }
@@ -123,9 +124,9 @@ export class CellRunner {
     const { driver } = this.#context;
     const { signal } = this.#end;
     const { kind } = column;
-    if (kind === 'sql') return Promise.resolve(runDatabaseDeployment);
-    const open = (): Promise<Deployment> =>
-      driver.open(kind, serversNeeded(scenario, protocol), signal, this.#journal);
+    if (isRunDatabase(kind)) return Promise.resolve(runDatabaseDeployment);
+    const members = serversNeeded(scenario, this.#request.catalog, protocol.replicas);
+    const open = (): Promise<Deployment> => driver.open(kind, members, signal, this.#journal);
     // Not while a fault of another cell has them down.
     return this.#shared ? this.#inTurn(open) : open();
   }
@@ -193,10 +194,10 @@ export class CellRunner {
   }
 
   #mayRetry({ scenario }: Cell): boolean {
-    const { live, resourceUrl, failFast } = this.#request;
+    const { catalog, live, resourceUrl, failFast } = this.#request;
     if (this.#end.signal.aborted || (this.#failed && failFast === true)) return false;
     // The user's servers get only the planned faults.
-    if (live !== undefined && serverFaults(scenario).length > 0) return false;
+    if (live !== undefined && serverFaults(scenario, catalog).length > 0) return false;
     // What the first attempt left in the user's data could look like a violation.
     return !checksUserState(scenario, resourceUrl);
   }
@@ -235,7 +236,8 @@ export class CellRunner {
     deployment: Deployment,
     control: ControlSpec | undefined,
   ): Promise<ExecutionReport> {
-    if (!actsOnServers(cell.scenario)) return this.#execution(cell, deployment, control?.mutate);
+    if (serversNeeded(cell.scenario, this.#request.catalog) === 0)
+      return this.#execution(cell, deployment, control?.mutate);
     const own = await this.#open(cell);
     try {
       const report = await this.#execution(cell, own, control?.mutate);
@@ -276,7 +278,7 @@ export class CellRunner {
           journal: this.#journal,
           signal: this.#end.signal,
           whyEnded: () => this.#end.told?.problem,
-          findFault: this.#context.findFault ?? shippedFault,
+          catalog: this.#request.catalog,
           adopt: (group) => {
             deployment.adopt(group);
           },
@@ -386,7 +388,7 @@ export class CellRunner {
   }
 
   #shown({ target }: Deployment): string {
-    if (target.kind !== 'sql') return displayTarget(target);
+    if (!isRunDatabase(target.kind)) return displayTarget(target);
     const { resourceUrl } = this.#request;
     return resourceUrl === undefined ? 'the embedded database' : redactUrl(resourceUrl);
   }

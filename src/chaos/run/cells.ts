@@ -4,12 +4,12 @@ import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
-import { openProtocol } from '../protocol/registry.ts';
 import type { LiveMeans } from '../drivers/live-means.ts';
-import { findFault } from '../faults/registry.ts';
 import { requireFaults } from '../faults/require-faults.ts';
 import type { Column } from './plan.ts';
 import { withoutExclusion } from '../scenario/without-exclusion.ts';
+import type { ChaosCatalog } from '../catalog.ts';
+import { isRunDatabase } from '../resource/run-database.ts';
 
 /** One scenario on one column, once. */
 export interface Cell {
@@ -21,6 +21,7 @@ export interface Cell {
 }
 
 export interface CellRequest {
+  readonly catalog: ChaosCatalog;
   readonly scenarios: readonly Scenario[];
   readonly columns: readonly Column[];
   readonly repeat: number;
@@ -48,7 +49,7 @@ export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
   const refused: { readonly left: NotApplicable; readonly error: UsageError }[] = [];
   for (const scenario of scenarios) {
     for (const column of columns) {
-      const chosen = await onColumn(scenario, column, request.live);
+      const chosen = await onColumn(scenario, column, request);
       if (chosen instanceof UsageError) {
         const { name, title } = scenario;
         const left = { scenario: name, title, column: column.name, reason: chosen.message };
@@ -74,14 +75,15 @@ export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
 export async function onColumn(
   scenario: Scenario,
   column: Column,
-  live: LiveMeans | undefined,
+  { catalog, live }: Pick<CellRequest, 'catalog' | 'live'>,
 ): Promise<Pick<Cell, 'scenario' | 'protocol'> | UsageError> {
   const { kind } = column;
   try {
-    const protocol = await openProtocol(column.protocol ?? scenario.protocol, kind);
+    const protocol = await catalog.openProtocol(column.protocol ?? scenario.protocol, kind);
     requireSpoken(scenario, kind);
-    if (kind === 'sql') requireOwnDatabase(scenario, live !== undefined);
-    requireFaults(scenario, { protocol, kind, live }, findFault);
+    if (isRunDatabase(kind)) requireOwnDatabase(scenario, live !== undefined);
+    const support = catalog.supportOf(kind);
+    requireFaults(scenario, { support, protocol, kind, live }, catalog.findFault);
     return {
       scenario: protocol.excludes === false ? withoutExclusion(scenario) : scenario,
       protocol,

@@ -36,7 +36,7 @@ import {
   startActor,
   type WorkersOfExecution,
 } from '../workers/start-workers.ts';
-import { runDatabaseAt } from '../resource/run-database.ts';
+import { runDatabaseAt, isRunDatabase } from '../resource/run-database.ts';
 
 export interface Environment {
   readonly recorder: Recorder;
@@ -71,10 +71,12 @@ export async function setUpEnvironment(
   context: ExecutionContext,
   undoing: Undoing,
 ): Promise<Environment> {
-  const own = requested.target.kind === 'sql' ? await openResource(requested, undoing) : undefined;
+  const own = isRunDatabase(requested.target.kind)
+    ? await openResource(requested, undoing)
+    : undefined;
   const request =
     own === undefined ? requested : { ...requested, target: runDatabaseAt(own.endpoint) };
-  const { scenario, protocol } = request;
+  const { scenario } = request;
   // Random: runs never share a key, also with what an earlier one left.
   const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
   const lock = `${prefix}/${scenario.lock.name}`;
@@ -96,22 +98,15 @@ export async function setUpEnvironment(
   const nextAttempt = (): number => (attempts += 1);
   const sharedContext = { ...execution, pool, resource, recorder, originNs, nextAttempt };
   const started = await Promise.all(scenario.workers.map((id) => startActor(id, sharedContext)));
-  const bypass = new BypassCheck(started, [watch, ...others.values()], protocol);
+  const support = context.catalog.supportOf(request.target.kind);
+  const bypass = new BypassCheck(started, [watch, ...others.values()], support);
   const clocks = await checkClocks(started);
   startWatching([watch, ...others.values()], undoing);
-  const logContext = {
-    protocol,
-    target: request.target,
-    prefix,
-    lock,
-    observer,
-    folder: resolve(request.folder),
-    renewEveryMs: scenario.lock.renewEveryMs,
-    mutation: request.mutation,
-    servers: request.servers,
-    withoutPolling: <T>(work: () => Promise<T>) => watch.withoutPolling(work),
-  };
-  const faults = openFaults({ ...context, recorder, context: logContext, bypass }, undoing);
+  const logContext = faultContext(execution, observer, watch);
+  const faults = openFaults(
+    { ...context, findFault: context.catalog.findFault, recorder, context: logContext, bypass },
+    undoing,
+  );
   // Before the rest: without its servers nothing else can be undone.
   undoing.push('servers', () => restoreServers(request.servers, observer, lock));
   return {
@@ -126,6 +121,27 @@ export async function setUpEnvironment(
     endWorkers: () => pool.close(),
     recordLedger: () => recordLedger(resource, recorder, lock, scenario.resource.kind),
     customChecks: customInvariants(execution, resource),
+  };
+}
+
+function faultContext(
+  { request, context, prefix, lock }: WorkersOfExecution,
+  observer: LockObserver,
+  watch: LockWatch,
+): FaultLogOptions['context'] {
+  const { protocol, target, mutation, servers } = request;
+  return {
+    support: context.catalog.supportOf(target.kind),
+    protocol,
+    target,
+    prefix,
+    lock,
+    observer,
+    folder: resolve(request.folder),
+    renewEveryMs: request.scenario.lock.renewEveryMs,
+    mutation,
+    servers,
+    withoutPolling: (work) => watch.withoutPolling(work),
   };
 }
 

@@ -5,8 +5,8 @@ import type { Target } from '../../domain/target.ts';
 import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
-import type { Fault } from '../faults/fault.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
+import type { ChaosCatalog } from '../catalog.ts';
 
 export interface ExecutionRequest {
   readonly scenario: Scenario;
@@ -36,7 +36,7 @@ export interface ExecutionContext {
   readonly signal: AbortSignal;
   /** Why the signal was aborted, in words; undefined: it was not. */
   readonly whyEnded: () => string | undefined;
-  readonly findFault: (name: string) => Fault | undefined;
+  readonly catalog: ChaosCatalog;
   /** Binds a worker's process group to the throwaway servers. */
   readonly adopt: (group: ProcessIdentity) => void;
   /** Resolves when the script may begin. */

@@ -8,6 +8,8 @@ import type { BypassCheck } from '../workers/bypass-check.ts';
 import type { ActiveFault, Fault, FaultContext, FaultLogContext } from '../faults/fault.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
+import type { FindFault } from '../catalog.ts';
+import { participantOf } from '../faults/participant.ts';
 
 type FaultStep = Step & { kind: 'fault' };
 
@@ -23,7 +25,7 @@ interface Entry {
 export interface FaultLogOptions {
   readonly recorder: Recorder;
   readonly journal: UndoJournal;
-  readonly findFault: (name: string) => Fault | undefined;
+  readonly findFault: FindFault;
   readonly context: FaultLogContext;
   readonly bypass?: BypassCheck;
   readonly signal: AbortSignal;
@@ -68,8 +70,7 @@ export class FaultLog {
     const active = await this.#act(journalIds, fault, {
       ...logContext,
       id: step.id,
-      worker: actor.handle,
-      proxies: actor.proxies,
+      worker: participantOf(actor.handle, actor.proxies),
       get owner() {
         return actor.owner;
       },

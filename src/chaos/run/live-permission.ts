@@ -5,8 +5,9 @@
 import { FencepostError } from '../../domain/errors.ts';
 import { displayEndpoint, type Target } from '../../domain/target.ts';
 import type { LockObserver, Surroundings } from '../protocol/protocol.ts';
-import { openProtocol } from '../protocol/registry.ts';
 import { requestTimeoutMs } from './timing.ts';
+import type { ChaosSupport } from '../support.ts';
+import type { ChaosSystems } from '../systems.ts';
 
 /** Its value is the time until which faults may act on the servers. */
 const permissionKey = 'fencepost-chaos-until';
@@ -41,16 +42,17 @@ const manyRecords = 1000;
  * @throws {TargetError | PermissionError} it cannot be read
  */
 export async function askPermission(
+  systems: ChaosSystems,
   target: Target,
   context: string,
   overrides: ReadonlyMap<string, string>,
 ): Promise<LivePermission> {
-  return observed(target, async (observer, family) => {
+  return observed(systems, target, async (observer, support) => {
     const key = await readKey(observer);
     const around = await observer.surroundings().catch(nothingReported);
     return {
       findings: [
-        keyFinding(key, family),
+        keyFinding(key, support),
         ...[clientsOf(around), recordsOf(around), nameOf(target, context)].map((one) =>
           overridden(one, overrides),
         ),
@@ -61,22 +63,23 @@ export async function askPermission(
 }
 
 /** For how long the key still allows it; 0: no more. @throws {TargetError | PermissionError} */
-export function permittedMs(target: Target): Promise<number> {
-  return observed(target, async (observer, family) => {
+export function permittedMs(systems: ChaosSystems, target: Target): Promise<number> {
+  return observed(systems, target, async (observer, support) => {
     const key = await readKey(observer);
-    return keyFinding(key, family).state === 'ok' ? leftMsOf(key) : 0;
+    return keyFinding(key, support).state === 'ok' ? leftMsOf(key) : 0;
   });
 }
 
 async function observed<T>(
+  systems: ChaosSystems,
   target: Target,
-  request: (observer: LockObserver, family: string) => Promise<T>,
+  request: (observer: LockObserver, support: ChaosSupport) => Promise<T>,
 ): Promise<T> {
-  const protocol = await openProtocol('unfenced', target.kind);
+  const protocol = await systems.openProtocol('unfenced', target.kind);
   const clientName = 'fencepost-permission';
   const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
   try {
-    return await request(observer, protocol.family);
+    return await request(observer, systems.supportOf(target.kind));
   } finally {
     await observer.close();
   }
@@ -113,18 +116,12 @@ function timeOf(text: string): Date | undefined {
   return shape.test(text) && !Number.isNaN(time.getTime()) ? time : undefined;
 }
 
-/** How an operator writes the key, with the tools that come with the service. */
-const writers: Readonly<Record<string, (until: string) => string>> = {
-  redis: (until) => `redis-cli SET ${permissionKey} ${until} EX 3600`,
-  etcd: (until) => `etcdctl put ${permissionKey} ${until}`,
-  zookeeper: (until) => `zkCli.sh create /${permissionKey} ${until}`,
-};
-
-function keyFinding(key: PermissionKey, family: string): LiveFinding {
+function keyFinding(key: PermissionKey, support: ChaosSupport): LiveFinding {
   const { value, until, nowMs } = key;
   const guard = 'permission-key';
   const inAnHour = `${new Date(nowMs + 3_600_000).toISOString().slice(0, 19)}Z`;
-  const write = writers[family]?.(inAnHour) ?? `write ${inAnHour} to ${permissionKey}`;
+  const write =
+    support.permissionCommand?.(permissionKey, inAnHour) ?? `write ${inAnHour} to ${permissionKey}`;
   const remedy = `who answers for the target allows it for an hour: ${write}`;
   if (value === undefined) {
     return { guard, state: 'refused', text: `there is no key ${permissionKey}`, remedy };

@@ -9,11 +9,11 @@ import type { ControlSpec, Scenario, Step } from '../../domain/run/scenario.ts';
 import { formatSpan, spanMs } from '../../domain/run/span.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import { mutationRoles, type LockProtocol } from '../protocol/protocol.ts';
-import type { Fault } from '../faults/fault.ts';
 import { invariantId } from '../scenario/invariants.ts';
 import { brokenRule } from '../scenario/schema.ts';
 import { stepText } from '../scenario/step-text.ts';
 import { workerMutationOf } from '../workers/worker-mutations.ts';
+import type { FindFault } from '../catalog.ts';
 
 /** One column of the matrix: a kind of target, and what `protocol` means there. */
 export interface Column {
@@ -75,7 +75,7 @@ export function planCell(
   scenario: Scenario,
   column: Column,
   protocol: LockProtocol,
-  findFault: (name: string) => Fault | undefined,
+  findFault: FindFault,
 ): CellPlan {
   const leaseMs = scenario.lock.leaseMs + protocol.expiryGranularityMs;
   const { fence } = scenario.lock;
@@ -112,11 +112,7 @@ function fencedTwice(scenario: string, protocol: string): UsageError {
   );
 }
 
-function planStep(
-  step: Step,
-  leaseMs: number,
-  findFault: (name: string) => Fault | undefined,
-): PlannedStep {
+function planStep(step: Step, leaseMs: number, findFault: FindFault): PlannedStep {
   const { id, line } = step;
   const undo = step.kind === 'fault' ? findFault(step.fault)?.undo : undefined;
   return { id, line, text: stepText(step), span: spanText(step, leaseMs), undo };

@@ -51,7 +51,7 @@ async function readTarget({ protocol }: Cell, target: Target, lock: string): Pro
 
 async function queryOnce(
   { scenario, protocol }: Cell,
-  { seed, tool, controls, resourceUrl }: RunRequest,
+  { catalog, seed, tool, controls, resourceUrl }: RunRequest,
   target: Target,
   prefix: string,
   env: Environment,
@@ -85,7 +85,7 @@ async function queryOnce(
         journal,
         signal,
         whyEnded: () => undefined,
-        findFault: () => undefined,
+        catalog,
         adopt: () => undefined,
         onReady: nothing,
         onStep: () => undefined,

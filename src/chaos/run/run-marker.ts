@@ -11,9 +11,9 @@ import { urlWithoutPassword } from '../../domain/full-url.ts';
 import { displayTarget, type Target } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { Grant, LockClient, LockProtocol } from '../protocol/protocol.ts';
-import { openProtocol } from '../protocol/registry.ts';
 import { requestTimeoutMs } from './timing.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
+import type { ChaosSystems } from '../systems.ts';
 
 /** The only record of a run that is not under its own prefix. */
 export const markerName = 'fencepost-run-marker';
@@ -34,11 +34,12 @@ export interface RunMarker {
  * @throws {TargetError} `target-in-use` another run is on it: nothing was touched
  */
 export async function markTarget(
+  systems: ChaosSystems,
   target: Target,
   runId: string,
   journal: Pick<UndoJournal, 'will' | 'done'>,
 ): Promise<RunMarker> {
-  const protocol = await openProtocol('unfenced', target.kind);
+  const protocol = await systems.openProtocol('unfenced', target.kind);
   let client: LockClient;
   try {
     client = await protocol.connect({ target, requestTimeoutMs, clientName, mutation: undefined });
@@ -57,7 +58,8 @@ export async function markTarget(
     journal.done(entry);
   };
   const released = async (): Promise<void> => {
-    await forgetRelease(protocol, target);
+    if (systems.supportOf(target.kind).recordsReleases === true)
+      await forgetRelease(protocol, target);
     done();
   };
   const taken = await client.acquire({ lock: markerName, owner, leaseMs, waitMs: 0 });
@@ -69,16 +71,19 @@ export async function markTarget(
 }
 
 /** Takes the marker of a run that is over from the target, if it is still there. */
-export async function removeMarker(target: Target, owner: OwnerToken): Promise<void> {
-  const protocol = await openProtocol('unfenced', target.kind);
+export async function removeMarker(
+  systems: ChaosSystems,
+  target: Target,
+  owner: OwnerToken,
+): Promise<void> {
+  const protocol = await systems.openProtocol('unfenced', target.kind);
   const [remove] = Object.values(protocol.interventions ?? {});
   // Without one, its lease ends it.
   await remove?.({ target, requestTimeoutMs, clientName }, markerName, owner);
 }
 
-/** etcd notes each release beside the lock, for observers: nobody observes this one. */
+/** Deletes the records that releasing the marker left for observers. */
 async function forgetRelease(protocol: LockProtocol, target: Target): Promise<void> {
-  if (protocol.family !== 'etcd') return;
   try {
     const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
     await observer.cleanUp(`${markerName}.`);

@@ -3,7 +3,6 @@ import type { StepReport } from '../../domain/run/run-report.ts';
 import type { Target } from '../../domain/target.ts';
 import type { CellRequest } from './cells.ts';
 import type { Driver } from '../drivers/driver.ts';
-import type { Fault } from '../faults/fault.ts';
 import type { HealSecrets } from '../recovery/heal.ts';
 import type { Environment } from '../recovery/undo-journal.ts';
 
@@ -38,8 +37,6 @@ export interface RunContext {
   readonly onProgress: (progress: Progress) => void;
   /** What the user should know of the run besides its report. */
   readonly onNote?: (note: string) => void;
-  /** Faults by name; tests put broken ones here. Default: the shipped ones. */
-  readonly findFault?: (name: string) => Fault | undefined;
 }
 
 /** One step of one execution came to its end. */

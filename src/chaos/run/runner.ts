@@ -1,8 +1,7 @@
 /** Plans a run, opens its journal, runs its cells and combines their results. */
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { CellRunner } from './cell-runner.ts';
-import { chooseCells } from './cells.ts';
-import { findFault as shippedFault } from '../faults/registry.ts';
+import { chooseCells, type CellRequest } from './cells.ts';
 import { planCell, planRun, type RunPlan } from './plan.ts';
 import { EarlyEnd } from './early-end.ts';
 import { markTarget, type RunMarker } from './run-marker.ts';
@@ -13,13 +12,13 @@ import { startWatchdog } from '../recovery/watchdog.ts';
 
 /** What the run would do. Touches nothing. @throws {UsageError} as `chooseCells` */
 export async function planScenarios(
-  request: Pick<RunRequest, 'scenarios' | 'columns' | 'repeat' | 'seed' | 'varySeed' | 'live'>,
+  request: CellRequest & Pick<RunRequest, 'seed' | 'varySeed'>,
 ): Promise<RunPlan> {
   const { cells, notApplicable } = await chooseCells({ ...request, repeat: 1 });
   return planRun(
     request,
     cells.map(({ scenario, column, protocol }) =>
-      planCell(scenario, column, protocol, shippedFault),
+      planCell(scenario, column, protocol, request.catalog.findFault),
     ),
     notApplicable,
   );
@@ -44,7 +43,8 @@ export async function runScenarios(
   let clean = true;
   let marker: RunMarker | undefined;
   try {
-    marker = await markIf(context, journal);
+    marker =
+      context.target && (await markTarget(request.catalog, context.target, context.runId, journal));
     reports = await run.runAll(cells);
     const [refusal] = run.refusals;
     if (refusal !== undefined && run.refusals.length === cells.length) throw refusal;
@@ -72,11 +72,4 @@ export async function runScenarios(
     cells: reports,
     notApplicable,
   };
-}
-
-function markIf(
-  { target, runId }: RunContext,
-  journal: UndoJournal,
-): Promise<RunMarker> | undefined {
-  return target === undefined ? undefined : markTarget(target, runId, journal);
 }

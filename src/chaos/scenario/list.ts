@@ -7,9 +7,8 @@ import type { LockProtocol } from '../protocol/protocol.ts';
 import { onColumn } from '../run/cells.ts';
 import { whateverAllowed, type LiveMeans } from '../drivers/live-means.ts';
 import { serverFaults, serversNeeded } from '../faults/require-faults.ts';
-import { findFault } from '../faults/registry.ts';
 import { invariantId } from './invariants.ts';
-import { targetKinds } from '../../systems/registry.ts';
+import type { ChaosCatalog } from '../catalog.ts';
 
 export interface ListedScenario {
   readonly name: string;
@@ -35,14 +34,17 @@ export interface ListedScenario {
 }
 
 /** Touches nothing. @throws {UsageError} when a scenario names a protocol that does not exist */
-export function listScenarios(scenarios: readonly Scenario[]): Promise<readonly ListedScenario[]> {
-  return Promise.all(scenarios.map(listed));
+export function listScenarios(
+  scenarios: readonly Scenario[],
+  catalog: ChaosCatalog,
+): Promise<readonly ListedScenario[]> {
+  return Promise.all(scenarios.map((scenario) => listed(scenario, catalog)));
 }
 
-async function listed(scenario: Scenario): Promise<ListedScenario> {
+async function listed(scenario: Scenario, catalog: ChaosCatalog): Promise<ListedScenario> {
   const { name, title, protocol, steps, worker, controls } = scenario;
-  const lab = await protocolsOf(scenario, undefined);
-  const target = await protocolsOf(scenario, whateverAllowed);
+  const lab = await protocolsOf(scenario, catalog, undefined);
+  const target = await protocolsOf(scenario, catalog, whateverAllowed);
   const faults = steps.flatMap((step) => (step.kind === 'fault' ? [step.fault] : []));
   return {
     name,
@@ -53,22 +55,26 @@ async function listed(scenario: Scenario): Promise<ListedScenario> {
     controls: controls.map(({ mutate }) => mutate),
     lab: [...lab.keys()],
     target: [...target.keys()],
-    allow: serverFaults(scenario),
-    servers: Math.max(1, ...[...lab.values()].map((one) => serversNeeded(scenario, one))),
+    allow: serverFaults(scenario, catalog),
+    servers: Math.max(
+      1,
+      ...[...lab.values()].map((one) => serversNeeded(scenario, catalog, one.replicas)),
+    ),
     ...(worker === undefined ? {} : { worker: worker.command }),
-    typicalMs: typicalMs(scenario),
+    typicalMs: typicalMs(scenario, catalog),
   };
 }
 
 /** What its protocol is on each kind of target that it can run on. */
 async function protocolsOf(
   scenario: Scenario,
+  catalog: ChaosCatalog,
   live: LiveMeans | undefined,
 ): Promise<ReadonlyMap<TargetKind, LockProtocol>> {
   const found = new Map<TargetKind, LockProtocol>();
-  for (const kind of targetKinds()) {
+  for (const kind of catalog.kinds) {
     const column = { name: kind, kind, protocol: undefined };
-    const chosen = await onColumn(scenario, column, live);
+    const chosen = await onColumn(scenario, column, { catalog, live });
     if (!(chosen instanceof UsageError)) found.set(kind, chosen.protocol);
   }
   return found;
@@ -77,7 +83,7 @@ async function protocolsOf(
 /** Measured on two cores: servers and workers up and down, one step, a fault that restarts servers. */
 const cost = { setUpMs: 3000, stepMs: 60, serverFaultMs: 5000 } as const;
 
-function typicalMs({ steps, lock: { leaseMs } }: Scenario): number {
+function typicalMs({ steps, lock: { leaseMs } }: Scenario, { findFault }: ChaosCatalog): number {
   const timeOf = (step: Step): number => {
     // A hold that is waited for ends about a lease after it began, whatever the limit is.
     if (step.kind === 'wait') return Math.min(leaseMs, spanMs(step.within, leaseMs));

@@ -19,7 +19,7 @@ import {
   type Path,
   type Problem,
 } from '../../platform/files/yaml-source.ts';
-import { targetKinds } from '../../systems/registry.ts';
+import type { ChaosCatalog } from '../catalog.ts';
 
 const scenarioFile: FileKind = {
   code: 'bad-scenario',
@@ -53,6 +53,11 @@ const workerName = z
   .string()
   .regex(/^[A-Za-z][\w-]{0,30}$/, 'a worker name is a letter, then letters, digits, "-" or "_"');
 
+const workerShape = z.strictObject({
+  command: z.tuple([z.string().min(1)], z.string()),
+  targets: z.array(z.string()).optional(),
+});
+
 const fileShape = z.strictObject({
   name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'lower-case letters, digits and "-"'),
   title: word,
@@ -73,12 +78,7 @@ const fileShape = z.strictObject({
   }),
   policy: policyShape.optional(),
   workers: z.array(workerName).min(1).max(64),
-  worker: z
-    .strictObject({
-      command: z.tuple([z.string().min(1)], z.string()),
-      targets: z.array(z.enum(targetKinds())).min(1).optional(),
-    })
-    .optional(),
+  worker: workerShape.optional(),
   limits: z.strictObject({ run: waitShape.optional(), fault: waitShape.optional() }).optional(),
   steps: z.array(z.unknown()).min(1).max(maxSteps),
   invariants: z.array(z.unknown()).min(1).max(100),
@@ -96,7 +96,12 @@ type File = z.output<typeof fileShape>;
  * @param file its path, as errors shall name it; a worker of its own runs in its folder
  * @throws {InputFileError} with every error found, each with line and column
  */
-export function parseScenario(text: string, file: string, known: InvariantNames): Scenario {
+export function parseScenario(
+  text: string,
+  file: string,
+  known: InvariantNames,
+  catalog: ChaosCatalog,
+): Scenario {
   const source = readYaml(text, file, scenarioFile);
   const problems: Problem[] = [];
   const stop = (): never => {
@@ -109,12 +114,14 @@ export function parseScenario(text: string, file: string, known: InvariantNames)
       scenarioFile,
     );
   };
-  const parsed = checkShape(fileShape, source.value, [], problems);
+  const targets = z.array(z.enum(catalog.kinds)).min(1).optional();
+  const shape = fileShape.extend({ worker: workerShape.extend({ targets }).optional() });
+  const parsed = checkShape(shape, source.value, [], problems);
   if (parsed === undefined) return stop();
-  checkWorkers(parsed.workers, problems);
+  checkWorkers(parsed.workers, stepWords(catalog), problems);
   const lineOf = (path: Path): number => source.positionOf(path).line;
-  const steps = parseSteps(parsed.steps, { workers: parsed.workers, lineOf }, problems);
-  if (problems.length === 0) checkScript(steps, problems);
+  const steps = parseSteps(parsed.steps, { workers: parsed.workers, lineOf, catalog }, problems);
+  if (problems.length === 0) checkScript(steps, catalog.findFault, problems);
   const folder = dirname(file);
   // A policy is declared with its values, in a place of its own.
   const listed = Object.fromEntries(
@@ -178,13 +185,17 @@ function expectationsOf(expect: NonNullable<File['expect']>): Pick<Scenario, 'ex
   };
 }
 
-function checkWorkers(workers: readonly string[], problems: Problem[]): void {
+function checkWorkers(
+  workers: readonly string[],
+  reserved: readonly string[],
+  problems: Problem[],
+): void {
   for (const [index, worker] of workers.entries()) {
     const path = ['workers', index];
     if (workers.indexOf(worker) !== index) {
       problems.push({ path, message: `worker "${worker}" is there twice` });
     }
-    if (stepWords.includes(worker)) {
+    if (reserved.includes(worker)) {
       problems.push({ path, message: `"${worker}" is a word of the step language` });
     }
   }

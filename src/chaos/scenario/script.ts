@@ -3,8 +3,9 @@
  * parked, paused or dead; nothing resumed that never stopped.
  */
 import type { Step } from '../../domain/run/scenario.ts';
-import { findFault } from '../faults/registry.ts';
 import type { Problem } from '../../platform/files/yaml-source.ts';
+import type { FindFault } from '../catalog.ts';
+import type { Fault } from '../faults/fault.ts';
 
 interface Life {
   /** Step that parked it. */
@@ -15,7 +16,11 @@ interface Life {
 }
 
 /** Adds what cannot work to `problems`. `steps` must be complete: index is position in the file. */
-export function checkScript(steps: readonly Step[], problems: Problem[]): void {
+export function checkScript(
+  steps: readonly Step[],
+  findFault: FindFault,
+  problems: Problem[],
+): void {
   const lives = new Map<string, Life>();
   const active = new Map<string, Step & { kind: 'fault' }>();
   for (const [index, step] of steps.entries()) {
@@ -24,7 +29,8 @@ export function checkScript(steps: readonly Step[], problems: Problem[]): void {
     };
     if (step.kind === 'wait') continue;
     if (step.kind === 'end-fault') endFault(step, active, lives, complain);
-    else if (step.kind === 'fault') beginFault(step, active, lives, complain);
+    else if (step.kind === 'fault')
+      beginFault(step, findFault(step.fault), active, lives, complain);
     else workerStep(step, lifeOf(lives, step.worker), complain);
   }
 }
@@ -63,11 +69,11 @@ function workerStep(
 
 function beginFault(
   step: Step & { kind: 'fault' },
+  fault: Fault | undefined,
   active: Map<string, Step & { kind: 'fault' }>,
   lives: Map<string, Life>,
   complain: Complain,
 ): void {
-  const fault = findFault(step.fault);
   if (fault?.kind === 'lasting') active.set(step.id, step);
   if (fault?.silences !== true || step.worker === undefined) return;
   const life = lifeOf(lives, step.worker);

@@ -5,20 +5,15 @@
 import { z } from 'zod';
 import type { Step, StepExpectation } from '../../domain/run/scenario.ts';
 import { parseSpan } from '../../domain/run/span.ts';
-import { findFault, faultNames } from '../faults/registry.ts';
 import { businessActions, parkPoints, type BusinessAction } from '../workers/worker-protocol.ts';
 import { checkShape, entriesOf, spanShape, unknownWord } from '../../platform/files/shapes.ts';
 import type { Path, Problem } from '../../platform/files/yaml-source.ts';
+import type { ChaosCatalog } from '../catalog.ts';
 
 /** First words of steps that are not a worker's name. */
-export const stepWords: readonly string[] = [
-  'wait',
-  'resume',
-  'end',
-  'id',
-  'expect',
-  ...faultNames,
-];
+export function stepWords({ faultNames }: ChaosCatalog): readonly string[] {
+  return ['wait', 'resume', 'end', 'id', 'expect', ...faultNames];
+}
 
 const lockVerbs = ['acquire', 'renew', 'confirm', 'release', 'go'] as const;
 type LockVerb = (typeof lockVerbs)[number];
@@ -68,6 +63,7 @@ const actionShape = z.strictObject({
 type Draft = Step extends infer S ? (S extends Step ? Omit<S, 'id' | 'line'> : never) : never;
 
 export interface StepNames {
+  readonly catalog: ChaosCatalog;
   readonly workers: readonly string[];
   /** Line of a step, for messages at run time. */
   readonly lineOf: (path: Path) => number;
@@ -125,7 +121,7 @@ function headOf(
   names: StepNames,
   problems: Problem[],
 ): readonly [string, unknown] | undefined {
-  const known = [...names.workers, ...stepWords];
+  const known = [...names.workers, ...stepWords(names.catalog)];
   const heads = entries.filter(([key]) => key !== 'id' && key !== 'expect');
   const unknown = heads.filter(([key]) => !known.includes(key));
   for (const [key] of unknown) {
@@ -265,7 +261,7 @@ const otherSteps: Readonly<Record<string, OtherStep>> = {
 };
 
 function faultStep(value: unknown, at: At, key: string): Draft | undefined {
-  const fault = findFault(key);
+  const fault = at.names.catalog.findFault(key);
   if (fault === undefined) return undefined;
   const { worker: who, lifetime: span, ...rest } = fields(value);
   const head = checkShape(faultHead, { worker: who, lifetime: span }, at.path, at.problems);

@@ -10,7 +10,7 @@ import { systemReason, UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { Column, RunPlan } from '../run/plan.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
-import { targetKinds } from '../../systems/registry.ts';
+import type { TargetKind } from '../../domain/target.ts';
 
 /** A scenario with the file that it was read from. */
 export interface ScenarioSource {
@@ -25,7 +25,7 @@ const fileShape = z.object({
   repeat: z.int().positive(),
   varySeed: z.boolean().optional(),
   columns: z.array(
-    z.object({ name: z.string(), kind: z.enum(targetKinds()), protocol: z.string().optional() }),
+    z.object({ name: z.string(), kind: z.string(), protocol: z.string().optional() }),
   ),
   sources: z.array(z.object({ name: z.string(), text: z.string(), folder: z.string().optional() })),
 });
@@ -62,9 +62,11 @@ export function planFileText(
 export function readPlanFile(
   file: string,
   parse: (text: string, file: string) => Scenario,
+  kinds: readonly TargetKind[],
 ): PlayedPlan {
   const parsed = fileShape.safeParse(readJson(file));
-  if (!parsed.success) throw badPlan(`"${file}" is not the plan of a run`);
+  if (!parsed.success || parsed.data.columns.some(({ kind }) => !kinds.includes(kind)))
+    throw badPlan(`"${file}" is not the plan of a run`);
   const { hash, seed, repeat, varySeed, columns, sources } = parsed.data;
   return {
     hash,

@@ -4,11 +4,11 @@
  */
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import type { LockProtocol } from '../protocol/protocol.ts';
 import type { Actor } from './actor.ts';
 import type { LockWatch } from '../run/lock-watch.ts';
 import { usesLock } from './worker-demands.ts';
 import { workerBytes } from './worker-proxies.ts';
+import type { ChaosSupport } from '../support.ts';
 
 export class BypassCheck {
   readonly #actors: readonly Actor[];
@@ -16,11 +16,14 @@ export class BypassCheck {
   /** By worker: an operation that succeeded without a request. */
   readonly #unsentActions = new Map<string, string>();
 
-  constructor(actors: readonly Actor[], watches: readonly LockWatch[], protocol: LockProtocol) {
+  constructor(actors: readonly Actor[], watches: readonly LockWatch[], support: ChaosSupport) {
     this.#actors = actors;
     this.#watches = watches;
-    // A ZooKeeper client renews its session in the background and can answer `renew` locally.
-    const remote = ['acquire', 'release', ...(protocol.family === 'zookeeper' ? [] : ['renew'])];
+    const remote = [
+      'acquire',
+      'release',
+      ...(support.renewsInBackground === true ? [] : ['renew']),
+    ];
     for (const { id, handle, proxies } of actors) {
       handle.onMessage(({ message }) => {
         if (message.type !== 'result' || message.outcome !== 'ok') return;

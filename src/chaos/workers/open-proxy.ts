@@ -1,15 +1,9 @@
 /** Opens the proxies of one worker: to each endpoint of the lock service, and to the resource. */
 import { urlWithoutPassword } from '../../domain/full-url.ts';
 import { displayEndpoint, type Endpoint, type NatEntry, type Target } from '../../domain/target.ts';
-import type { WireFormat, WireRequest } from '../protocol/protocol.ts';
+import type { WireFormat } from '../protocol/protocol.ts';
 import { tlsOptions } from '../../platform/tls-options.ts';
-import {
-  linesFraming,
-  rawFraming,
-  respFraming,
-  zooKeeperFraming,
-  type Framing,
-} from '../../proxy/framing.ts';
+import { linesFraming, rawFraming, type RequestFrame } from '../../proxy/framing.ts';
 import { startHttp2Relay } from '../../proxy/http2-relay.ts';
 import { ProxyFaults } from '../../proxy/proxy-faults.ts';
 import type {
@@ -22,13 +16,6 @@ import { startTcpProxy } from '../../proxy/tcp-proxy.ts';
 import type { WorkerTls } from '../../proxy/tls.ts';
 import { WorkerTraffic } from './worker-traffic.ts';
 
-/** gRPC is no byte stream that could be split: it has a relay of its own. */
-const framings: Readonly<Record<Exclude<WireFormat['framing'], 'grpc'>, Framing>> = {
-  resp: respFraming,
-  zookeeper: zooKeeperFraming,
-  lines: linesFraming,
-};
-
 export interface ServiceRoute {
   /** Servers that those of the target send clients to. */
   readonly servers?: readonly NatEntry[] | undefined;
@@ -39,7 +26,7 @@ export interface ServiceRoute {
 interface ServiceProxies {
   readonly proxies: readonly ServiceProxy[];
   readonly url: string;
-  readonly probeUrl: string;
+  readonly probeTarget: Target;
   readonly traffic: WorkerTraffic;
 }
 
@@ -66,11 +53,11 @@ export async function openServiceProxies(
     const name = displayEndpoint(upstream);
     if (!proxies.has(name)) proxies.set(name, await open(upstream, proxies.size));
   }
-  const urlOf = (port: 'endpoint' | 'probeEndpoint'): string => {
+  const targetAt = (port: 'endpoint' | 'probeEndpoint'): Target => {
     const through = (upstream: Endpoint): Endpoint =>
       proxies.get(displayEndpoint(upstream))?.[port] ?? upstream;
     const [first, ...rest] = target.endpoints;
-    const seen: Target = {
+    return {
       ...target,
       tls: workerTls === undefined ? undefined : { caFile: workerTls.caFile },
       endpoints: [through(first), ...rest.map(through)],
@@ -79,12 +66,11 @@ export async function openServiceProxies(
         reachable: through(reachable),
       })),
     };
-    return serviceUrl(seen);
   };
   return {
     proxies: [...proxies.values()],
-    url: urlOf('endpoint'),
-    probeUrl: urlOf('probeEndpoint'),
+    url: serviceUrl(targetAt('endpoint')),
+    probeTarget: targetAt('probeEndpoint'),
     traffic,
   };
 }
@@ -95,12 +81,12 @@ async function openServiceProxy(
   traffic: WorkerTraffic,
 ): Promise<ServiceProxy> {
   const listen = (faults: ProxyFaults, recorder?: WorkerTraffic): Promise<WorkerProxy> => {
-    const requestAction = (request: WireRequest): RequestAction | undefined => {
+    const requestAction = (request: RequestFrame): RequestAction | undefined => {
       recorder?.recordRequest(request.bytes);
       return wire?.requestAction(request);
     };
     if (wire?.framing === 'grpc') return startHttp2Relay({ ...options, requestAction }, faults);
-    const framing = wire === undefined ? rawFraming : framings[wire.framing];
+    const framing = wire?.framing ?? rawFraming;
     return startTcpProxy(
       { ...options, framing, requestAction: (bytes) => requestAction({ bytes }) },
       faults,
@@ -112,7 +98,7 @@ async function openServiceProxy(
   return {
     ...worker,
     probeEndpoint: probe.endpoint,
-    workerBytes: (route) => workerFaults.listenerBytes[route],
+    workerBytes: (direction) => workerFaults.listenerBytes[direction],
     heal() {
       worker.heal();
       probe.heal();

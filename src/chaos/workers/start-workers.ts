@@ -65,7 +65,7 @@ export async function queryWorker(execution: WorkersOfExecution): Promise<void> 
       context.adopt(group);
     });
     await pool.close();
-    requireHonoured(scenario, protocol, ready.honours, request.controls);
+    requireHonoured(scenario, protocol, ready.honours, request.controls, context.catalog.findFault);
   } catch (error) {
     rethrowAfterStart(error);
   }

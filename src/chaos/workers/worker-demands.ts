@@ -5,8 +5,8 @@
 import { UsageError } from '../../domain/errors.ts';
 import type { Scenario, Step } from '../../domain/run/scenario.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
-import { findFault } from '../faults/registry.ts';
 import { planControl } from '../run/plan.ts';
+import type { FindFault } from '../catalog.ts';
 
 /** Something a worker must honour, and the part of the scenario that needs it. */
 interface Demand {
@@ -24,8 +24,9 @@ export function requireHonoured(
   protocol: LockProtocol,
   capabilities: readonly string[],
   controls: boolean,
+  findFault: FindFault,
 ): void {
-  const lacking = demandsOf(scenario, protocol, controls).filter(
+  const lacking = demandsOf(scenario, protocol, controls, findFault).filter(
     ({ honour }) => !capabilities.includes(honour),
   );
   if (lacking.length === 0) return;
@@ -43,8 +44,9 @@ function demandsOf(
   scenario: Scenario,
   protocol: LockProtocol,
   controls: boolean,
+  findFault: FindFault,
 ): readonly Demand[] {
-  const demands = scenario.steps.flatMap(stepDemands);
+  const demands = scenario.steps.flatMap((step) => stepDemands(step, findFault));
   if (scenario.lock.renewEveryMs !== undefined) {
     demands.push({ honour: 'renew-timer', neededBy: 'lock.renew' });
   }
@@ -74,7 +76,7 @@ export function usesLock({ steps }: Scenario, worker: string): boolean {
 /** Lock operations that a library may not have; every worker acquires and releases. */
 const lockActions: readonly string[] = ['renew', 'confirm'];
 
-function stepDemands(step: Step): Demand[] {
+function stepDemands(step: Step, findFault: FindFault): Demand[] {
   const capabilities: string[] = [];
   if (lockActions.includes(step.kind)) capabilities.push(step.kind);
   if (step.kind === 'business') {

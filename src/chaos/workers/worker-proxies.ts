@@ -9,7 +9,7 @@ export interface WorkerProxies {
   /** Target URL that leads through the proxies; may hold the password. */
   readonly serviceUrl: string;
   /** The same for our probes, whose traffic must not count as the worker's. */
-  readonly probeUrl: string;
+  readonly probeTarget: Target;
   readonly traffic: WorkerTraffic;
   /** In the order of the target's endpoints, then the servers that these send clients to. */
   readonly service: readonly ServiceProxy[];
@@ -30,7 +30,7 @@ export async function startWorkerProxies(
   const toResource = await openResourceProxy(worker, resource, originNs);
   return {
     serviceUrl: service.url,
-    probeUrl: service.probeUrl,
+    probeTarget: service.probeTarget,
     traffic: service.traffic,
     service: service.proxies,
     resource: toResource,
@@ -43,7 +43,7 @@ export async function startWorkerProxies(
 /** Bytes that these proxies received on the worker's own connections. */
 export function workerBytes(
   proxies: readonly ServiceProxy[],
-  route: Direction = 'to-server',
+  direction: Direction = 'to-server',
 ): number {
-  return proxies.reduce((sum, proxy) => sum + proxy.workerBytes(route), 0);
+  return proxies.reduce((sum, proxy) => sum + proxy.workerBytes(direction), 0);
 }

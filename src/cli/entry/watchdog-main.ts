@@ -6,8 +6,9 @@
  * Usage: node watchdog-main.js JOURNAL_FILE, with standard input a pipe from the run. Passwords
  * come from FENCEPOST_PASSWORD and FENCEPOST_RESOURCE.
  */
-import { endStopped, healFile, secretsFrom } from '../../chaos/recovery/heal.ts';
+import { endStopped, healJournal, secretsFrom } from '../../chaos/recovery/heal.ts';
 import { ownerOf, readJournal } from '../../chaos/recovery/undo-journal.ts';
+import { chaosSystems } from '../../systems/registry.ts';
 
 /** The pipe tells of the run's end; a stop is seen by looking. */
 const pollIntervalMs = 500;
@@ -46,7 +47,9 @@ async function main(file: string): Promise<void> {
       };
     });
   }
-  await healFile(file, secretsFrom(process.env));
+  const journal = readJournal(file);
+  if (journal !== undefined)
+    await healJournal(await chaosSystems(), journal, secretsFrom(process.env));
 }
 
 const [, , file] = process.argv;

@@ -11,7 +11,6 @@ import {
   type LockProtocol,
   type MutationRole,
 } from '../../chaos/protocol/protocol.ts';
-import { openProtocol } from '../../chaos/protocol/registry.ts';
 import { ResourceClient } from '../../chaos/resource/resource-client.ts';
 import {
   businessActions,
@@ -29,7 +28,7 @@ import { setWallClock } from '../../chaos/workers/worker-clock.ts';
 import { ConnectionQueue } from '../../chaos/workers/worker-queue.ts';
 import { starve } from '../../chaos/workers/worker-starve.ts';
 import { WorkerSession } from '../../chaos/workers/worker-session.ts';
-import { parseTarget } from '../../systems/registry.ts';
+import { parseTarget, openProtocol } from '../../systems/registry.ts';
 
 let session: WorkerSession | undefined;
 const connections = new ConnectionQueue();

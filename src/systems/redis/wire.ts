@@ -1,7 +1,6 @@
 /** Decodes a client's RESP2 or RESP3 connection. A record is `DATABASE:KEY`. */
 import { createHash } from 'node:crypto';
 import { exists, getKeyIndexes, hasFlag } from '@ioredis/commands';
-import { respFraming } from '../../proxy/framing.ts';
 import { bytesToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {
@@ -11,6 +10,8 @@ import type {
   WireReply,
   WireRequest,
 } from '../../proxy/wire.ts';
+import { respFraming } from './framing.ts';
+import { tcpWireProxy } from '../../proxy/tcp-proxy.ts';
 
 const controlCommands =
   /^(?:auth|hello|info|client|select|ping|quit|reset|script|command|multi|discard|unwatch)$/;
@@ -150,3 +151,5 @@ function replyOf(head: string, { text }: WireRequest): WireReply {
     status: rejected ? 'rejected' : 'accepted',
   };
 }
+
+export const openProxy = tcpWireProxy(() => new RedisCodec());

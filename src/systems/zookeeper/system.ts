@@ -7,6 +7,9 @@ export const zookeeper: LockSystem<ZooKeeperBackend> = {
   title: 'ZooKeeper',
   schemes: [zooKeeperScheme],
   conventions: { load: async () => (await import('./conventions/catalog.ts')).catalog },
+  chaos: { load: async () => (await import('./chaos.ts')).chaos },
+  wire: { load: async () => (await import('./wire.ts')).openProxy },
+  app: { load: async () => (await import('./chaos.ts')).app },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   audit: { load: async () => (await import('./audit/suite.ts')).suite },
   backend: {

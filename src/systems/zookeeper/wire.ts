@@ -13,6 +13,7 @@ import type {
   WireReply,
   WireRequest,
 } from '../../proxy/wire.ts';
+import { tcpWireProxy } from '../../proxy/tcp-proxy.ts';
 
 /** Operations whose first field is a path, by opcode. */
 const pathOperations: Readonly<Record<number, string>> = {
@@ -43,7 +44,7 @@ const errorNames = new Map([
 
 export const sequenceSuffix = /\d{10}$/;
 
-export class ZooKeeperCodec implements WireCodec {
+class ZooKeeperCodec implements WireCodec {
   readonly serial = true;
   readonly #requests = new JuteFrames();
   readonly #replies = new JuteFrames();
@@ -134,3 +135,5 @@ function decodeReply(reader: JuteReader, { text, records = [] }: WireRequest): W
   const aborted = text.startsWith('multi') && records.length > 0 && reader.int() === -1;
   return aborted ? { text: 'aborted', status: 'rejected' } : { text: 'ok', status: 'accepted' };
 }
+
+export const openProxy = tcpWireProxy(() => new ZooKeeperCodec());

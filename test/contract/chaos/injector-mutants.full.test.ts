@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Fault } from '../../../src/chaos/faults/fault.ts';
 import { createPause } from '../../../src/chaos/faults/pause.ts';
-import { findFault } from '../../../src/chaos/faults/registry.ts';
 import type { CellReport } from '../../../src/domain/run/run-report.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { runClassic } from './run-classic.ts';
+import { catalog } from '../../helpers/chaos.ts';
 
 describe('a pause that does not do what it says', () => {
   const server = useLab({ system: 'redis' });
@@ -20,7 +20,9 @@ describe('a pause that does not do what it says', () => {
   });
 
   const runWith = (pause: Fault): Promise<CellReport> =>
-    runClassic(server.target, folder, (name) => (name === 'pause' ? pause : findFault(name)));
+    runClassic(server.target, folder, (name) =>
+      name === 'pause' ? pause : catalog.findFault(name),
+    );
 
   test('by not stopping anything is caught before the next step', async () => {
     const cell = await runWith(createPause(() => Promise.resolve(true)));

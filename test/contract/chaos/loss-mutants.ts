@@ -10,10 +10,11 @@ import type { Fault } from '../../../src/chaos/faults/fault.ts';
 import { createHoldReplication } from '../../../src/systems/redis/faults/hold-replication.ts';
 import { createLosePrimary } from '../../../src/systems/redis/faults/lose-primary.ts';
 import { createMigrateSlot } from '../../../src/systems/redis/faults/migrate-slot.ts';
-import { findFault } from '../../../src/chaos/faults/registry.ts';
 import { createRestartOlder } from '../../../src/systems/redis/faults/restart-older.ts';
 import type { TargetKind } from '../../../src/domain/target.ts';
 import { runShipped } from './run-classic.ts';
+import { catalog } from '../../helpers/chaos.ts';
+import { labRecipe } from '../../../src/systems/registry.ts';
 
 const nothing = (): Promise<void> => Promise.resolve();
 const impatientMs = 1500;
@@ -111,9 +112,9 @@ export function describeLossMutants(kind: TargetKind): void {
   test.each(mutants.filter((mutant) => mutant.kind === kind))(
     '$fault.name that $wrong is caught: inconclusive',
     async ({ fault, scenario, told }) => {
-      const driver = labDriver(process.env);
+      const driver = labDriver(catalog, labRecipe, process.env);
       const faults = (name: string): Fault | undefined =>
-        name === fault.name ? fault : findFault(name);
+        name === fault.name ? fault : catalog.findFault(name);
       const cell = await runShipped(scenario, { kind, driver, folder }, faults);
       expect(cell.outcome).toBe('inconclusive');
       expect(cell.problems.join('\n')).toMatch(told);

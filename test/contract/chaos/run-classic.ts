@@ -4,7 +4,6 @@ import { expect } from 'vitest';
 import type { Driver } from '../../../src/chaos/drivers/driver.ts';
 import { liveDriver } from '../../../src/chaos/drivers/live.ts';
 import type { Fault } from '../../../src/chaos/faults/fault.ts';
-import { findFault } from '../../../src/chaos/faults/registry.ts';
 import { newRunId } from '../../../src/chaos/store/run-folder.ts';
 import { planScenarios, runScenarios } from '../../../src/chaos/run/runner.ts';
 import { parseScenario } from '../../../src/chaos/scenario/schema.ts';
@@ -12,6 +11,7 @@ import { checkers } from '../../../src/history/invariants/registry.ts';
 import type { CellReport } from '../../../src/domain/run/run-report.ts';
 import type { TargetKind } from '../../../src/domain/target.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
+import { catalog } from '../../helpers/chaos.ts';
 
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
 type FindFault = (name: string) => Fault | undefined;
@@ -20,10 +20,10 @@ type FindFault = (name: string) => Fault | undefined;
 export function runClassic(
   target: string,
   folder: string,
-  faults: FindFault = findFault,
+  faults: FindFault = catalog.findFault,
 ): Promise<CellReport> {
   const parsed = parseTarget(target);
-  const place = { kind: parsed.kind, driver: liveDriver(parsed), folder };
+  const place = { kind: parsed.kind, driver: liveDriver(catalog, parsed), folder };
   return runShipped('paused-holder-resumes', place, faults);
 }
 
@@ -39,8 +39,9 @@ export async function runShipped(
   faults: FindFault,
 ): Promise<CellReport> {
   const file = new URL(`../../../scenarios/${name}.yaml`, import.meta.url);
-  const scenario = parseScenario(readFileSync(file, 'utf8'), `${name}.yaml`, known);
+  const scenario = parseScenario(readFileSync(file, 'utf8'), `${name}.yaml`, known, catalog);
   const request = {
+    catalog: { ...catalog, findFault: faults },
     scenarios: [{ ...scenario, controls: [] }],
     columns: [{ name: kind, kind, protocol: undefined }],
     repeat: 1,
@@ -57,7 +58,6 @@ export async function runShipped(
     secrets: { password: undefined, resourceUrl: undefined },
     signal: new AbortController().signal,
     onProgress: () => undefined,
-    findFault: faults,
   });
   expect(report.undoFailed).toBe(false);
   const [cell] = report.cells;

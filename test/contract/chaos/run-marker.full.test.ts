@@ -7,10 +7,10 @@ import { markerName, markTarget, removeMarker } from '../../../src/chaos/run/run
 import type { OwnerToken } from '../../../src/domain/lock/holder.ts';
 import type { Target } from '../../../src/domain/target.ts';
 import { stringToText } from '../../../src/domain/text.ts';
-import { openProtocol } from '../../../src/chaos/protocol/registry.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
-import { parseTarget } from '../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../src/systems/registry.ts';
+import { catalog } from '../../helpers/chaos.ts';
 
 const journal = { will: () => 1, done: () => undefined };
 
@@ -29,8 +29,10 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('the marker of a run on %
   const target = () => parseTarget(lab.target);
 
   test('keeps a second run out by name, and lets the next one in, also when it left it behind', async () => {
-    const first = await markTarget(target(), '20260101-120000-aaaa', journal);
-    await expect(markTarget(target(), '20260101-120000-bbbb', journal)).rejects.toMatchObject({
+    const first = await markTarget(catalog, target(), '20260101-120000-aaaa', journal);
+    await expect(
+      markTarget(catalog, target(), '20260101-120000-bbbb', journal),
+    ).rejects.toMatchObject({
       code: 'target-in-use',
       message: expect.stringMatching(
         /^run 20260101-120000-aaaa on .*, pid \d+, .* is on /,
@@ -41,10 +43,12 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('the marker of a run on %
     expect(first.doubt).toBeUndefined();
     const owner = stringToText(`left ${system}`);
     await left(target(), owner);
-    await expect(removeMarker(target(), stringToText('of another'))).resolves.toBeUndefined();
-    await expect(markTarget(target(), 'r', journal)).rejects.toThrow(/^run left/);
-    await removeMarker(target(), owner);
-    const next = await markTarget(target(), '20260101-120000-cccc', journal);
+    await expect(
+      removeMarker(catalog, target(), stringToText('of another')),
+    ).resolves.toBeUndefined();
+    await expect(markTarget(catalog, target(), 'r', journal)).rejects.toThrow(/^run left/);
+    await removeMarker(catalog, target(), owner);
+    const next = await markTarget(catalog, target(), '20260101-120000-cccc', journal);
     await next.release();
     const protocol = await openProtocol('unfenced', target().kind);
     const observer = await protocol.observe({
@@ -68,7 +72,12 @@ describe('a run on a target', () => {
   });
 
   test('that another run is on ends at once, and touches nothing', async () => {
-    const marker = await markTarget(parseTarget(lab.target), '20260101-120000-dddd', journal);
+    const marker = await markTarget(
+      catalog,
+      parseTarget(lab.target),
+      '20260101-120000-dddd',
+      journal,
+    );
     const scenario = new URL('../../../scenarios/paused-holder-resumes.yaml', import.meta.url);
     const ran = await fencepost(
       ['run', fileURLToPath(scenario), '--target', lab.target, '--out', folder],
@@ -81,7 +90,7 @@ describe('a run on a target', () => {
   });
 
   test('that cannot be reached is not marked, which the run will say', async () => {
-    const marker = await markTarget(parseTarget('redis://127.0.0.1:1'), 'r', journal);
+    const marker = await markTarget(catalog, parseTarget('redis://127.0.0.1:1'), 'r', journal);
     expect(marker.doubt).toContain('another run on this target would not be noticed');
     await marker.release();
   });

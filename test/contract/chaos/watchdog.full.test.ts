@@ -9,6 +9,7 @@ import { readJournal, UndoJournal } from '../../../src/chaos/recovery/undo-journ
 import { startWatchdog } from '../../../src/chaos/recovery/watchdog.ts';
 import { openProcessReader } from '../../../src/platform/processes/process-evidence.ts';
 import { until } from '../../helpers/until.ts';
+import { catalog } from '../../helpers/chaos.ts';
 
 const reader = openProcessReader();
 let folder: string;
@@ -80,12 +81,12 @@ describe('a run that is stopped', () => {
   test('is ended by heal, and until then no other run starts', async () => {
     const [owner, worker] = [await started(), await started()];
     await journalOf(owner, worker);
-    expect(await heal(env(), secretsFrom({}))).toEqual([]);
+    expect(await heal(catalog, env(), secretsFrom({}))).toEqual([]);
     await requireCleanJournals(env());
     process.kill(owner.pid, 'SIGSTOP');
     await until('it is stopped', async () => (await reader.read(owner.pid))?.state === 'T');
     await expect(requireCleanJournals(env())).rejects.toMatchObject({ code: 'dirty-journal' });
-    const [result, ...others] = await heal(env(), secretsFrom({}));
+    const [result, ...others] = await heal(catalog, env(), secretsFrom({}));
     expect(others).toEqual([]);
     expect(result?.undone).toEqual([
       `the run itself, which was stopped (pid ${owner.pid})`,

@@ -6,10 +6,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../src/chaos/workers/open-proxy.ts';
 import { readTlsFiles } from '../../../src/platform/tls-files.ts';
-import { openProtocol } from '../../../src/chaos/protocol/registry.ts';
 import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
 import { collect, everyLock, forever } from '../../contract/locks/backend/subject.ts';
-import { parseTarget, openBackend } from '../../../src/systems/registry.ts';
+import { parseTarget, openBackend, openProtocol } from '../../../src/systems/registry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-tls-files-'));
 afterAll(() => {

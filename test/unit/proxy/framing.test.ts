@@ -1,10 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import {
-  linesFraming,
-  respFraming,
-  zooKeeperFraming,
-  type Framing,
-} from '../../../src/proxy/framing.ts';
+import { linesFraming, type Framing } from '../../../src/proxy/framing.ts';
+import { respFraming } from '../../../src/systems/redis/framing.ts';
+import { zooKeeperFraming } from '../../../src/systems/zookeeper/framing.ts';
 
 function prefixed(body: Uint8Array): Buffer {
   const head = Buffer.alloc(4);

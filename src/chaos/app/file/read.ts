@@ -30,7 +30,12 @@ export function readAppFile(file: string, context: FileContext): AppFile {
   const source = readYaml(readText(file), file, kind);
   const folder = dirname(resolve(file));
   const problems: Problem[] = [];
-  const spec = checkShape(appShape, withoutEmptySections(source.value), [], problems);
+  const spec = checkShape(
+    appShape(context.systems),
+    withoutEmptySections(source.value),
+    [],
+    problems,
+  );
   if (spec !== undefined) problems.push(...validate(spec, context), ...loadSql(spec, folder));
   throwProblems(problems, source, kind);
   if (spec === undefined) throw new InternalError('an invalid file has a problem', { code: 'bug' });

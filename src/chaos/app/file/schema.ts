@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { stringToText } from '../../../domain/text.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
+import { type AppSystems, systemsFor } from '../services.ts';
 
 const name = z
   .string()
@@ -109,7 +110,7 @@ const setupStep = z.strictObject({
 });
 
 const dependency = z.strictObject({
-  type: z.enum(['postgres', 'http', 'redis']),
+  type: z.string(),
   url: text
     .optional()
     .describe('Your own server; requires --allow-writes. By default, a temporary one is started.'),
@@ -120,7 +121,7 @@ const dependency = z.strictObject({
 });
 export type Dependency = z.infer<typeof dependency>;
 
-export const appShape = z.strictObject({
+const baseShape = z.strictObject({
   version: z.literal([1, '1']),
   name,
   app: z.strictObject({
@@ -153,15 +154,26 @@ export const appShape = z.strictObject({
     .describe('Runs before every trial.'),
   invariants: z.array(oneOf(invariant, 'sql', 'command', 'http', 'at-most-once')).default([]),
 });
-export type AppSpec = z.infer<typeof appShape>;
+export type AppSpec = z.infer<typeof baseShape>;
+
+export function appShape(systems: AppSystems): z.ZodType<AppSpec> {
+  const type = z.enum([
+    ...systemsFor(systems, 'sql'),
+    'http',
+    ...systemsFor(systems, 'dependency'),
+  ]);
+  return baseShape.extend({
+    dependencies: z.record(text, dependency.extend({ type })).default({}),
+  });
+}
 
 export function invariantName(one: Invariant): string {
   return (one.sql ?? one.command ?? one.http ?? one['at-most-once'])?.name ?? '';
 }
 
-export function appJsonSchema(): object {
+export function appJsonSchema(systems: AppSystems): object {
   return {
     title: 'fencepost application file',
-    ...z.toJSONSchema(appShape, { io: 'input', target: 'draft-7' }),
+    ...z.toJSONSchema(appShape(systems), { io: 'input', target: 'draft-7' }),
   };
 }

@@ -10,13 +10,16 @@ import {
   variablesIn,
   type Variables,
 } from './templates.ts';
+import { type AppSystems, systemsFor } from '../services.ts';
 
 export interface FileContext {
   readonly env: Variables;
-  readonly lockSystems: readonly string[];
+  readonly systems: AppSystems;
 }
 
-export function* validate(spec: AppSpec, { env, lockSystems }: FileContext): Iterable<Problem> {
+export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterable<Problem> {
+  const lockSystems = systemsFor(systems, 'lock');
+  const databases = systemsFor(systems, 'sql');
   const { system } = spec.lock;
   if (system !== undefined && !lockSystems.includes(system)) {
     yield {
@@ -31,12 +34,17 @@ export function* validate(spec: AppSpec, { env, lockSystems }: FileContext): Ite
   yield* templateProblems(spec.invariants, ['invariants'], addresses, env);
   yield* actionProblems(spec);
   for (const [name, dependency] of Object.entries(spec.dependencies)) {
-    yield* dependencyProblems(name, dependency, env);
+    yield* dependencyProblems(
+      name,
+      dependency,
+      env,
+      systems.get(dependency.type)?.dependency?.urlPattern,
+    );
   }
   for (const [index, { sql }] of spec.setup.entries()) {
-    yield* referenceProblems(spec, sql?.on, 'postgres', ['setup', index, 'sql', 'on']);
+    yield* referenceProblems(spec, sql?.on, databases, ['setup', index, 'sql', 'on']);
   }
-  yield* invariantProblems(spec);
+  yield* invariantProblems(spec, databases);
 }
 
 function addressesOf(names: readonly string[]): readonly string[] {
@@ -89,16 +97,11 @@ function* httpUrlProblems(url: string | undefined, path: Path): Iterable<Problem
   yield { path, message: `"${url}" is not an HTTP URL`, hint: 'begin it with http:// or https://' };
 }
 
-const schemes = {
-  postgres: /^postgres(?:ql)?:\/\/[^/]/i,
-  http: /^https?:\/\//i,
-  redis: /^rediss?:\/\//i,
-};
-
 function* dependencyProblems(
   name: string,
   { type, url, respond }: Dependency,
   env: Variables,
+  urlPattern = /^https?:\/\//i,
 ): Iterable<Problem> {
   const path = ['dependencies', name];
   if (!/^(?!(?:lock|env)$)[a-z][\w-]{0,30}$/i.test(name)) {
@@ -122,7 +125,7 @@ function* dependencyProblems(
   const variables = environmentVariables(env);
   if (variablesIn(url).some((variable) => variables[variable] === undefined)) return;
   const expanded = expand(url, variables).trim();
-  if (!schemes[type].test(expanded) || !URL.canParse(expanded)) {
+  if (!urlPattern.test(expanded) || !URL.canParse(expanded)) {
     yield {
       path: [...path, 'url'],
       message: `the url of "${name}" is not a valid ${type} URL`,
@@ -134,20 +137,21 @@ function* dependencyProblems(
 function* referenceProblems(
   spec: AppSpec,
   name: string | undefined,
-  type: Dependency['type'],
+  types: readonly string[],
   path: Path,
 ): Iterable<Problem> {
-  const known = Object.keys(spec.dependencies).filter(
-    (key) => spec.dependencies[key]?.type === type,
+  const known = Object.keys(spec.dependencies).filter((key) =>
+    types.includes(spec.dependencies[key]?.type ?? ''),
   );
   if (name === undefined || known.includes(name)) return;
+  const type = types.join(' or ');
   const problem = { path, ...unknownWord(name, known, `there is no ${type} dependency named`) };
   yield known.length > 0
     ? problem
     : { ...problem, hint: `declare one under "dependencies", with "type: ${type}"` };
 }
 
-function* invariantProblems(spec: AppSpec): Iterable<Problem> {
+function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterable<Problem> {
   const names = new Set<string>(builtInInvariants);
   for (const [index, invariant] of spec.invariants.entries()) {
     const path = ['invariants', index];
@@ -159,12 +163,13 @@ function* invariantProblems(spec: AppSpec): Iterable<Problem> {
         hint: 'choose another name',
       };
     names.add(name);
-    yield* referenceProblems(spec, invariant.sql?.on, 'postgres', [...path, 'sql', 'on']);
-    yield* referenceProblems(spec, invariant['at-most-once']?.on, 'http', [
-      ...path,
-      'at-most-once',
-      'on',
-    ]);
+    yield* referenceProblems(spec, invariant.sql?.on, databases, [...path, 'sql', 'on']);
+    yield* referenceProblems(
+      spec,
+      invariant['at-most-once']?.on,
+      ['http'],
+      [...path, 'at-most-once', 'on'],
+    );
     yield* httpUrlProblems(invariant.http?.url, [...path, 'http', 'url']);
     if (
       Object.values(invariant).some(

@@ -8,7 +8,7 @@ import type { LabRecord } from '../../../lab/records.ts';
 import type { Wanted } from './complete.ts';
 import type { Io } from '../../io.ts';
 import { openTarget } from '../../target-options.ts';
-import { auditSuites, targetKinds } from '../../../systems/registry.ts';
+import { auditSuites, chaosCatalog, chaosSystems } from '../../../systems/registry.ts';
 
 /** Nobody waits longer for a Tab; what was found by then is offered. */
 const timeoutMs = 1000;
@@ -47,10 +47,10 @@ const sources: Readonly<Record<Exclude<Wanted, 'lock'>, Source>> = {
       .filter(({ spec }) => spec.system !== 'postgres')
       .map(({ target }) => target),
   column: async () => {
-    const { protocolIds } = await import('../../../chaos/protocol/registry.ts');
-    return [...new Set(['all', ...targetKinds(), ...protocolIds()])];
+    const chaos = await chaosSystems();
+    return [...new Set(['all', ...chaos.kinds, ...chaos.protocolIds()])];
   },
-  fault: async () => (await import('../../../chaos/faults/registry.ts')).faultNames,
+  fault: async () => (await chaosCatalog()).faultNames,
   invariant: async () =>
     (await import('../../../history/invariants/registry.ts')).checkers.map(({ name }) => name),
   // Else a duration, which is anybody's.

@@ -5,6 +5,7 @@ import { printable } from '../../../platform/terminal/escape.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
 import { addOutputOption } from '../../output.ts';
 import type { RegisterCommand } from '../command.ts';
+import { chaosSystems } from '../../../systems/registry.ts';
 
 const details = `
 Examples:
@@ -26,7 +27,7 @@ export const registerHeal: RegisterCommand = (program, io, setExit) => {
   addOutputOption(command, ['table', 'json']).addHelpText('after', details);
   command.action(async (options: { output: string }) => {
     const { heal, secretsFrom } = await import('../../../chaos/recovery/heal.ts');
-    const runs = await heal(io.env, secretsFrom(io.env));
+    const runs = await heal(await chaosSystems(), io.env, secretsFrom(io.env));
     const { tidyLabs } = await import('../../../lab/leftovers.ts');
     const labs = await tidyLabs(io.env);
     for (const line of labs) io.err(`fencepost: ${line}\n`);

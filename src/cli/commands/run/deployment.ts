@@ -17,7 +17,6 @@ import {
   type TargetKind,
   type Target,
 } from '../../../domain/target.ts';
-import { protocolIds, protocolTargets } from '../../../chaos/protocol/registry.ts';
 import { rulingContext } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
@@ -25,7 +24,9 @@ import type { RunOptions } from './options.ts';
 import { meansOf } from './permission.ts';
 import { requirePlaces } from './places.ts';
 import { readScenarios, toScenario } from './scenario-files.ts';
-import { targetKinds } from '../../../systems/registry.ts';
+import type { ChaosCatalog } from '../../../chaos/catalog.ts';
+import { loadFeature } from '../../../domain/feature.ts';
+import { labRecipe, systemOf } from '../../../systems/registry.ts';
 
 interface ChosenDeployment {
   readonly driver: Driver;
@@ -48,19 +49,20 @@ interface ChosenRun {
 
 /** @throws {UsageError} neither scenarios nor a plan, or both, or not for this target */
 export function chooseRun(
+  catalog: ChaosCatalog,
   files: readonly string[],
   options: RunOptions,
   { target }: ChosenDeployment,
 ): ChosenRun {
-  if (options.plan !== undefined) return planned(options.plan, files, options, target);
+  if (options.plan !== undefined) return planned(catalog, options.plan, files, options, target);
   if (files.length === 0) {
     throw usage('no-scenario', 'a run needs scenarios', 'name a file or folder, or a --plan');
   }
-  const scenarios = readScenarios(files, options.filter);
+  const scenarios = readScenarios(catalog, files, options.filter);
   const seeded = scenarios.find(({ scenario }) => scenario.seed !== undefined)?.scenario.seed;
   return {
     scenarios,
-    columns: columnsOf(options.matrix ?? target?.kind ?? 'redis', target?.kind),
+    columns: columnsOf(catalog, options.matrix ?? target?.kind ?? 'redis', target?.kind),
     seed: options.seed ?? seeded ?? randomBytes(4).readUInt32BE().toString(),
     repeat: options.repeat,
     varySeed: options.varySeed === true,
@@ -69,6 +71,7 @@ export function chooseRun(
 }
 
 function planned(
+  catalog: ChaosCatalog,
   plan: string,
   files: readonly string[],
   { matrix, seed, filter, varySeed, repeat }: RunOptions,
@@ -82,7 +85,7 @@ function planned(
       'leave scenarios, --matrix, --seed, --repeat, --vary-seed and --filter out',
     );
   }
-  const played = readPlanFile(plan, toScenario);
+  const played = readPlanFile(plan, (...source) => toScenario(catalog, ...source), catalog.kinds);
   const other = played.columns.find(({ kind }) => target !== undefined && kind !== target.kind);
   if (other !== undefined) {
     const message = `the plan is for ${other.kind}, not for ${target?.kind ?? ''}`;
@@ -96,7 +99,11 @@ function usage(code: string, message: string, hint: string): UsageError {
 }
 
 /** @throws {UsageError} no servers, or such as may not be used; no place for a report */
-export async function chooseDeployment(options: RunOptions, io: Io): Promise<ChosenDeployment> {
+export async function chooseDeployment(
+  catalog: ChaosCatalog,
+  options: RunOptions,
+  io: Io,
+): Promise<ChosenDeployment> {
   requirePlaces(options);
   const named = options.target !== undefined || options.context !== undefined;
   if (options.lab === true) {
@@ -111,7 +118,12 @@ export async function chooseDeployment(options: RunOptions, io: Io): Promise<Cho
       const message = '--allow and --override are for servers that are not ours';
       throw usage('allow-in-lab', message, 'leave them out: a lab has every fault');
     }
-    return { driver: labDriver(io.env), password: undefined, target: undefined, means: undefined };
+    return {
+      driver: labDriver(catalog, labRecipe, io.env),
+      password: undefined,
+      target: undefined,
+      means: undefined,
+    };
   }
   if (!named && io.env['FENCEPOST_TARGET'] === undefined) {
     throw new UsageError('a run needs servers', {
@@ -122,35 +134,41 @@ export async function chooseDeployment(options: RunOptions, io: Io): Promise<Cho
   }
   const chosen = await namedTarget(options, io);
   const { target } = chosen;
+  const { chaos, title } = systemOf(target.kind);
+  await loadFeature(chaos, `run scenarios on ${title}`);
   const context = await rulingContext(chosen, options, io);
   if (context?.production === true && !context.chaosAllowed) {
     const message = `context "${context.name}" (${displayTarget(target)}) is production, and chaos is not allowed there`;
     throw usage('chaos-not-allowed', message, 'run it elsewhere, or write chaos: allowed into it');
   }
-  const means = await meansOf(chosen, options, io);
-  return { driver: liveDriver(target, means), password: target.password, target, means };
+  const means = await meansOf(catalog, chosen, options, io);
+  return { driver: liveDriver(catalog, target, means), password: target.password, target, means };
 }
 
 /** @param only the kind of the one target there is; undefined: the lab starts any */
-function columnsOf(list: string, only: TargetKind | undefined): readonly Column[] {
-  const kinds = only === undefined ? targetKinds() : [only];
+function columnsOf(
+  catalog: ChaosCatalog,
+  list: string,
+  only: TargetKind | undefined,
+): readonly Column[] {
+  const kinds = only === undefined ? catalog.kinds : [only];
   if (list === 'all') {
     const columns = kinds.map((kind): Column => ({ name: kind, kind, protocol: undefined }));
     // Beside every lock: what conditional writes are worth without any.
-    return only === undefined ? [...columns, columnOf('none', kinds)] : columns;
+    return only === undefined ? [...columns, columnOf(catalog, 'none', kinds)] : columns;
   }
-  return list.split(',').map((word) => columnOf(word.trim(), kinds));
+  return list.split(',').map((word) => columnOf(catalog, word.trim(), kinds));
 }
 
 /** `KIND`, `PROTOCOL` on the first kind that it runs on, or `KIND/PROTOCOL`. */
-function columnOf(word: string, kinds: readonly TargetKind[]): Column {
+function columnOf(catalog: ChaosCatalog, word: string, kinds: readonly TargetKind[]): Column {
   const kind = kinds.find((known) => word === known || word.startsWith(`${known}/`));
   if (kind !== undefined && kind === word) return { name: word, kind, protocol: undefined };
   const protocol = kind === undefined ? word : word.slice(kind.length + 1);
   const possible = kind === undefined ? kinds : [kind];
-  const target = protocolTargets(protocol)?.find((known) => possible.includes(known));
+  const target = possible.find((known) => catalog.protocolIds(known).includes(protocol));
   if (target !== undefined) return { name: word, kind: target, protocol };
-  const known = [...kinds, ...new Set(kinds.flatMap((each) => protocolIds(each))), 'all'];
+  const known = [...kinds, ...new Set(kinds.flatMap((each) => catalog.protocolIds(each))), 'all'];
   throw new UsageError(`"${word}" is not a column of the matrix`, {
     code: 'unknown-column',
     hint: `here it may be ${known.join(', ')}, or KIND/PROTOCOL`,

@@ -7,6 +7,7 @@ import { renderScenarioList } from '../../../reports/run/scenario-list.ts';
 import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';
 import { readScenarios, shippedScenarios } from './scenario-files.ts';
+import { chaosCatalog } from '../../../systems/registry.ts';
 
 /**
  * Lists `files`, or the shipped scenarios when none are named.
@@ -24,8 +25,12 @@ export async function listRun(
       definite: true,
     });
   }
-  const sources = readScenarios(files.length === 0 ? [shippedScenarios] : files, filter);
-  const scenarios = await listScenarios(sources.map(({ scenario }) => scenario));
+  const catalog = await chaosCatalog();
+  const sources = readScenarios(catalog, files.length === 0 ? [shippedScenarios] : files, filter);
+  const scenarios = await listScenarios(
+    sources.map(({ scenario }) => scenario),
+    catalog,
+  );
   await io.out(
     output === 'json'
       ? `${toJsonText({ schemaVersion, scenarios })}\n`

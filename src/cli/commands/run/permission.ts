@@ -3,35 +3,35 @@
  * line, and what the target itself says to it.
  */
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
-import { faultNames, findFault } from '../../../chaos/faults/registry.ts';
 import { serverFaults } from '../../../chaos/faults/require-faults.ts';
 import { askPermission, liveGuards, type LiveFinding } from '../../../chaos/run/live-permission.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { RunPlan } from '../../../chaos/run/plan.ts';
 import { GuardRefused, UsageError } from '../../../domain/errors.ts';
 import { nearestName } from '../../../domain/nearest.ts';
-import type { Scenario } from '../../../domain/run/scenario.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
-import { openProtocol } from '../../../chaos/protocol/registry.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
 import type { ChosenTarget } from '../../chosen-targets.ts';
 import { contextsOf, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';
-import { openBackend } from '../../../systems/registry.ts';
+import { openBackend, openProtocol } from '../../../systems/registry.ts';
+import type { ChaosCatalog } from '../../../chaos/catalog.ts';
+import type { CellRequest } from '../../../chaos/run/cells.ts';
 
 /**
  * What command line and context allow, before the target is asked.
  * @throws {UsageError} `unknown-fault`, `exposed-config`
  */
 export async function meansOf(
+  catalog: ChaosCatalog,
   { context }: ChosenTarget,
   options: RunOptions,
   io: Io,
 ): Promise<LiveMeans> {
   const allowed = options.allow ?? [];
-  for (const name of allowed) checkFault(name);
+  for (const name of allowed) checkFault(name, catalog.faultNames);
   if (context?.chaosAllowed !== true) {
     return { allowed, context: undefined, servers: [] };
   }
@@ -39,8 +39,8 @@ export async function meansOf(
   return { allowed, context: context.name, servers: context.servers };
 }
 
-function checkFault(name: string): void {
-  if (findFault(name) !== undefined) return;
+function checkFault(name: string, faultNames: readonly string[]): void {
+  if (faultNames.includes(name)) return;
   const near = nearestName(name, faultNames);
   const hint = near === undefined ? `known: ${faultNames.join(', ')}` : `did you mean "${near}"?`;
   throw new UsageError(`there is no fault "${name}" to allow`, {
@@ -88,7 +88,7 @@ export interface Permitted {
  */
 export async function queryTarget(
   { target, means }: { readonly target: Target | undefined; readonly means: LiveMeans | undefined },
-  scenarios: readonly Scenario[],
+  { catalog, scenarios }: CellRequest,
   plan: RunPlan,
   options: RunOptions,
   io: Io,
@@ -96,10 +96,12 @@ export async function queryTarget(
   const overrides = overridesOf(options.override ?? []);
   if (target !== undefined) await requireAnswer(target, options, io);
   const planned = new Set(plan.cells.map(({ scenario }) => scenario));
-  const all = scenarios.filter(({ name }) => planned.has(name)).flatMap(serverFaults);
+  const all = scenarios
+    .filter(({ name }) => planned.has(name))
+    .flatMap((scenario) => serverFaults(scenario, catalog));
   const faults = [...new Set(all)];
   if (target === undefined || means?.context === undefined || faults.length === 0) return undefined;
-  const { findings, until } = await askPermission(target, means.context, overrides);
+  const { findings, until } = await askPermission(catalog, target, means.context, overrides);
   io.err(`fencepost: ${faults.join(', ')} will act on the servers of ${displayTarget(target)}\n`);
   for (const line of findings.flatMap(linesOf)) io.err(`${printable(line)}\n`);
   const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');

@@ -24,6 +24,7 @@ import type { RunOptions } from './options.ts';
 import { queryTarget, type Permitted } from './permission.ts';
 import { chooseRun, chooseDeployment } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
+import { chaosCatalog } from '../../../systems/registry.ts';
 
 /** Runs the scenarios of `files` and renders what came out. */
 export async function run(
@@ -31,12 +32,14 @@ export async function run(
   options: RunOptions,
   io: Io,
 ): Promise<ExitCode> {
-  const deployment = await chooseDeployment(options, io);
+  const catalog = await chaosCatalog();
+  const deployment = await chooseDeployment(catalog, options, io);
   const { driver, password, target } = deployment;
-  const { scenarios: sources, ...chosen } = chooseRun(files, options, deployment);
+  const { scenarios: sources, ...chosen } = chooseRun(catalog, files, options, deployment);
   const resourceUrl = resourceOf(options, io);
   const request = {
     ...chosen,
+    catalog,
     scenarios: sources.map(({ scenario }) => scenario),
     controls: options.controls,
     failFast: options.failFast === true,
@@ -46,7 +49,7 @@ export async function run(
   };
   const plan = await planScenarios(request);
   if (chosen.played !== undefined) requireSamePlan(options.plan ?? '', chosen.played, plan);
-  const permitted = await queryTarget(deployment, request.scenarios, plan, options, io);
+  const permitted = await queryTarget(deployment, request, plan, options, io);
   if (options.dryRun === true) return dryRun(plan, request, target, options, io);
   await requireCleanJournals(io.env);
   const runId = newRunId(new Date());
@@ -67,7 +70,7 @@ export async function run(
     deadlineMs: options.deadline,
     ...(permitted === undefined || target === undefined
       ? {}
-      : { permittedMs: () => permittedMs(target) }),
+      : { permittedMs: () => permittedMs(catalog, target) }),
     ...tellingOn(progress, io, sources.length > 1),
   };
   try {
@@ -138,7 +141,8 @@ async function shrink(
   const onTry = (steps: number, fails: boolean): void => {
     io.err(`fencepost: ${steps} steps ${fails ? 'still violate' : 'do not'}\n`);
   };
-  const shrunk = await shrinkFailing(report, { ...what, parse: toScenario, onTry });
+  const parse: Shrinking['parse'] = (text, file) => toScenario(what.request.catalog, text, file);
+  const shrunk = await shrinkFailing(report, { ...what, parse, onTry });
   if (shrunk === undefined) {
     io.err('fencepost: nothing to shrink: no invariant was violated\n');
     return;

@@ -15,6 +15,7 @@ import type { Scenario } from '../../../domain/run/scenario.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { readTextSync, writtenByHand } from '../../../platform/files/bounded-text.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
+import type { ChaosCatalog } from '../../../chaos/catalog.ts';
 
 /** The scenarios that come with this program. */
 export const shippedScenarios = fileURLToPath(new URL('../../../../scenarios', import.meta.url));
@@ -25,11 +26,12 @@ export const shippedScenarios = fileURLToPath(new URL('../../../../scenarios', i
  * @throws {UsageError} `no-scenario`, or as the scenario's own mistakes
  */
 export function readScenarios(
+  catalog: ChaosCatalog,
   paths: readonly string[],
   filter: string | undefined,
 ): readonly ScenarioSource[] {
   const files = paths.flatMap(filesOf);
-  const scenarios = files.map(readScenario);
+  const scenarios = files.map((file) => readScenario(catalog, file));
   requireOwnNames(scenarios, files);
   if (filter === undefined) return scenarios;
   const wanted = globMatcher([stringToText(filter)]);
@@ -82,7 +84,7 @@ function shippedFile(path: string): string | undefined {
   return existsSync(file) ? file : undefined;
 }
 
-function readScenario(file: string): ScenarioSource {
+function readScenario(catalog: ChaosCatalog, file: string): ScenarioSource {
   if (basename(file) === 'plan.json') {
     throw new UsageError(`"${file}" is the plan of a run, and no scenario`, {
       code: 'no-scenario',
@@ -101,7 +103,7 @@ function readScenario(file: string): ScenarioSource {
       definite: true,
     });
   }
-  return { text, scenario: toScenario(text, file) };
+  return { text, scenario: toScenario(catalog, text, file) };
 }
 
 function nearShipped(file: string): string {
@@ -113,7 +115,7 @@ function nearShipped(file: string): string {
 }
 
 /** Parses a scenario with every invariant that there is. @throws {InputFileError} with all mistakes */
-export function toScenario(text: string, file: string): Scenario {
+export function toScenario(catalog: ChaosCatalog, text: string, file: string): Scenario {
   const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
-  return parseScenario(text, file, known);
+  return parseScenario(text, file, known, catalog);
 }

@@ -77,6 +77,7 @@ async function refuseProduction(chosen: ChosenTarget, options: TestOptions, io: 
 /** @throws {UsageError} a dependency is the user's own server, and writes to it are not allowed */
 export async function requireWriteConsent(
   { dependencies }: AppFile,
+  lockSystems: readonly string[],
   options: TestOptions,
   io: Io,
 ): Promise<void> {
@@ -102,7 +103,7 @@ export async function requireWriteConsent(
   }
   for (const { type, url } of Object.values(dependencies)) {
     if (
-      type !== 'redis' ||
+      !lockSystems.includes(type) ||
       url === undefined ||
       variablesIn(url).some((name) => name.startsWith('lock.'))
     )

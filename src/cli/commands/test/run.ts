@@ -11,7 +11,6 @@ import { displayTarget } from '../../../domain/target.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { fitCells } from '../../../platform/terminal/width.ts';
-import { appServices } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
 import { targetFlag } from '../../target-options.ts';
@@ -20,19 +19,30 @@ import { exitOf, requirePlaces, tellFiles } from '../run/places.ts';
 import { chooseLockService, requireWriteConsent } from './consent.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 import { printAppReport, writeAppReports } from './output.ts';
+import { systemsFor } from '../../../chaos/app/services.ts';
+import { appSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
-  const lockSystems = Object.keys(appServices.locks);
-  const file = readAppFile(path, { env: io.env, lockSystems });
+  const systems = await appSystems();
+  const lockSystems = systemsFor(systems, 'lock');
+  const file = readAppFile(path, { env: io.env, systems });
   requirePlaces(options);
   const lockService = await chooseLockService(file, lockSystems, options, io);
-  await requireWriteConsent(file, options, io);
+  await requireWriteConsent(file, lockSystems, options, io);
   const progress = progressOn(io);
   const onProgress = (text: string): void => {
     if (io.errIsTerminal) progress.show(printable(text));
     else io.err(`fencepost: ${fitCells(printable(text), 160)}\n`);
   };
-  const request = { ...lockService, file, registry: appServices, env: io.env, onProgress };
+  const request = {
+    ...lockService,
+    file,
+    systems,
+    parseTarget,
+    labRecipe,
+    env: io.env,
+    onProgress,
+  };
   const plan = planOf(request, options);
   const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;
   if (options.dryRun === true) {

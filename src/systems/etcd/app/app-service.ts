@@ -2,26 +2,22 @@
 import {
   serviceTimeoutMs,
   type LockEntry,
-  type LockService,
   type LockStore,
+  type LockConnection,
 } from '../../../chaos/app/services.ts';
-import { startHttp2Relay } from '../../../proxy/http2-relay.ts';
 import { leaseCall, rangeCall, type StoredKey } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import { dropLease, openEtcdConnection, prefixEnd, transact } from '../protocols/client.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
-import { startHttpProxy } from '../../../proxy/http-proxy.ts';
-import { startHttpVersionSwitch } from '../../../proxy/http-version-switch.ts';
-import { Tap } from '../../../proxy/tap.ts';
-import { describeGatewayRequest, EtcdCodec, recordOf } from '../wire.ts';
+import { recordOf } from '../wire.ts';
 
 /** Cleanup also runs after an interruption, so only the timeout ends a call. */
 const uninterrupted = { signal: new AbortController().signal };
 const maxKeys = 200;
 
-export async function openEtcd(target: Target): Promise<LockService> {
+export async function openEtcd(target: Target): Promise<LockConnection> {
   const [endpoint] = target.endpoints;
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   const connection = await openEtcdConnection({
@@ -33,23 +29,7 @@ export async function openEtcd(target: Target): Promise<LockService> {
   return {
     endpoint,
     url: (proxy) => (proxy === undefined ? directUrl : `http://${displayEndpoint(proxy)}`),
-    openProxy: async (gate) =>
-      startHttpVersionSwitch(
-        await startHttp2Relay({
-          name: 'application',
-          upstream: endpoint,
-          tls,
-          originNs: process.hrtime.bigint(),
-          requestAction: () => undefined,
-          tap: (output, path) => new Tap(new EtcdCodec(path), gate, output),
-        }),
-        await startHttpProxy({
-          upstream: new URL(directUrl),
-          tls,
-          gate,
-          describe: describeGatewayRequest,
-        }),
-      ),
+    tls,
     store: new EtcdLockStore(connection),
     async erase() {
       const everyKey = { key: Buffer.of(0), range_end: Buffer.of(0) };

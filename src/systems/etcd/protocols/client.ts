@@ -16,8 +16,8 @@ import type {
   ProtocolContext,
   Reply,
   WireFormat,
-  WireRequest,
 } from '../../../chaos/protocol/protocol.ts';
+import type { RequestFrame } from '../../../proxy/framing.ts';
 
 /** Codes of the clients' own refusals and of etcd's: the request surely had no effect. */
 export const etcdDefiniteCodes: readonly string[] = [
@@ -307,7 +307,7 @@ const operations = { 1: 'confirm', 2: 'acquire', 3: 'release' } as const;
 /** A transaction is what its first success operation is: reads confirm, puts acquire, deletions release. */
 export const etcdWire: WireFormat = {
   framing: 'grpc',
-  requestAction({ bytes, path }: WireRequest) {
+  requestAction({ bytes, path }: RequestFrame) {
     if (path === '/etcdserverpb.KV/Txn') return transactionAction(bytes);
     return path === undefined ? undefined : otherActions.get(path);
   },

@@ -1,17 +1,12 @@
 /** A single Redis server in an application test, as the lock service or as a dependency. */
-import {
-  serviceTimeoutMs,
-  startGatedProxy,
-  type LockService,
-} from '../../../chaos/app/services.ts';
+import { serviceTimeoutMs, type LockConnection } from '../../../chaos/app/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
 import { serverLink } from '../client/redis-link.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import { RedisLockStore, type SendCommand } from './lock-store.ts';
-import { RedisCodec } from '../wire.ts';
 
-export async function openRedis(target: Target): Promise<LockService> {
+export async function openRedis(target: Target): Promise<LockConnection> {
   const [endpoint] = target.endpoints;
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   const link = serverLink(
@@ -39,7 +34,7 @@ export async function openRedis(target: Target): Promise<LockService> {
       url.password = encodeURIComponent(target.password?.reveal() ?? '');
       return target.path === '' ? url.href : `${url.href}/${target.path}`;
     },
-    openProxy: (gate) => startGatedProxy(endpoint, tls, () => new RedisCodec(), gate),
+    tls,
     store: new RedisLockStore(send, Number(target.path)),
     async erase() {
       await send('FLUSHALL');

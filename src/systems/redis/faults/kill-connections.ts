@@ -42,9 +42,12 @@ export function createKillConnections(kill: ConnectionKiller = byCommand): Fault
 export const killConnections: Fault = createKillConnections();
 
 async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise<ActiveFault> {
-  const { worker, proxies, target, nowNs, signal } = context;
+  const { worker, target, nowNs, signal } = context;
   // As the servers see them: the near ends of what the worker's proxies have open.
-  const before = proxies.service.map((proxy) => ({ proxy, open: proxy.upstreamAddresses() }));
+  const before = worker.proxies.service.map((proxy) => ({
+    proxy,
+    open: proxy.upstreamAddresses(),
+  }));
   const aimed = before.filter(({ open }) => open.length > 0);
   if (aimed.length === 0) {
     throw new FaultNotApplied(`worker ${worker.id} has no connection to the lock service`, {
@@ -75,7 +78,7 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
     }
   }
   // One question and its answer: by then the worker has heard that they are closed.
-  await worker.checkClock(reportedWithinMs);
+  await worker.channel?.checkClock(reportedWithinMs);
   return { target: worker.id, evidence, end: () => Promise.resolve([]) };
 }
 

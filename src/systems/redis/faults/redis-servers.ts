@@ -230,3 +230,13 @@ export async function order(
   if (reply.outcome === 'ok') return;
   throw notApplied(`${name} refused ${command[0]}: ${reply.detail ?? reply.code}`, undefined);
 }
+
+export async function replicationIdAt(
+  target: Target,
+  endpoint: Endpoint,
+): Promise<string | undefined> {
+  const link = linkTo(target, endpoint);
+  const { replicationId } = await factsOf(link);
+  link.close();
+  return replicationId;
+}

@@ -1,13 +1,15 @@
 /**
  * What the Redis protocols share: running a script as one request, and telling lock requests apart on the wire.
  */
-import type { Reply, WireFormat, WireRequest } from '../../../chaos/protocol/protocol.ts';
+import type { Reply, WireFormat } from '../../../chaos/protocol/protocol.ts';
 import {
   items,
   type RedisArgument,
   type RedisSender,
   type RedisValue,
 } from '../client/redis-link.ts';
+import type { RequestFrame } from '../../../proxy/framing.ts';
+import { respFraming } from '../framing.ts';
 
 /** A script's answer: its first word and the rest. */
 export type ScriptReply = Reply<{ readonly word: string; readonly rest: readonly RedisValue[] }>;
@@ -50,8 +52,8 @@ const markers = [
 
 /** RESP requests by the marker that opens each script; `SET … NX` is an acquire as well. */
 export const redisWire: WireFormat = {
-  framing: 'resp',
-  requestAction({ bytes }: WireRequest) {
+  framing: respFraming,
+  requestAction({ bytes }: RequestFrame) {
     const text = Buffer.from(bytes).toString('latin1');
     const marked = markers.find(([marker]) => text.includes(marker));
     if (marked !== undefined) return marked[1];

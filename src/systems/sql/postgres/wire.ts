@@ -21,6 +21,7 @@ import type {
   WireRequest,
 } from '../../../proxy/wire.ts';
 import { isReadOnly, isTransactional, normalizeStatement } from '../statement.ts';
+import { tcpWireProxy } from '../../../proxy/tcp-proxy.ts';
 
 /** SSLRequest and GSSENCRequest. Encryption would hide the statements, so the proxy declines. */
 const encryptionRequests = [80877103, 80877104];
@@ -154,3 +155,5 @@ function addResult(pending: Pending, tag: string): void {
     status: pending.rows > 0 ? 'accepted' : 'rejected',
   };
 }
+
+export const openProxy = tcpWireProxy(() => new PostgresCodec());

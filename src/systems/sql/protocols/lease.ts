@@ -20,6 +20,7 @@ import {
 } from '../../../chaos/protocol/protocol.ts';
 import { LeaseTable, type Row } from './lease-connection.ts';
 import { LeaseObserver, removeRow } from './lease-observer.ts';
+import { linesFraming } from '../../../proxy/framing.ts';
 
 const noLock = { prevented: 'there is no lock: nobody waits for, or relies on, this record' };
 
@@ -36,7 +37,7 @@ export const sqlLease: LockProtocol = {
   title: 'a row of the business database with attempt, fence and lease_until, by its clock',
   fenceSource: 'a column of the lease row',
   mutations: everyVariant,
-  wire: { framing: 'lines', requestAction },
+  wire: { framing: linesFraming, requestAction },
   interventions: { 'remove-record': removeRow },
   connect: (context) => Promise.resolve(new LeaseClient(context, 'take')),
   observe: (context) => Promise.resolve(new LeaseObserver(context)),
@@ -58,7 +59,7 @@ export const noLockAtAll: LockProtocol = {
     'check-then-delete': noLock,
     'expiry-in-a-second-request': noLock,
   },
-  wire: { framing: 'lines', requestAction },
+  wire: { framing: linesFraming, requestAction },
   connect: (context) => Promise.resolve(new LeaseClient(context, 'take-anyway')),
   observe: (context) => Promise.resolve(new LeaseObserver(context)),
 };

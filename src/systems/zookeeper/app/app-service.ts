@@ -2,10 +2,9 @@
 import { posix } from 'node:path';
 import {
   serviceTimeoutMs,
-  startGatedProxy,
   type LockEntry,
-  type LockService,
   type LockStore,
+  type LockConnection,
 } from '../../../chaos/app/services.ts';
 import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
 import { attach } from '../client/lean-attach.ts';
@@ -15,12 +14,12 @@ import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { isNoNode } from '../protocols/client.ts';
 import type { LockSession } from '../../../proxy/wire.ts';
-import { sequenceSuffix, ZooKeeperCodec } from '../wire.ts';
+import { sequenceSuffix } from '../wire.ts';
 
 const maxChildren = 200;
 const pingEveryMs = 1000;
 
-export async function openZooKeeper(target: Target): Promise<LockService> {
+export async function openZooKeeper(target: Target): Promise<LockConnection> {
   const [endpoint] = target.endpoints;
   const chroot = target.path === '' ? '' : `/${target.path}`;
   // Reads go to the member that the proxies use, so they see the program's writes.
@@ -32,7 +31,6 @@ export async function openZooKeeper(target: Target): Promise<LockService> {
   return {
     endpoint,
     url: (proxy) => `zk://${displayEndpoint(proxy ?? endpoint)}${chroot}`,
-    openProxy: (gate) => startGatedProxy(endpoint, undefined, () => new ZooKeeperCodec(), gate),
     store,
     erase: () => store.removeChildren('/'),
     close() {

@@ -18,6 +18,7 @@ import type {
   WireFormat,
 } from '../../../chaos/protocol/protocol.ts';
 import { LeaseSession } from './lease.ts';
+import { zooKeeperFraming } from '../framing.ts';
 
 /** One tick, 2000 ms unless configured: sessions end at the tick after their timeout. */
 export const tickMs = 2000;
@@ -201,7 +202,7 @@ export function bytesOf(owner: OwnerToken): Buffer {
  */
 export function zooKeeperWire(closing: 'release' | undefined): WireFormat {
   return {
-    framing: 'zookeeper',
+    framing: zooKeeperFraming,
     requestAction({ bytes }) {
       const frame = Buffer.from(bytes);
       // A connect request opens with zero where others have their number.

@@ -5,10 +5,9 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { whyUnavailable } from '../../../../src/chaos/faults/require-faults.ts';
-import { faultNames, findFault } from '../../../../src/chaos/faults/registry.ts';
 import type { TargetKind } from '../../../../src/domain/target.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
-import { targetKinds } from '../../../../src/systems/registry.ts';
+import { openProtocol } from '../../../../src/systems/registry.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
 const vitest = fileURLToPath(
@@ -28,7 +27,7 @@ async function tested(): Promise<ReadonlySet<string>> {
 
 /** Whether a scenario can have it there, with some options that it takes. */
 async function isHad(name: string, kind: TargetKind): Promise<boolean> {
-  const fault = findFault(name);
+  const fault = catalog.findFault(name);
   const protocols = [await openProtocol('fenced', kind), await openProtocol('unfenced', kind)];
   const options = [{}, { server: 1 }].filter(
     (one) => fault?.options.partial().safeParse(one).success,
@@ -37,15 +36,19 @@ async function isHad(name: string, kind: TargetKind): Promise<boolean> {
     options.some(
       (one) =>
         fault !== undefined &&
-        whyUnavailable(fault, { protocol, kind, live: undefined }, one) === undefined,
+        whyUnavailable(
+          fault,
+          { support: catalog.supportOf(kind), protocol, kind, live: undefined },
+          one,
+        ) === undefined,
     ),
   );
 }
 
 test('every fault has its contract tested on every backend that has it', async () => {
   const had: string[] = [];
-  for (const name of faultNames) {
-    for (const kind of targetKinds().filter((one) => one !== 'sql'))
+  for (const name of catalog.faultNames) {
+    for (const kind of catalog.kinds.filter((one) => one !== 'sql'))
       if (await isHad(name, kind)) had.push(`${name} on ${kind}`);
   }
   expect(had.length).toBeGreaterThan(100);

@@ -15,6 +15,8 @@ import type { Evidence } from '../../../../src/domain/lock/evidence.ts';
 import type { Step } from '../../../../src/domain/run/scenario.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
+import { catalog } from '../../../helpers/chaos.ts';
+import { participantOf } from '../../../../src/chaos/faults/participant.ts';
 
 export interface FaultStage {
   readonly actor: Actor;
@@ -89,6 +91,7 @@ export async function openFaultStage(
     resource: 'orders',
   });
   const logContext = {
+    support: catalog.supportOf(target.kind),
     protocol,
     target,
     prefix,
@@ -106,11 +109,10 @@ export async function openFaultStage(
     context: {
       ...logContext,
       id: 'A-fault',
-      worker: handle,
+      worker: participantOf(handle, proxies),
       get owner() {
         return actor.owner;
       },
-      proxies,
       options,
       lifetimeMs,
       nowNs: () => recorder.nowNs(),

@@ -28,7 +28,8 @@ export function describeKillConnections(lab: LabHandle, protocol: LockProtocol):
     });
 
     test('does nothing when its undo cannot be written down first', async () => {
-      const open = () => stage.context.proxies.service.flatMap((one) => one.upstreamAddresses());
+      const open = () =>
+        stage.context.worker.proxies.service.flatMap((one) => one.upstreamAddresses());
       const before = open();
       const willDo = () => Promise.reject(new Error('the disk is full'));
       await expect(killConnections.begin({ ...stage.context, willDo })).rejects.toThrow('disk');

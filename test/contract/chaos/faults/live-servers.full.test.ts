@@ -27,6 +27,7 @@ import { until } from '../../../helpers/until.ts';
 import { openFaultStage, unproven } from './fault-stage.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { queryRedis } from '../../../../src/systems/redis/lab/query.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const own = useOwnServers(ownMovingRedis);
 const { signal } = new AbortController();
@@ -54,7 +55,7 @@ function openJournal() {
 test('a primary dies, another gets its address by the command of the user, and it comes back', async () => {
   const target = parseTarget(own().target);
   const journal = openJournal();
-  const driver = liveDriver(target, meansOf(['crash-primary']));
+  const driver = liveDriver(catalog, target, meansOf(['crash-primary']));
   // A replica has the history of its primary once it has its data.
   const { servers } = await until('they are one service', () =>
     driver.open('redis', 1, signal, journal).catch(() => undefined),
@@ -76,7 +77,7 @@ test('a primary dies, another gets its address by the command of the user, and i
 
 test('what was ended and not started again is in the journal, and restored', async () => {
   const journal = openJournal();
-  const driver = liveDriver(parseTarget(own().target), meansOf(['crash-primary']));
+  const driver = liveDriver(catalog, parseTarget(own().target), meansOf(['crash-primary']));
   const { servers } = await driver.open('redis', 1, signal, journal);
   await servers?.kill('redis-1');
   await until('it is down', async () => !(await upOf(own()))[0]);
@@ -96,7 +97,7 @@ test('a server that dies only after its command ended is waited for, also on Ctr
     return { ...server, hooks: { ...server.hooks, kill } };
   });
   const stop = new AbortController();
-  const driver = liveDriver(parseTarget(own().target), { ...means, servers: late });
+  const driver = liveDriver(catalog, parseTarget(own().target), { ...means, servers: late });
   const { servers } = await until('they are one service', () =>
     driver.open('redis', 1, stop.signal, journal).catch(() => undefined),
   );
@@ -129,7 +130,7 @@ test('heal starts a server only after the command that ends it, which outlived i
   spawn('sh', ['-c', `sleep 1; ${killing(own(), name)}`], { stdio: 'ignore' });
   const state = readJournal(journal.file);
   if (state === undefined) throw new Error('it was written');
-  expect(await healJournal(state, secretsFrom({}))).toMatchObject({ left: [] });
+  expect(await healJournal(catalog, state, secretsFrom({}))).toMatchObject({ left: [] });
   expect((await upOf(own()))[0]).toBe(true);
   expect(Date.now()).toBeLessThan(endsMs);
   rmSync(folder, { recursive: true });
@@ -141,7 +142,7 @@ test('no primary dies that would lose its data, and none that a sentinel watches
     for (const { port } of data) await queryRedis(port, [['CONFIG', 'SET', 'appendonly', yes]]);
   };
   const journal = openJournal();
-  const driver = liveDriver(parseTarget(own().target), meansOf(['crash-primary']));
+  const driver = liveDriver(catalog, parseTarget(own().target), meansOf(['crash-primary']));
   const { servers } = await until('they are one service', () =>
     driver.open('redis', 1, signal, journal).catch(() => undefined),
   );
@@ -169,13 +170,13 @@ test('a command for a server that is none of the target is refused before anythi
   const [first] = means.servers;
   if (first === undefined) throw new Error('there are two');
   const stranger = { ...first, endpoint: { host: '127.0.0.1', port: 1 } };
-  const driver = liveDriver(parseTarget(own().target), { ...means, servers: [stranger] });
+  const driver = liveDriver(catalog, parseTarget(own().target), { ...means, servers: [stranger] });
   const opened = driver.open('redis', 1, signal, openJournal());
   await expect(opened).rejects.toMatchObject({ code: 'unknown-server' });
 });
 
 test('writes are held up on a lone Redis without any command of the user', async () => {
-  const driver = liveDriver(parseTarget(own().target), {
+  const driver = liveDriver(catalog, parseTarget(own().target), {
     ...meansOf(['pause-writes']),
     servers: [],
   });

@@ -61,9 +61,19 @@ export function describeServerFault(
     test('is not had on servers of others without their leave, and says so before the run', () => {
       const { kind } = stage.context.target;
       const live = { allowed: [], context: undefined, servers: [] };
-      const why = whyUnavailable(fault, { protocol, kind, live }, options);
+      const why = whyUnavailable(
+        fault,
+        { support: stage.context.support, protocol, kind, live },
+        options,
+      );
       expect(why).toMatch(/not ours|others|only --lab/);
-      expect(whyUnavailable(fault, { protocol, kind, live: undefined }, options)).toBeUndefined();
+      expect(
+        whyUnavailable(
+          fault,
+          { support: stage.context.support, protocol, kind, live: undefined },
+          options,
+        ),
+      ).toBeUndefined();
     });
 
     for (const [wrong, mutant] of Object.entries(mutants)) {

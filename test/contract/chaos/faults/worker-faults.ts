@@ -23,6 +23,7 @@ import {
   starveMutants,
 } from './mutants.ts';
 import { describeSwallows } from './swallows.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 /** @param withMutants whether those that are the same on every backend have their mutants tried, too */
 export function describeWorkerFaults(
@@ -38,7 +39,12 @@ export function describeWorkerFaults(
   describeFault(lab, protocol, { fault: starve, mutants: of(starveMutants) });
   if (lab.system === 'zookeeper') {
     test('a pool cannot be used up where a session has its own connection', () => {
-      const place = { protocol, kind: 'zookeeper', live: undefined } as const;
+      const place = {
+        support: catalog.supportOf('zookeeper'),
+        protocol,
+        kind: 'zookeeper',
+        live: undefined,
+      } as const;
       expect(exhaustPool.unavailable?.(place, {})).toContain('a connection of its own');
     });
   } else {

@@ -6,7 +6,6 @@ import {
   type MutationRole,
   type ObservedState,
 } from '../../../../src/chaos/protocol/protocol.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
 import {
   longLeaseMs,
   take,
@@ -16,7 +15,7 @@ import {
   type ProtocolFacts,
   type Stage,
 } from './protocol-stage.ts';
-import { parseTarget } from '../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
 /** For each role: the broken variant does the damage it is named for. */
 const damages: Readonly<

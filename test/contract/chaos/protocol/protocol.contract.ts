@@ -14,7 +14,6 @@ import type {
   LockProtocol,
   MutationRole,
 } from '../../../../src/chaos/protocol/protocol.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
 import { until } from '../../../helpers/until.ts';
 import { groupOf } from '../proxy-group.ts';
 import { describeMutations } from './protocol-mutations.contract.ts';
@@ -28,7 +27,7 @@ import {
   withFittingLease,
   type ProtocolFacts,
 } from './protocol-stage.ts';
-import { parseTarget } from '../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
 /** Runs the contract of one protocol. Call inside a file that uses a lab. */
 export function describeProtocol(facts: ProtocolFacts): void {

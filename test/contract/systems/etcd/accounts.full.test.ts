@@ -4,12 +4,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { EtcdConnection } from '../../../../src/systems/etcd/client/connection.ts';
 import { openWatch } from '../../../../src/systems/etcd/client/watch.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, elapsed, forever } from '../../locks/backend/subject.ts';
 import { countingRelay } from './etcd-relay.ts';
 import { addUser, bytes, enableUsers, enter, openTarget, rawEtcd, valueAt } from './etcd-seeder.ts';
-import { parseTarget } from '../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
 /** Tokens live for one second after their last use. */
 const tokenTtlMs = 1_000;

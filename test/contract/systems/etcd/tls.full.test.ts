@@ -6,13 +6,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
 import { issueWorkerTls } from '../../../../src/proxy/tls.ts';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { openTarget } from './etcd-seeder.ts';
-import { parseTarget } from '../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-tls-'));
 const file = (name: string): string => join(folder, name);

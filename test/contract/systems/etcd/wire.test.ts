@@ -9,13 +9,12 @@ import type { Backend } from '../../../../src/locks/backend.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../../src/domain/text.ts';
 import type { AcquireRequest, LockClient } from '../../../../src/chaos/protocol/protocol.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { countingRelay, type CountingRelay } from './etcd-relay.ts';
 import { bytes, enter, openTarget, rawEtcd, valueAt } from './etcd-seeder.ts';
-import { parseTarget } from '../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'etcd' });
 let raw: Etcd3;

@@ -4,11 +4,10 @@ import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts'
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type { LockClient, LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
 import { redisProtocol } from './redis-protocols.ts';
-import { parseTarget } from '../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'redis', members: 3 });
 

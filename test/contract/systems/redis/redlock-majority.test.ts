@@ -4,12 +4,11 @@ import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts'
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import type { LockClient, LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { groupOf, type ProxyGroup } from '../../chaos/proxy-group.ts';
 import { rawRedis } from './redis-seeder.ts';
-import { parseTarget } from '../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'redlock' });
 const lock = 'fp-test-majority/expire-order';

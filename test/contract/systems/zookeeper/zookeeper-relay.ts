@@ -3,9 +3,9 @@
  * one request is on its way to the server, and can lose a request or its reply.
  */
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { zooKeeperFraming } from '../../../../src/proxy/framing.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { adminPorts } from '../../../../src/systems/zookeeper/target.ts';
+import { zooKeeperFraming } from '../../../../src/systems/zookeeper/framing.ts';
 
 const opcodes = {
   delete: 2,

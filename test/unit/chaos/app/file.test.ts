@@ -7,7 +7,9 @@ import { readAppFile } from '../../../../src/chaos/app/file/read.ts';
 import { appJsonSchema } from '../../../../src/chaos/app/file/schema.ts';
 import { expandCommand } from '../../../../src/chaos/app/file/templates.ts';
 import { scratchFolder } from '../../../e2e/app/harness.ts';
+import { appSystems } from '../../../../src/systems/registry.ts';
 
+const systems = await appSystems();
 const valid = `version: 1
 name: orders
 app:
@@ -23,7 +25,7 @@ invariants:
 function read(text: string) {
   const file = join(scratchFolder(), 'app.yaml');
   writeFileSync(file, text);
-  return readAppFile(file, { env: {}, lockSystems: ['redis'] });
+  return readAppFile(file, { env: {}, systems });
 }
 
 it.each([
@@ -69,6 +71,9 @@ it.each(['${db.url}', '"${db.url}"', "'${db.url}'"])(
 );
 
 it('ships the current JSON Schema', async () => {
-  const text = await format(JSON.stringify(appJsonSchema()), { parser: 'json', printWidth: 100 });
+  const text = await format(JSON.stringify(appJsonSchema(systems)), {
+    parser: 'json',
+    printWidth: 100,
+  });
   await expect(text).toMatchFileSnapshot('../../../../scenarios/apps/app.schema.json');
 });

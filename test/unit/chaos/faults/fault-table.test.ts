@@ -1,14 +1,14 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { faultNames } from '../../../../src/chaos/faults/registry.ts';
 import { textOf } from '../../../helpers/documents.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const root = new URL('../../../../', import.meta.url);
 const rows = textOf('docs/faults.md').matchAll(/^\| `([\w-]+)` +\| .*\| (.*) \|$/gm);
 
 test('docs/faults.md has a row for every fault, and the scenarios that it names are there', () => {
   const table = [...rows];
-  expect(table.map(([, name]) => name).sort()).toEqual([...faultNames].sort());
+  expect(table.map(([, name]) => name).sort()).toEqual([...catalog.faultNames].sort());
   const scenarios = table.flatMap(([, , cell = '']) => [...cell.matchAll(/`([\w-]+)`/g)]);
   for (const [, name] of scenarios) {
     expect(existsSync(new URL(`scenarios/${name ?? ''}.yaml`, root)), name).toBe(true);
@@ -22,5 +22,5 @@ test('every fault is a step of a shipped scenario', () => {
     .map((name) => readFileSync(new URL(name, folder), 'utf8'));
   const isPlayed = (fault: string): boolean =>
     texts.some((text) => new RegExp(`^  - ${fault}:`, 'm').test(text));
-  expect(faultNames.filter((name) => !isPlayed(name))).toEqual([]);
+  expect(catalog.faultNames.filter((name) => !isPlayed(name))).toEqual([]);
 });

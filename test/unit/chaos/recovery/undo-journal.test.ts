@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { heal, requireCleanJournals } from '../../../../src/chaos/recovery/heal.ts';
 import { markDone, readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -53,7 +54,7 @@ describe('the undo journal', () => {
     mkdirSync(journals, { recursive: true });
     writeFileSync(join(journals, 'begun.jsonl'), '{"kind":"ru');
     await requireCleanJournals(env);
-    expect(await heal(env, secrets)).toEqual([]);
+    expect(await heal(catalog, env, secrets)).toEqual([]);
 
     const head = { kind: 'run', runId: 'new', owner: { pid: 999_999_999, startTime: '1' } };
     const startedAt = '2026-02-01T00:00:00.000Z';
@@ -69,8 +70,8 @@ describe('the undo journal', () => {
       { runId: 'new', left: [expect.stringContaining('a thing: another version')] },
       { runId: 'noise', left: [expect.stringContaining('it is damaged')] },
     ];
-    expect(await heal(env, secrets)).toMatchObject(left);
-    expect(await heal(env, secrets)).toMatchObject(left);
+    expect(await heal(catalog, env, secrets)).toMatchObject(left);
+    expect(await heal(catalog, env, secrets)).toMatchObject(left);
   });
 
   test('has the commands of the user, and its copy in the folder of the run does not', async () => {

@@ -7,6 +7,7 @@ import { CustomChecks } from '../../../../src/chaos/run/custom-checks.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
 import { invariantLevels } from '../../../../src/history/invariants/registry.ts';
 import { UsageError } from '../../../../src/domain/errors.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const text = (invariant: string): string => `name: own
 title: An invariant of one's own
@@ -36,7 +37,7 @@ afterAll(() => {
 const row = { n: '3' };
 
 function customChecks(invariant: string): CustomChecks {
-  const scenario = parseScenario(text(invariant), `${tmpdir()}/own.yaml`, invariantLevels);
+  const scenario = parseScenario(text(invariant), `${tmpdir()}/own.yaml`, invariantLevels, catalog);
   return new CustomChecks(scenario, {
     query: (sql) =>
       sql === 'bad'

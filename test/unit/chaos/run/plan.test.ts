@@ -11,10 +11,11 @@ import {
 import { seedOfRound } from '../../../../src/chaos/run/plan.ts';
 import { planScenarios } from '../../../../src/chaos/run/runner.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
 const file = new URL('../../../../scenarios/paused-holder-resumes.yaml', import.meta.url);
-const scenario = parseScenario(readFileSync(file, 'utf8'), 'classic.yaml', known);
+const scenario = parseScenario(readFileSync(file, 'utf8'), 'classic.yaml', known, catalog);
 const golden = `
 name: golden
 title: A plan that must not change by itself
@@ -42,14 +43,14 @@ const unasked = { allowed: [], context: undefined, servers: [] };
 
 describe('the plan of a run', () => {
   test('is the same for the same scenario, seed and columns, hash included', async () => {
-    const request = { scenarios: [scenario], columns: [redis], repeat: 1, seed: '7' };
+    const request = { catalog, scenarios: [scenario], columns: [redis], repeat: 1, seed: '7' };
     const [first, second] = [await planScenarios(request), await planScenarios(request)];
     expect(second).toEqual(first);
     expect((await planScenarios({ ...request, seed: '8' })).hash).not.toBe(first.hash);
   });
 
   test('may give each round a seed by which a single run plays it again', async () => {
-    const request = { scenarios: [scenario], columns: [redis], repeat: 3, seed: '7' };
+    const request = { catalog, scenarios: [scenario], columns: [redis], repeat: 3, seed: '7' };
     const varied = { ...request, varySeed: true };
     expect([1, 2, 3].map((round) => seedOfRound(varied, round))).toEqual(['7', '7/2', '7/3']);
     expect([1, 2, 3].map((round) => seedOfRound(request, round))).toEqual(['7', '7', '7']);
@@ -59,7 +60,7 @@ describe('the plan of a run', () => {
 
   test('has tokens from the resource only where the protocol has none of its own', async () => {
     const drawn = { ...scenario, lock: { ...scenario.lock, fence: 'resource' as const } };
-    const request = { scenarios: [drawn], repeat: 1, seed: '7' };
+    const request = { catalog, scenarios: [drawn], repeat: 1, seed: '7' };
     const plain = { ...redis, protocol: 'redis-set-nx' };
     const { cells } = await planScenarios({ ...request, columns: [plain] });
     expect(cells[0]).toMatchObject({ protocol: 'redis-set-nx', fence: 'resource' });
@@ -71,6 +72,7 @@ describe('the plan of a run', () => {
 
   test('names the protocol, resolved spans and the undo of each fault', async () => {
     const { cells } = await planScenarios({
+      catalog,
       scenarios: [scenario],
       columns: [redis],
       repeat: 1,
@@ -86,9 +88,9 @@ describe('the plan of a run', () => {
 
   test('leaves out what cannot be had on a column, with the reason, while another can', async () => {
     const path = new URL('../../../../scenarios/primary-lost-unreplicated.yaml', import.meta.url);
-    const lost = parseScenario(readFileSync(path, 'utf8'), 'lost.yaml', known);
+    const lost = parseScenario(readFileSync(path, 'utf8'), 'lost.yaml', known, catalog);
     const etcd = { name: 'etcd', kind: 'etcd', protocol: undefined } as const;
-    const request = { repeat: 1, seed: '7', scenarios: [lost] };
+    const request = { catalog, repeat: 1, seed: '7', scenarios: [lost] };
     const plan = await planScenarios({ ...request, columns: [redis, etcd] });
     expect(plan.cells.map(({ column }) => column)).toEqual(['redis']);
     expect(plan.notApplicable).toMatchObject([{ scenario: lost.name, column: 'etcd' }]);
@@ -100,14 +102,14 @@ describe('the plan of a run', () => {
 
   test('refuses a protocol that does not run on the column', async () => {
     const columns = [{ ...redis, protocol: 'etcd-lease-or-nothing' }];
-    const plan = planScenarios({ scenarios: [scenario], columns, repeat: 1, seed: '7' });
+    const plan = planScenarios({ catalog, scenarios: [scenario], columns, repeat: 1, seed: '7' });
     await expect(plan).rejects.toMatchObject({ code: 'unknown-protocol' });
   });
 });
 
 describe('the plan file', () => {
-  const request = { scenarios: [scenario], columns: [redis], repeat: 2, seed: '7' };
-  const parse = (text: string, name: string) => parseScenario(text, name, known);
+  const request = { catalog, scenarios: [scenario], columns: [redis], repeat: 2, seed: '7' };
+  const parse = (text: string, name: string) => parseScenario(text, name, known, catalog);
   const text = readFileSync(file, 'utf8');
 
   test('of a seed is the same to the byte, on every machine and version of Node', async () => {
@@ -128,9 +130,9 @@ describe('the plan file', () => {
     const planFile = join(folder, 'plan.json');
     const read = async (content: string) => {
       writeFileSync(planFile, content);
-      const played = readPlanFile(planFile, parse);
+      const played = readPlanFile(planFile, parse, catalog.kinds);
       const scenarios = played.scenarios.map((one) => one.scenario);
-      requireSamePlan(planFile, played, await planScenarios({ ...played, scenarios }));
+      requireSamePlan(planFile, played, await planScenarios({ catalog, ...played, scenarios }));
       return played;
     };
     try {

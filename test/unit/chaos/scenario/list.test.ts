@@ -9,17 +9,18 @@ import type { Scenario } from '../../../../src/domain/run/scenario.ts';
 import { mutationRoles } from '../../../../src/chaos/protocol/protocol.ts';
 import { workerMutations } from '../../../../src/chaos/workers/worker-mutations.ts';
 import { targetKinds } from '../../../../src/systems/registry.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const folder = new URL('../../../../scenarios/', import.meta.url);
 const files = readdirSync(folder).filter((name) => name.endsWith('.yaml'));
 const textOf = (name: string): string => readFileSync(new URL(name, folder), 'utf8');
 
 function scenario(name: string): Scenario {
-  return parseScenario(textOf(`${name}.yaml`), `${name}.yaml`, invariantLevels);
+  return parseScenario(textOf(`${name}.yaml`), `${name}.yaml`, invariantLevels, catalog);
 }
 
 async function listed(name: string) {
-  const [one] = await listScenarios([scenario(name)]);
+  const [one] = await listScenarios([scenario(name)], catalog);
   if (one === undefined) throw new Error(`${name} is not listed`);
   return one;
 }
@@ -58,7 +59,7 @@ describe('the list of scenarios', () => {
   test('takes a longer time for a longer lease', async () => {
     const classic = scenario('paused-holder-resumes');
     const slow = { ...classic, lock: { ...classic.lock, leaseMs: 60_000 } };
-    const [first, second] = await listScenarios([classic, slow]);
+    const [first, second] = await listScenarios([classic, slow], catalog);
     expect((second?.typicalMs ?? 0) - (first?.typicalMs ?? 0)).toBe(58_000);
   });
 });

@@ -4,6 +4,7 @@ import { checkers } from '../../../../src/history/invariants/registry.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
 import { InputFileError } from '../../../../src/domain/errors.ts';
 import type { Scenario } from '../../../../src/domain/run/scenario.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
 const classic = readFileSync(
@@ -28,7 +29,7 @@ invariants:
 `;
 
 function parse(text: string): Scenario {
-  return parseScenario(text, 's.yaml', known);
+  return parseScenario(text, 's.yaml', known, catalog);
 }
 
 /** Message and hint of the refusal. */
@@ -58,7 +59,7 @@ describe('a scenario file', () => {
 
   test('takes a worker of the user, which runs in the folder of the file', () => {
     const text = `${small}worker: { command: [python3, my_worker.py] }\n`;
-    const { worker } = parseScenario(text, 'mine/s.yaml', known);
+    const { worker } = parseScenario(text, 'mine/s.yaml', known, catalog);
     expect(worker).toEqual({ command: ['python3', 'my_worker.py'], folder: 'mine' });
   });
 

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { workerMutations } from '../../../../src/chaos/workers/worker-mutations.ts';
 import { checkers } from '../../../../src/history/invariants/registry.ts';
 import { mutationRoles } from '../../../../src/chaos/protocol/protocol.ts';
-import { protocolIds } from '../../../../src/chaos/protocol/registry.ts';
 import { textOf } from '../../../helpers/documents.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 /** First words of the first column of the tables under this heading, in order. */
 function rowsUnder(page: string, heading: string): readonly string[] {
@@ -26,5 +26,7 @@ test('every control has its row', () => {
 });
 
 test('every lock protocol has its row', () => {
-  expect(rowsUnder('docs/lock-protocols.md', 'Lock protocols')).toEqual([...protocolIds()].sort());
+  expect(rowsUnder('docs/lock-protocols.md', 'Lock protocols')).toEqual(
+    [...catalog.protocolIds()].sort(),
+  );
 });

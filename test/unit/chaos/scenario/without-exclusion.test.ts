@@ -5,15 +5,16 @@ import { chooseCells } from '../../../../src/chaos/run/cells.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
 import { invariantLevels } from '../../../../src/history/invariants/registry.ts';
 import type { Scenario } from '../../../../src/domain/run/scenario.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 function shipped(name: string): Scenario {
   const file = new URL(`../../../../scenarios/${name}.yaml`, import.meta.url);
-  return parseScenario(readFileSync(file, 'utf8'), `${name}.yaml`, invariantLevels);
+  return parseScenario(readFileSync(file, 'utf8'), `${name}.yaml`, invariantLevels, catalog);
 }
 
 const none = { name: 'none', kind: 'sql', protocol: 'none' } as const;
 const chosen = (name: string) =>
-  chooseCells({ scenarios: [shipped(name)], columns: [none], repeat: 1 });
+  chooseCells({ catalog, scenarios: [shipped(name)], columns: [none], repeat: 1 });
 
 test('a scenario is left out where its own worker has no client', async () => {
   const columns = (['redis', 'redis-sentinel'] as const).map((kind) => ({
@@ -21,7 +22,7 @@ test('a scenario is left out where its own worker has no client', async () => {
     protocol: undefined,
   }));
   const scenarios = [shipped('redis-py-paused-holder')];
-  const { cells, notApplicable } = await chooseCells({ scenarios, columns, repeat: 1 });
+  const { cells, notApplicable } = await chooseCells({ catalog, scenarios, columns, repeat: 1 });
   expect(cells.map(({ column }) => column.name)).toEqual(['redis']);
   expect(notApplicable[0]?.reason).toContain('does not speak to redis-sentinel');
 });

@@ -3,18 +3,19 @@ import { describe, expect, test } from 'vitest';
 import { checkers } from '../../../../src/history/invariants/registry.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
 import { requireHonoured } from '../../../../src/chaos/workers/worker-demands.ts';
-import { openProtocol } from '../../../../src/chaos/protocol/registry.ts';
+import { openProtocol } from '../../../../src/systems/registry.ts';
+import { catalog } from '../../../helpers/chaos.ts';
 
 const file = new URL('../../../../scenarios/paused-holder-resumes.yaml', import.meta.url);
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
-const scenario = parseScenario(readFileSync(file, 'utf8'), 'classic.yaml', known);
+const scenario = parseScenario(readFileSync(file, 'utf8'), 'classic.yaml', known, catalog);
 const all = ['before-send', 'close-order', 'write', 'renew', 'fence', 'mutation'];
 
 describe('a scenario with a worker of the user', () => {
   test('may run when the worker honours every step, the fence and the controls', async () => {
     const protocol = await openProtocol('redis-fenced', 'redis');
     expect(() => {
-      requireHonoured(scenario, protocol, all, true);
+      requireHonoured(scenario, protocol, all, true, catalog.findFault);
     }).not.toThrow();
   });
 
@@ -27,7 +28,7 @@ describe('a scenario with a worker of the user', () => {
     const protocol = await openProtocol('redis-fenced', 'redis');
     const capabilities = all.filter((each) => each !== honour);
     expect(() => {
-      requireHonoured(scenario, protocol, capabilities, true);
+      requireHonoured(scenario, protocol, capabilities, true, catalog.findFault);
     }).toThrow(says);
   });
 
@@ -35,7 +36,7 @@ describe('a scenario with a worker of the user', () => {
     const protocol = await openProtocol('redis-set-nx', 'redis');
     const drawn = { ...scenario, lock: { ...scenario.lock, fence: 'resource' as const } };
     expect(() => {
-      requireHonoured(drawn, protocol, all, true);
+      requireHonoured(drawn, protocol, all, true, catalog.findFault);
     }).toThrow(/lock\.fence needs "drawn-fence", which the worker does not honour/);
   });
 
@@ -43,11 +44,11 @@ describe('a scenario with a worker of the user', () => {
     const capabilities = all.filter((each) => each !== 'mutation');
     const redis = await openProtocol('redis-fenced', 'redis');
     expect(() => {
-      requireHonoured(scenario, redis, capabilities, false);
+      requireHonoured(scenario, redis, capabilities, false, catalog.findFault);
     }).not.toThrow();
     const zookeeper = await openProtocol('zookeeper-sequential', 'zookeeper');
     expect(() => {
-      requireHonoured(scenario, zookeeper, capabilities, true);
+      requireHonoured(scenario, zookeeper, capabilities, true, catalog.findFault);
     }).not.toThrow();
   });
 });

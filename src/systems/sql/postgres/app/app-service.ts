@@ -3,14 +3,12 @@ import pg from 'pg';
 import {
   endpointOf,
   serviceTimeoutMs,
-  startGatedProxy,
-  type Service,
   type SqlRow,
+  type ServerConnection,
 } from '../../../../chaos/app/services.ts';
 import { systemCode, TargetError, UsageError } from '../../../../domain/errors.ts';
 import { displayEndpoint } from '../../../../domain/target.ts';
 import { stringToText } from '../../../../domain/text.ts';
-import { PostgresCodec } from '../wire.ts';
 
 const dropSchemas = `DO $$ DECLARE name text; BEGIN
   FOR name IN SELECT nspname FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)' LOOP
@@ -21,7 +19,7 @@ END $$`;
 
 const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($1::int[]) AS pid';
 
-export async function openPostgresService(url: string): Promise<Service> {
+export async function openPostgresService(url: string): Promise<ServerConnection> {
   const endpoint = endpointOf(new URL(url), 5432);
   const pool = openPool(url);
   const use = <T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> =>
@@ -40,7 +38,6 @@ export async function openPostgresService(url: string): Promise<Service> {
       address.host = displayEndpoint(proxy ?? endpoint);
       return address.href;
     },
-    openProxy: (gate) => startGatedProxy(endpoint, undefined, () => new PostgresCodec(), gate),
     erase: () => execute(dropSchemas),
     close: () => pool.end(),
     sql: {

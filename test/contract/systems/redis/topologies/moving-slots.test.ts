@@ -7,12 +7,11 @@ import { fencedKeys } from '../../../../../src/systems/redis/conventions/fenced-
 import { openServiceProxies } from '../../../../../src/chaos/workers/open-proxy.ts';
 import type { LockDetail } from '../../../../../src/domain/lock/lock.ts';
 import { parseText, stringToText } from '../../../../../src/domain/text.ts';
-import { openProtocol } from '../../../../../src/chaos/protocol/registry.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { until } from '../../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../../locks/backend/subject.ts';
 import { openTarget } from '../redis-seeder.ts';
-import { parseTarget } from '../../../../../src/systems/registry.ts';
+import { parseTarget, openProtocol } from '../../../../../src/systems/registry.ts';
 
 const lab = useLab({ system: 'redis-cluster' });
 const token = '9f31c0a7d2e84b5fa1c6';

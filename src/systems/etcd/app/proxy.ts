@@ -1,0 +1,26 @@
+/** A proxy for etcd clients. One port serves gRPC and the JSON gateway. */
+import { startHttp2Relay } from '../../../proxy/http2-relay.ts';
+import { displayEndpoint } from '../../../domain/target.ts';
+import { startHttpProxy } from '../../../proxy/http-proxy.ts';
+import { startHttpVersionSwitch } from '../../../proxy/http-version-switch.ts';
+import { Tap } from '../../../proxy/tap.ts';
+import { describeGatewayRequest, EtcdCodec } from '../wire.ts';
+import type { OpenWireProxy } from '../../../proxy/wire.ts';
+
+export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate) =>
+  startHttpVersionSwitch(
+    await startHttp2Relay({
+      name: 'application',
+      upstream: endpoint,
+      tls,
+      originNs: process.hrtime.bigint(),
+      requestAction: () => undefined,
+      tap: (output, path) => new Tap(new EtcdCodec(path), gate, output),
+    }),
+    await startHttpProxy({
+      upstream: new URL(`${tls === undefined ? 'http' : 'https'}://${displayEndpoint(endpoint)}`),
+      tls,
+      gate,
+      describe: describeGatewayRequest,
+    }),
+  );

@@ -1,0 +1,31 @@
+/** etcd in scenarios and in application tests. */
+import type { ChaosSupport } from '../../chaos/support.ts';
+import type { AppSupport } from '../../chaos/app/services.ts';
+
+export const chaos: ChaosSupport = {
+  protocols: [
+    {
+      id: 'etcd-lease',
+      kinds: ['etcd'],
+      fenced: true,
+      load: async () => (await import('./protocols/lease.ts')).etcdLease,
+    },
+    {
+      id: 'etcd-single-key',
+      kinds: ['etcd'],
+      fenced: false,
+      load: async () => (await import('./protocols/single-key.ts')).etcdSingleKey,
+    },
+  ],
+  faults: async () => [(await import('./faults/revoke-lease.ts')).revokeLease],
+  members: {
+    role: async (...args) => (await import('./protocols/members.ts')).etcdRole(...args),
+    moveLeader: async (...args) => (await import('./protocols/members.ts')).moveEtcdLeader(...args),
+  },
+  permissionCommand: (key, value) => `etcdctl put ${key} ${value}`,
+  recordsReleases: true,
+};
+
+export const app: AppSupport = {
+  openLock: async (target) => (await import('./app/app-service.ts')).openEtcd(target),
+};

@@ -1,0 +1,29 @@
+/** The faults that only Redis has. */
+import { crashPrimary } from './crash-primary.ts';
+import { evict } from './evict.ts';
+import { failover } from './failover.ts';
+import { fillMemory } from './fill-memory.ts';
+import { holdReplication } from './hold-replication.ts';
+import { killConnections } from './kill-connections.ts';
+import { losePrimary } from './lose-primary.ts';
+import { keepDataFault } from './keep-data.ts';
+import { migrateSlot } from './migrate-slot.ts';
+import { pauseWrites } from './pause-writes.ts';
+import { restartEmpty } from './restart-empty.ts';
+import { restartOlder } from './restart-older.ts';
+import type { Fault } from '../../../chaos/faults/fault.ts';
+
+export const redisFaults: readonly Fault[] = [
+  killConnections,
+  pauseWrites,
+  holdReplication,
+  losePrimary,
+  failover,
+  crashPrimary,
+  migrateSlot,
+  restartEmpty,
+  keepDataFault,
+  restartOlder,
+  evict,
+  fillMemory,
+];

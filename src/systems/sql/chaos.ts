@@ -1,0 +1,19 @@
+/** The protocols that use the business database of a scenario. */
+import type { ChaosSupport } from '../../chaos/support.ts';
+
+export const chaos: ChaosSupport = {
+  protocols: [
+    {
+      id: 'sql-lease',
+      kinds: ['sql'],
+      fenced: true,
+      load: async () => (await import('./protocols/lease.ts')).sqlLease,
+    },
+    {
+      id: 'none',
+      kinds: ['sql'],
+      fenced: true,
+      load: async () => (await import('./protocols/lease.ts')).noLockAtAll,
+    },
+  ],
+};
