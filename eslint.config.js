@@ -2,8 +2,7 @@ import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
 export default tseslint.config(
-  // AssemblyScript has types of its own; its compiler checks them.
-  { ignores: ['dist', 'build', 'coverage', 'fencepost-runs', 'src/history/threads/wasm'] },
+  { ignores: ['dist', 'build', 'coverage', 'fencepost-runs'] },
   js.configs.recommended,
   {
     files: ['**/*.ts'],

@@ -37,11 +37,6 @@ function node(...args) {
   return execFileSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
 }
 
-function compileWebAssembly() {
-  const compiler = fileURLToPath(import.meta.resolve('assemblyscript/bin/asc.js'));
-  node(compiler, '--config', 'src/history/threads/wasm/asconfig.json');
-}
-
 function writeHelpFiles() {
   fs.writeFileSync('dist/help.txt', node('bin/fencepost.js', '--no-color', '--help'));
   fs.writeFileSync('dist/fencepost.1', node('bin/fencepost.js', '__man'));
@@ -51,7 +46,6 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 if (!isUpToDate()) {
   fs.rmSync('dist', { recursive: true, force: true });
   await bundle(filesIn('src'));
-  compileWebAssembly();
   fs.cpSync('src/reports/page', 'dist/reports/page', { recursive: true });
   writeHelpFiles();
   fs.writeFileSync(stampFile, buildHash());

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { build } from 'rolldown';
 
-/** A file with such a name is started as a process or thread, and keeps its path in dist/. */
+/** A file with such a name is started as a process, and keeps its path in dist/. */
 const programName = /\bmain\.ts$/;
 
 /** The programs in test/fixtures import these modules from dist/. */

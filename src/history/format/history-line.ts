@@ -1,7 +1,5 @@
-/** A line of a history that is no ordinary event, and who reads it. */
+/** A history line with its position, for error messages. */
 import { InputFileError } from '../../domain/errors.ts';
-import type { HistoryHeader } from '../../domain/run/event.ts';
-import type { RawEvent } from './history-schema.ts';
 
 export interface Line {
   readonly text: string;
@@ -10,12 +8,6 @@ export interface Line {
   readonly number: number;
   /** The last line, and no line break after it. */
   readonly unfinished: boolean;
-}
-
-/** Both throw an InputFileError with the place of what is wrong. */
-export interface LineParser {
-  readonly header: (line: Line) => HistoryHeader;
-  readonly event: (line: Line) => RawEvent;
 }
 
 /** Throws at the place where `field` stands in the line, or at the line's begin. */

@@ -10,7 +10,7 @@ import type { ValueReader } from './read-values.ts';
 import { viewOf } from './same-bytes.ts';
 
 /** Bytes before a value, or at the end of the line. */
-export interface Step {
+interface Step {
   readonly bytes: DataView;
   readonly length: number;
   /** Whose value comes next; `lineEnd` for none. */
@@ -20,7 +20,7 @@ export interface Step {
   readonly next: Step[];
 }
 
-export const lineEnd = -1;
+const lineEnd = -1;
 /** After how many different ones a value is left to the slow way: looking for one would take as long. */
 const maxFollowers = 24;
 
@@ -29,9 +29,7 @@ export class LineShapes {
   readonly #cursor: ByteCursor;
   readonly #values: ValueReader;
   /** With which lines begin. */
-  readonly first: Step[] = [];
-  /** How many steps there are. */
-  count = 0;
+  readonly #first: Step[] = [];
   /** Of the line that is being read otherwise: its fields, and where their values begin and end. */
   readonly #seen = new Int32Array(3 * fieldNames.length);
   #seenLength = 0;
@@ -44,7 +42,7 @@ export class LineShapes {
 
   /** Adds the line that begins here, if it is like one that was learnt. Otherwise its begin may be set. */
   read(): boolean {
-    let step = this.#follow(this.first);
+    let step = this.#follow(this.#first);
     while (step !== undefined) {
       if (step.field === lineEnd) {
         this.#table.commit(step.form);
@@ -77,7 +75,7 @@ export class LineShapes {
 
   /** Learns the noted line, whose row has this form, and which ends where the cursor is. */
   learn(from: number, form: number): void {
-    let steps = this.first;
+    let steps = this.#first;
     let begin = from;
     for (let at = 0; at < this.#seenLength; at += 3) {
       const field = this.#seen[at] ?? 0;
@@ -104,10 +102,7 @@ export class LineShapes {
       ...{ bytes: viewOf(Uint8Array.from(bytes)), length: to - from },
       ...{ field, form, next: [] },
     };
-    if (steps.length < maxFollowers) {
-      steps.push(step);
-      this.count += 1;
-    }
+    if (steps.length < maxFollowers) steps.push(step);
     return step.next;
   }
 }

@@ -3,12 +3,15 @@
  * with its place: a history that was cut off must never pass for one that ended.
  */
 import { Buffer } from 'node:buffer';
+import { TextDecoder } from 'node:util';
+import { InputFileError } from '../../domain/errors.ts';
 import type { HistoryHeader } from '../../domain/run/event.ts';
 import { fields } from '../model/event-fields.ts';
-import type { EventTable } from '../model/event-table.ts';
-import { bySchema } from './parse-line.ts';
-import { PartParser, type HistoryPart } from './part-parser.ts';
+import { EventTable } from '../model/event-table.ts';
+import { failAt, type Line } from './history-line.ts';
 import { putInOrder } from '../model/row-order.ts';
+import { parseEvent, parseHeader } from './parse-line.ts';
+import { LineReader } from './read-lines.ts';
 
 export interface ParsedHistory {
   readonly header: HistoryHeader;
@@ -16,12 +19,6 @@ export interface ParsedHistory {
   readonly table: EventTable;
   /** What was filled in for a history of another program, for people. */
   readonly notes: readonly string[];
-}
-
-/** Puts what was read in order. */
-export function finishHistory({ header, table, numbered }: HistoryPart): ParsedHistory {
-  putInOrder(table);
-  return { header, table, notes: numbered ? [] : [numberedNote(table)] };
 }
 
 /**
@@ -36,16 +33,136 @@ export function parseHistory(content: string, file: string): ParsedHistory {
   return parser.finish();
 }
 
-/** Parses a history piece by piece, every line of it. */
-export class HistoryParser extends PartParser {
-  /** As that of `PartParser`. */
-  constructor(file: string, header?: HistoryHeader, table?: EventTable) {
-    super(file, bySchema, header, table);
+const newline = 10;
+const longestLineMib = 16;
+
+/** Parses a history piece by piece, so that its text is never in memory as a whole. */
+export class HistoryParser {
+  readonly #file: string;
+  readonly #table = new EventTable();
+  readonly #reader = new LineReader(this.#table);
+  #header: HistoryHeader | undefined;
+  #lines = 0;
+  /** Begin of a line whose end has not come yet. */
+  #rest: Buffer[] = [];
+  #restBytes = 0;
+  #unnumbered: Line | undefined;
+  #numbered = false;
+
+  /** @param file the name to use in messages */
+  constructor(file: string) {
+    this.#file = file;
   }
 
-  /** Ends the text. Call it once. @throws {InputFileError} as `parseHistory` */
+  /**
+   * Takes the next bytes of the text; they may end within a line, or within a character.
+   * @throws {InputFileError} as `parseHistory`
+   */
+  add(piece: Buffer): void {
+    const last = piece.lastIndexOf(newline);
+    let from = 0;
+    if (last >= 0 && this.#rest.length > 0) {
+      from = piece.indexOf(newline) + 1;
+      const begun = Buffer.concat([...this.#rest, piece.subarray(0, from)]);
+      this.#checkLength(begun.length - 1);
+      this.#rest = [];
+      this.#restBytes = 0;
+      this.#line(begun, 0);
+    }
+    while (from <= last) from = this.#line(piece, from);
+    // Copy the bytes, because the caller may reuse its buffer.
+    if (from < piece.length) this.#keep(Buffer.from(piece.subarray(from)));
+  }
+
+  #keep(begun: Buffer): void {
+    this.#rest.push(begun);
+    this.#restBytes += begun.length;
+    this.#checkLength(this.#restBytes);
+  }
+
+  #checkLength(bytes: number): void {
+    if (bytes <= longestLineMib * 2 ** 20) return;
+    throw new InputFileError(
+      `this line is longer than ${longestLineMib} MiB`,
+      { file: this.#file, line: this.#lines + 1, column: 1 },
+      { code: 'bad-history-line', hint: 'one JSON object a line; see --schema' },
+    );
+  }
+
+  /** Ends the input and sorts the events. Call it once. @throws {InputFileError} */
   finish(): ParsedHistory {
-    return finishHistory(this.endPart());
+    this.#parseWithSchema(Buffer.concat(this.#rest), true);
+    if (this.#header === undefined) {
+      throw new InputFileError(
+        'the history is empty',
+        { file: this.#file, line: 1, column: 1 },
+        { code: 'empty-history', hint: 'a history begins with a header line; see --schema' },
+      );
+    }
+    if (this.#unnumbered !== undefined && this.#numbered) {
+      const message = 'this event has no seq, but others have';
+      failAt(this.#unnumbered, 'seq', 'bad-history-line', message, {
+        hint: 'give every event a seq, or none',
+      });
+    }
+    putInOrder(this.#table);
+    const notes = this.#unnumbered === undefined ? [] : [numberedNote(this.#table)];
+    return { header: this.#header, table: this.#table, notes };
+  }
+
+  /** Takes the line that begins there; returns where the next one does. */
+  #line(bytes: Buffer, from: number): number {
+    const row = this.#table.length;
+    const next = this.#header === undefined ? -1 : this.#reader.read(bytes, from);
+    if (next >= 0) {
+      this.#lines += 1;
+      this.#noteNumber(row);
+      return next;
+    }
+    const end = bytes.indexOf(newline, from);
+    this.#parseWithSchema(bytes.subarray(from, end), false);
+    return end + 1;
+  }
+
+  /** What is not an ordinary event: the header, faults and notices, and everything that is wrong. */
+  #parseWithSchema(bytes: Buffer, unfinished: boolean): void {
+    this.#lines += 1;
+    const line = { text: '', file: this.#file, number: this.#lines, unfinished };
+    const text = decode(bytes, line).replace(/\r$/, '');
+    if (text.trim() === '') return;
+    if (this.#header === undefined) {
+      this.#header = parseHeader({ ...line, text: text.replace(/^\uFEFF/, '') });
+      return;
+    }
+    const row = this.#table.length;
+    this.#table.add(parseEvent({ ...line, text }));
+    this.#noteNumber(row);
+  }
+
+  /** Whether the row of the last line has a `seq`. */
+  #noteNumber(row: number): void {
+    if (this.#table.has(fields.seq, row)) this.#numbered = true;
+    // A missing field has no column, so the text is not needed.
+    else
+      this.#unnumbered ??= { text: '', file: this.#file, number: this.#lines, unfinished: false };
+  }
+}
+
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+function decode(bytes: Buffer, line: Line): string {
+  try {
+    return utf8.decode(bytes);
+  } catch (error) {
+    const position = { file: line.file, line: line.number, column: 1 };
+    const isUtf16 = line.number === 1 && [0xfe, 0xff].includes(bytes[0] ?? 0);
+    throw new InputFileError(`this ${isUtf16 ? 'file' : 'line'} is not UTF-8`, position, {
+      code: 'bad-history-line',
+      hint: isUtf16
+        ? 'it looks like UTF-16, which PowerShell writes with >: save it as UTF-8'
+        : 'JSON Lines are UTF-8; escape other bytes before writing them into names',
+      cause: error,
+    });
   }
 }
 

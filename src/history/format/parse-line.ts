@@ -4,12 +4,12 @@ import { InputFileError } from '../../domain/errors.ts';
 import type { HistoryHeader } from '../../domain/run/event.ts';
 import { nearestName } from '../../domain/nearest.ts';
 import { lineSchemas, type EventKind, type LineKind, type RawEvent } from './history-schema.ts';
-import { failAt, type Line, type LineParser } from './history-line.ts';
+import { failAt, type Line } from './history-line.ts';
 
 const eventSchemas: Readonly<Record<EventKind, z.ZodType<RawEvent>>> = lineSchemas;
 const eventKinds = ['invoke', 'complete', 'notice', 'fault', 'observation'] as const;
 
-function parseHeader(line: Line): HistoryHeader {
+export function parseHeader(line: Line): HistoryHeader {
   const value = parseJson(line);
   const kind = kindOf(value);
   if (kind !== 'header') {
@@ -20,7 +20,7 @@ function parseHeader(line: Line): HistoryHeader {
   return validate(lineSchemas.header, 'header', value, line);
 }
 
-function parseEvent(line: Line): RawEvent {
+export function parseEvent(line: Line): RawEvent {
   const value = parseJson(line);
   const kind = kindOf(value);
   const known = eventKinds.find((one) => one === kind);
@@ -136,5 +136,3 @@ function validate<Value>(
     hint: `see --schema, kind "${kind}"`,
   });
 }
-
-export const bySchema: LineParser = { header: parseHeader, event: parseEvent };

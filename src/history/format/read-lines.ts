@@ -37,12 +37,12 @@ export class LineReader {
   readonly #table: EventTable;
   readonly #cursor = new ByteCursor();
   readonly #values: ValueReader;
-  readonly shapes: LineShapes;
+  readonly #shapes: LineShapes;
 
   constructor(table: EventTable) {
     this.#table = table;
     this.#values = new ValueReader(table, this.#cursor);
-    this.shapes = new LineShapes(table, this.#cursor, this.#values);
+    this.#shapes = new LineShapes(table, this.#cursor, this.#values);
   }
 
   /**
@@ -52,11 +52,11 @@ export class LineReader {
   read(bytes: Buffer, from: number): number {
     const cursor = this.#cursor;
     cursor.goTo(bytes, from);
-    if (this.shapes.read()) return cursor.at;
+    if (this.#shapes.read()) return cursor.at;
     cursor.at = from;
     const form = this.#line();
     if (form < 0) return -1;
-    this.shapes.learn(from, form);
+    this.#shapes.learn(from, form);
     return cursor.at;
   }
 
@@ -64,7 +64,7 @@ export class LineReader {
   #line(): number {
     const cursor = this.#cursor;
     if (!cursor.take(open)) return -1;
-    this.shapes.begin();
+    this.#shapes.begin();
     let [low, high, kind] = [0, 0, 0];
     do {
       const field = this.#field();
@@ -76,7 +76,7 @@ export class LineReader {
       cursor.skipBlanks();
       const from = cursor.at;
       if (!this.#values.read(field)) return -1;
-      this.shapes.note(field, from);
+      this.#shapes.note(field, from);
       low |= lowOne;
       high |= highOne;
       if (field === fields.kind) kind = this.#values.id;

@@ -26,12 +26,6 @@ interface Break {
 /** Longest history in which instants are exact numbers: 2^53 ns, 104 days. */
 const longestNs = 2 ** 53;
 
-/** What was found on some of the locks, as plain data. */
-export interface AssumptionsFound {
-  readonly brokenLocks: ReadonlyMap<string, string>;
-  readonly notRetired: Break | undefined;
-}
-
 /** Looks at one lock after the other, and concludes at the end. */
 export class AssumptionsCheck {
   readonly #facts: HistoryFacts;
@@ -49,16 +43,6 @@ export class AssumptionsCheck {
     const reason = overlap(lock.operations) ?? brokenClocks(lock.clocks) ?? sharedPermitOwner(lock);
     if (reason !== undefined) this.#brokenLocks.set(lock.name, reason);
     if (isScenario) this.#keepEarlier(notRetired(lock.operations));
-  }
-
-  get found(): AssumptionsFound {
-    return { brokenLocks: this.#brokenLocks, notRetired: this.#notRetired };
-  }
-
-  /** What another found on the locks that come next. */
-  join(other: AssumptionsFound): void {
-    for (const [lock, reason] of other.brokenLocks) this.#brokenLocks.set(lock, reason);
-    this.#keepEarlier(other.notRetired);
   }
 
   #keepEarlier(found: Break | undefined): void {

@@ -5,9 +5,9 @@
 import type { History } from '../../domain/run/event.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
-import { AssumptionsCheck, type Assumptions, type AssumptionsFound } from './assumptions.ts';
+import { AssumptionsCheck, type Assumptions } from './assumptions.ts';
 import type { IndexOptions } from '../model/build-grants.ts';
-import { openIndex, tableOf, type TableHistory, type VisitLocks } from '../model/build-index.ts';
+import { openIndex, tableOf, type TableHistory } from '../model/build-index.ts';
 import { invariantName } from './conclude.ts';
 import type { HistoryFacts, HistoryIndex, LockHistory } from '../model/history.ts';
 import { findChecker } from './registry.ts';
@@ -35,68 +35,15 @@ export function judgeTable(
   options: JudgeOptions = {},
 ): readonly CheckResult[] {
   const { facts, visitLocks } = openIndex(history, options);
-  return joinFound(facts, invariants, [judgeLocks(facts, visitLocks, invariants)]);
-}
-
-/** What was found on some of the locks, as plain data: several threads may have judged. */
-export interface Found {
-  readonly assumptions: AssumptionsFound;
-  /** By invariant, in the order given. */
-  readonly invariants: readonly InvariantFound[];
-}
-
-interface InvariantFound {
-  readonly results: readonly CheckResult[];
-  /** Why the invariant cannot be judged at all. */
-  readonly failure: string | undefined;
-}
-
-/** Judges these locks only. */
-export function judgeLocks(
-  facts: HistoryFacts,
-  visitLocks: VisitLocks,
-  invariants: readonly InvariantSpec[],
-): Found {
   const assumptions = new AssumptionsCheck(facts);
   const judges = invariants.map((spec) => new InvariantJudge(facts, spec));
   visitLocks((lock) => {
     assumptions.add(lock);
     for (const one of judges) one.add(lock);
   });
-  return { assumptions: assumptions.found, invariants: judges.map(({ found }) => found) };
-}
-
-/** The results over all locks from what was found on some and on the others, in the order of the locks. */
-export function joinFound(
-  facts: HistoryFacts,
-  invariants: readonly InvariantSpec[],
-  parts: readonly Found[],
-): readonly CheckResult[] {
-  const assumptions = new AssumptionsCheck(facts);
-  for (const part of parts) assumptions.join(part.assumptions);
   const concluded = assumptions.conclude();
-  const results = invariants.flatMap((spec, at) =>
-    resultsOf(
-      facts,
-      spec,
-      parts.flatMap((part) => part.invariants[at] ?? []),
-    ),
-  );
+  const results = judges.flatMap((one) => one.conclude());
   return [concluded.result, ...results.map((result) => distrust(result, concluded))];
-}
-
-function resultsOf(
-  facts: HistoryFacts,
-  spec: InvariantSpec,
-  parts: readonly InvariantFound[],
-): readonly CheckResult[] {
-  const judged = parts.some(({ results, failure }) => results.length > 0 || failure !== undefined)
-    ? parts
-    : [new InvariantJudge(facts, spec).withoutLocks()];
-  const failed = judged.find(({ failure }) => failure !== undefined);
-  if (failed?.failure === undefined) return judged.flatMap(({ results }) => results);
-  const invariant = invariantName(spec);
-  return [{ invariant, verdict: 'inconclusive', witness: [], exercised: 0, note: failed.failure }];
 }
 
 /** One invariant on one lock after the other. */
@@ -115,14 +62,12 @@ class InvariantJudge {
     this.#check(new Map([[lock.name, lock]]));
   }
 
-  /** What the invariant says of a history that names no lock. */
-  withoutLocks(): InvariantFound {
-    this.#check(new Map());
-    return this.found;
-  }
-
-  get found(): InvariantFound {
-    return { results: this.#results, failure: this.#failure };
+  conclude(): readonly CheckResult[] {
+    // A history without locks still gets a result.
+    if (this.#results.length === 0) this.#check(new Map());
+    if (this.#failure === undefined) return this.#results;
+    const invariant = invariantName(this.#spec);
+    return [{ invariant, verdict: 'inconclusive', witness: [], exercised: 0, note: this.#failure }];
   }
 
   #check(locks: HistoryIndex['locks']): void {

@@ -1,9 +1,7 @@
 /** Lists the rows of each lock: in a large history they lie far apart. */
 import { fields } from './event-fields.ts';
 import type { EventTable } from './event-table.ts';
-import { sharedInts } from './shared-numbers.ts';
 
-/** Plain data: several threads may judge some of the locks each. */
 export interface Arrangement {
   /** The rows of all locks but completions, lock after lock; in each they keep their order. */
   readonly rows: Int32Array;
@@ -22,7 +20,7 @@ export function arrange(table: EventTable): Arrangement {
     lockStarts[at + 1] = begin + (next[id] ?? 0);
     next[id] = begin;
   });
-  const rows = sharedInts(lockStarts.at(-1) ?? 0);
+  const rows = new Int32Array(lockStarts.at(-1) ?? 0);
   for (let row = 0; row < table.length; row += 1) {
     // A completion does not name it.
     const id = table.id(fields.lock, row);

@@ -2,7 +2,7 @@
 import type { History, HistoryHeader } from '../../domain/run/event.ts';
 import { attemptsOf } from './attempts.ts';
 import { buildGrants, sharingOf, type IndexOptions } from './build-grants.ts';
-import { arrange, type Arrangement } from './arrange-table.ts';
+import { arrange } from './arrange-table.ts';
 import { fields } from './event-fields.ts';
 import { rowOf, type FaultRow, type NoticeRow, type ObservationRow } from './event-rows.ts';
 import { EventTable, wordIds } from './event-table.ts';
@@ -49,50 +49,20 @@ export interface OpenIndex {
 
 /** What is known before any lock is looked at, and the locks one by one. */
 export function openIndex(history: TableHistory, options: IndexOptions = {}): OpenIndex {
-  const ground = layGround(history.table);
-  const facts = factsOf(history, ground);
-  return { facts, visitLocks: locksIn(facts, ground, options) };
-}
-
-/** What is found on all rows at once, as plain data: several threads may build on it. */
-export interface Groundwork extends Arrangement {
-  /** By row of an invocation: the row of its completion, or -1. */
-  readonly completions: Int32Array;
-  readonly pairingProblem: string | undefined;
-  readonly endNs: number;
-}
-
-export function layGround(table: EventTable): Groundwork {
-  const { completions, problem } = pairRows(table);
-  // Of the header's clock, which events do not name.
+  const { header, table } = history;
+  const { completions, problem: pairingProblem } = pairRows(table);
+  const { rows, lockIds, lockStarts } = arrange(table);
+  // Clock 0 is the header's clock, which events do not name.
   const endNs = table.lastNs.get(0) ?? 0;
-  return { ...arrange(table), completions, pairingProblem: problem, endNs };
-}
-
-export function factsOf(
-  { header, table }: TableHistory,
-  { pairingProblem, endNs }: Groundwork,
-): HistoryFacts {
   const timeOf = ({ timeNs }: { readonly timeNs: number }): number => timeNs;
-  return { header, table, faults: faultsOf(table), pairingProblem, endNs, timeOf };
-}
-
-/** The locks from place `from` to before `to`. */
-export function locksIn(
-  facts: HistoryFacts,
-  { rows, completions, lockIds, lockStarts }: Groundwork,
-  options: IndexOptions,
-  from = 0,
-  to = lockIds.length,
-): VisitLocks {
-  return (visit) => {
-    const show = (lock: number): void => {
-      const name = facts.table.texts.text(lockIds[lock] ?? 0) ?? '';
-      const own = rows.subarray(lockStarts[lock], lockStarts[lock + 1]);
-      visit(lockOf(facts, name, { rows: own, completions }, options));
-    };
-    for (let lock = from; lock < to; lock += 1) show(lock);
+  const facts = { header, table, faults: faultsOf(table), pairingProblem, endNs, timeOf };
+  const visitLocks: VisitLocks = (visit) => {
+    lockIds.forEach((id, index) => {
+      const lockRows = rows.subarray(lockStarts[index], lockStarts[index + 1]);
+      visit(lockOf(facts, table.texts.text(id) ?? '', { rows: lockRows, completions }, options));
+    });
   };
+  return { facts, visitLocks };
 }
 
 function faultsOf(table: EventTable): readonly FaultRow[] {
@@ -105,7 +75,7 @@ function faultsOf(table: EventTable): readonly FaultRow[] {
 function lockOf(
   facts: HistoryFacts,
   name: string,
-  { rows, completions }: Pick<Groundwork, 'rows' | 'completions'>,
+  { rows, completions }: { readonly rows: Int32Array; readonly completions: Int32Array },
   options: IndexOptions,
 ): LockHistory {
   const { header, table } = facts;

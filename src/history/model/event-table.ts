@@ -15,7 +15,7 @@ import {
 } from './event-fields.ts';
 import type { RawEvent } from '../format/history-schema.ts';
 import { formWidth, RowForms } from './row-forms.ts';
-import { idOfNumber, TextIds, type TextRoom } from './text-ids.ts';
+import { idOfNumber, TextIds } from './text-ids.ts';
 
 /** A fault or notice as it was read; `seq` and `source` may be missing. */
 export type KeptEvent = Extract<RawEvent | FaultEvent | NoticeEvent, { kind: 'fault' | 'notice' }>;
@@ -44,8 +44,8 @@ const oddInstant = -1;
  * row-order.ts has put them in the order of `seq`.
  */
 export class EventTable {
-  readonly texts: TextIds;
-  readonly forms: RowForms;
+  readonly texts: TextIds = textsWithWords();
+  readonly forms: RowForms = new RowForms();
   /** The numbers of all rows. */
   cells: Int32Array = new Int32Array(0);
   /** By row: where in the cells it begins. */
@@ -63,12 +63,6 @@ export class EventTable {
   end = 0;
   /** Two numbers for each field of the next row. */
   readonly #draft = new Int32Array(2 * formWidth);
-
-  /** @param texts those of another table, whose words are the same @param forms likewise */
-  constructor(texts = textsWithWords(), forms = new RowForms()) {
-    this.texts = texts;
-    this.forms = forms;
-  }
 
   setId(field: number, id: number): void {
     this.#draft[2 * field] = id;
@@ -124,20 +118,6 @@ export class EventTable {
     this.starts[this.length] = begin;
     this.end = begin + sources.length + 1;
     this.length += 1;
-  }
-
-  /** Leaves the next row for an event that `addAt` brings later. */
-  leaveRow(): number {
-    if (this.length >= this.starts.length) this.starts = longer(this.starts);
-    this.length += 1;
-    return this.length - 1;
-  }
-
-  addAt(row: number, event: RawEvent): void {
-    const { length } = this;
-    this.length = row;
-    this.add(event);
-    this.length = length;
   }
 
   /** Adds one event as a row. */
@@ -284,8 +264,8 @@ function oddKey(begin: number, field: number): number {
 const countedOperation = /^(0|[1-9]\d{0,8})$/;
 
 /** What a table begins with. */
-export function textsWithWords(room?: TextRoom): TextIds {
-  const texts = new TextIds(room);
+function textsWithWords(): TextIds {
+  const texts = new TextIds();
   for (const word of allWords) texts.idOf(word);
   return texts;
 }

@@ -1,7 +1,6 @@
 /** Pairs completions with invocations, and keeps the first thing that cannot be paired. */
 import { fields } from './event-fields.ts';
 import { wordIds, type EventTable } from './event-table.ts';
-import { sharedInts } from './shared-numbers.ts';
 import { countedBy } from './text-ids.ts';
 
 export interface Pairs {
@@ -39,7 +38,7 @@ class Pairing {
   constructor(table: EventTable) {
     this.#table = table;
     this.#size = table.texts.size;
-    this.completions = sharedInts(table.length).fill(-1);
+    this.completions = new Int32Array(table.length).fill(-1);
     this.#small = 2 * table.length;
     this.#states = new Int32Array(table.texts.size + this.#small + table.length);
   }

@@ -8,7 +8,7 @@ import { fieldNames, fieldTypes, highBit, lowBit, type FieldType } from './event
 export const formWidth = 64;
 
 /** What makes a form, as plain data. */
-export interface FormFields {
+interface FormFields {
   /** Which fields it has, as bits. */
   readonly low: number;
   readonly high: number;
@@ -18,11 +18,9 @@ export interface FormFields {
 
 /** Their values are longer than one number. */
 const long: ReadonlySet<FieldType | undefined> = new Set(['instant', 'decimal'] as const);
-const textual: ReadonlySet<FieldType | undefined> = new Set(['name', 'operation', 'text'] as const);
 const wordFields = fieldNames.flatMap((_, field) => (fieldTypes[field] === 'word' ? [field] : []));
 
 export class RowForms {
-  readonly all: FormFields[] = [];
   /**
    * By form (times `formWidth`) and field: where in the row its value begins; below 0, the negated id
    * of its word; 0 for a field that these rows do not have.
@@ -30,29 +28,22 @@ export class RowForms {
   places: Int32Array = new Int32Array(16 * formWidth);
   /** By form: where in the draft of a row each number of it comes from. */
   readonly sources: Int32Array[] = [];
-  /** By form: where in the row the ids of its texts lie. */
-  readonly texts: Int32Array[] = [];
   readonly #numbers = new Map<string, number>();
-
-  constructor(forms: readonly FormFields[] = []) {
-    for (const form of forms) this.numberOf(form);
-  }
 
   /** The form of the row that is drafted: two numbers for each field. */
   draftedAs(low: number, high: number, draft: Int32Array): number {
     const words = wordFields.map((field) =>
       has({ low, high }, field) ? (draft[2 * field] ?? 0) : 0,
     );
-    return this.numberOf({ low, high, words });
+    return this.#numberOf({ low, high, words });
   }
 
-  numberOf(form: FormFields): number {
+  #numberOf(form: FormFields): number {
     const key = `${form.low} ${form.high} ${form.words.join(' ')}`;
     const known = this.#numbers.get(key);
     if (known !== undefined) return known;
-    const number = this.all.length;
+    const number = this.#numbers.size;
     this.#numbers.set(key, number);
-    this.all.push(form);
     this.#place(form, number * formWidth);
     return number;
   }
@@ -64,7 +55,6 @@ export class RowForms {
       this.places = places;
     }
     const sources: number[] = [];
-    const texts: number[] = [];
     fieldTypes.forEach((type, field) => {
       if (!has(form, field)) return;
       // The first number of a row is that of its form.
@@ -75,11 +65,9 @@ export class RowForms {
         this.places[begin + field] = place;
         sources.push(2 * field);
         if (long.has(type)) sources.push(2 * field + 1);
-        if (textual.has(type)) texts.push(place);
       }
     });
     this.sources.push(Int32Array.from(sources));
-    this.texts.push(Int32Array.from(texts));
   }
 }
 

@@ -4,7 +4,6 @@
  */
 import { fields } from './event-fields.ts';
 import type { EventTable } from './event-table.ts';
-import { sharedNumbers } from './shared-numbers.ts';
 
 const { seq, atNs, clock } = fields;
 
@@ -79,7 +78,7 @@ class Span {
  * are not in order, and have none yet. One look at each row for both: there are many.
  */
 function giveTimes(table: EventTable, compare: Compare): boolean {
-  const times = sharedNumbers(table.length);
+  const times = new Float64Array(table.length);
   const spans = new Map<number, Span>();
   let clockId = -1;
   let span = new Span(table, 0);

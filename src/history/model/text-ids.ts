@@ -14,32 +14,8 @@ export function hashByte(hash: number, byte: number): number {
   return Math.imul(hash ^ byte, prime);
 }
 
-/** Where the memory for texts comes from. */
-export interface TextRoom {
-  /** For how many texts there is room at first, a power of two: what has to grow is copied. */
-  readonly first: number;
-  readonly ints: (length: number) => Int32Array;
-  readonly bytes: (length: number) => Uint8Array;
-}
-
-const ownRoom: TextRoom = {
-  first: 2 ** 8,
-  ints: (length) => new Int32Array(length),
-  bytes: (length) => new Uint8Array(length),
-};
-
-/** All texts as plain data, for other threads: ids stay what they are. */
-export interface PackedTexts {
-  /** How many ids there are, 0 for no text included. */
-  readonly size: number;
-  readonly bytes: Uint8Array;
-  readonly starts: Int32Array;
-  readonly hashes: Int32Array;
-  /** Where texts are found by their hashes; without any they are made when somebody looks. */
-  readonly slots: Int32Array;
-  readonly tags: Uint8Array;
-  readonly odd: ReadonlyMap<string, number>;
-}
+/** Must be a power of two. */
+const initialCapacity = 2 ** 8;
 
 /**
  * The id of a text that is a whole number, as most writers count their operations: below 0, and in no
@@ -54,86 +30,29 @@ export function countedBy(id: number): number {
   return -1 - id;
 }
 
-/** See `TextIds.arrays`. */
-export interface TextArrays {
-  readonly size: number;
-  readonly bytes: Uint8Array;
-  readonly usedBytes: number;
-  readonly starts: Int32Array;
-  readonly hashes: Int32Array;
-  readonly slots: Int32Array;
-  readonly tags: Uint8Array;
-}
-
 export class TextIds {
-  readonly #room: TextRoom;
   /** How many ids there are; all are smaller. Id 0 is no text. */
   #size = 1;
   /** By id; a hole where nobody asked yet. */
   readonly #texts: (string | undefined)[] = [];
-  #bytes: Uint8Array;
-  #view: DataView;
+  #bytes: Uint8Array = new Uint8Array(16 * initialCapacity);
+  #view = viewOf(this.#bytes);
   #usedBytes = 0;
   /** Where each text begins in the bytes; it ends where the next one begins. */
-  #starts: Int32Array;
-  #hashes: Int32Array;
+  #starts: Int32Array = new Int32Array(initialCapacity);
+  #hashes: Int32Array = new Int32Array(initialCapacity);
   /** Open addressing: ids by hash, 0 where free. */
-  #slots: Int32Array;
+  #slots: Int32Array = new Int32Array(2 * initialCapacity);
   /**
    * By slot: a few bits of the hash, 0 where free. Most texts are new, and most lookups end here: a
    * quarter of the memory, so that it mostly lies in the processor's cache.
    */
-  #tags: Uint8Array;
+  #tags: Uint8Array = new Uint8Array(2 * initialCapacity);
   /** Texts that UTF-8 cannot carry (half a surrogate pair). */
-  #odd = new Map<string, number>();
-
-  constructor(room = ownRoom) {
-    this.#room = room;
-    const { first } = room;
-    this.#bytes = room.bytes(16 * first);
-    this.#view = viewOf(this.#bytes);
-    [this.#starts, this.#hashes] = [room.ints(first), room.ints(first)];
-    [this.#slots, this.#tags] = [room.ints(2 * first), room.bytes(2 * first)];
-  }
-
-  /** What `pack` gave. Its arrays are kept, and read only. */
-  static unpack({ size, bytes, starts, hashes, slots, tags, odd }: PackedTexts): TextIds {
-    const opened = new TextIds();
-    [opened.#size, opened.#bytes, opened.#view] = [size, bytes, viewOf(bytes)];
-    opened.#usedBytes = bytes.byteLength;
-    [opened.#starts, opened.#hashes, opened.#odd] = [starts, hashes, new Map(odd)];
-    [opened.#slots, opened.#tags] = [slots, tags];
-    for (const [text, id] of odd) opened.#keep(id, text);
-    return opened;
-  }
-
-  /** Views of what is here: nothing is copied. */
-  pack(): PackedTexts {
-    const { size } = this;
-    return {
-      size,
-      bytes: this.#bytes.subarray(0, this.#usedBytes),
-      starts: this.#starts.subarray(0, size + 1),
-      hashes: this.#hashes.subarray(0, size),
-      ...{ slots: this.#slots, tags: this.#tags, odd: this.#odd },
-    };
-  }
+  readonly #odd = new Map<string, number>();
 
   get size(): number {
     return this.#size;
-  }
-
-  /** The arrays themselves, for who adds texts to them as `idOfBytes` does; `added` tells of it. */
-  get arrays(): TextArrays {
-    return {
-      ...{ bytes: this.#bytes, usedBytes: this.#usedBytes, size: this.#size },
-      ...{ starts: this.#starts, hashes: this.#hashes, slots: this.#slots, tags: this.#tags },
-    };
-  }
-
-  added(size: number, usedBytes: number): void {
-    this.#size = size;
-    this.#usedBytes = usedBytes;
   }
 
   /** The text of an id; undefined for 0. */
@@ -148,9 +67,8 @@ export class TextIds {
   }
 
   #idOfHashed(bytes: DataView, from: number, to: number, hash: number): number {
-    // Before looking: what was joined has no slots yet.
     if (2 * this.#size >= this.#slots.length) this.#grow();
-    const found = this.find(bytes, from, to, hash);
+    const found = this.#find(bytes, from, to, hash);
     if (found >= 0) return found;
     const id = this.#add(bytes, from, to);
     this.#hashes[id] = hash;
@@ -160,7 +78,7 @@ export class TextIds {
   }
 
   /** The id of a text with that hash; of one that is not here `~slot`, below 0. */
-  find(bytes: DataView, from: number, to: number, hash: number): number {
+  #find(bytes: DataView, from: number, to: number, hash: number): number {
     const tags = this.#tags;
     const mask = tags.length - 1;
     const tag = tagOf(hash);
@@ -206,7 +124,7 @@ export class TextIds {
     const id = this.#size;
     const end = this.#usedBytes + to - from;
     if (end > this.#bytes.length) {
-      const grown = this.#room.bytes(Math.max(2 * this.#bytes.length, end));
+      const grown = new Uint8Array(Math.max(2 * this.#bytes.length, end));
       grown.set(this.#bytes);
       this.#bytes = grown;
       this.#view = viewOf(grown);
@@ -225,8 +143,8 @@ export class TextIds {
   }
 
   #grow(): void {
-    const slots = this.#room.ints(2 ** Math.ceil(Math.log2(4 * this.#size)));
-    const tags = this.#room.bytes(slots.length);
+    const slots = new Int32Array(2 ** Math.ceil(Math.log2(4 * this.#size)));
+    const tags = new Uint8Array(slots.length);
     const mask = slots.length - 1;
     const odd = new Set(this.#odd.values());
     for (let id = 1; id < this.#size; id += 1) {
@@ -254,7 +172,7 @@ export class TextIds {
   }
 
   #longer(numbers: Int32Array): Int32Array {
-    const grown = this.#room.ints(2 * numbers.length + 2);
+    const grown = new Int32Array(2 * numbers.length + 2);
     grown.set(numbers);
     return grown;
   }

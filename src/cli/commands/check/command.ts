@@ -30,17 +30,8 @@ export const registerCheck: RegisterCommand = (program, io, setExit) => {
     .option('--schema', 'print the JSON Schema of one line, and do nothing else');
   addOutputOption(command, ['table', 'json', 'junit'])
     .addHelpText('after', details)
-    .action(async (places: readonly string[], options: CheckOptions) => {
-      const { crewFor } = await import('../../../history/threads/crew.ts');
-      const { historyIn } = await import('../../../history/format/history-files.ts');
-      const files = places.map(historyIn);
-      // Threads take as long to start as the judge takes to load: both at once.
-      const crew = crewFor(files);
-      try {
-        const { checkHistories } = await import('./run.ts');
-        setExit(await checkHistories(files, options, io, crew));
-      } finally {
-        await crew?.end();
-      }
+    .action(async (paths: readonly string[], options: CheckOptions) => {
+      const { checkHistories } = await import('./run.ts');
+      setExit(await checkHistories(paths, options, io));
     });
 };

@@ -1,4 +1,5 @@
 /** The work of `check`: reads histories, has them judged, prints the verdicts. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { eventText } from '../../../history/timeline/event-text.ts';
 import { rowOf } from '../../../history/model/event-rows.ts';
 import type { EventTable } from '../../../history/model/event-table.ts';
@@ -10,8 +11,10 @@ import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts'
 import { cutShortFault, type HistoryHeader } from '../../../domain/run/event.ts';
 import type { InvariantSpec } from '../../../domain/run/scenario.ts';
 import { joinVerdicts, type CheckResult, type Verdict } from '../../../domain/run/verdict.ts';
-import type { Crew } from '../../../history/threads/crew.ts';
-import { judgeHistory, loadHistory } from '../../../history/check-file.ts';
+import { untilAborted } from '../../../domain/waiting.ts';
+import { judgeTable } from '../../../history/invariants/judge.ts';
+import { historyIn } from '../../../history/format/history-files.ts';
+import { readHistory } from '../../../history/format/read-history.ts';
 import { mergeHistories } from '../../../history/format/merge-histories.ts';
 import {
   groupByRun,
@@ -39,7 +42,7 @@ export interface CheckOptions {
 }
 
 /**
- * Checks each run; `-` is stdin. The crew is for large ones. Every file is read before anything is printed.
+ * Checks each run; `-` is stdin. Every file is read before anything is printed.
  * @throws {UsageError} no file, an unknown invariant, a file that cannot be read
  * @throws {InputFileError} a history that is malformed, with its place
  */
@@ -47,7 +50,6 @@ export async function checkHistories(
   files: readonly string[],
   options: CheckOptions,
   io: Io,
-  crew: Crew | undefined,
 ): Promise<ExitCode> {
   if (options.schema === true) {
     const { historyJsonSchema } = await import('../../../history/format/history-schema.ts');
@@ -66,8 +68,8 @@ export async function checkHistories(
     specs: invariantsCalled(text),
   }));
   const judged: JudgedHistory[] = [];
-  for await (const parts of readRuns(files, options.merge, io.signal, crew)) {
-    judged.push(await judgeRun(parts, { invariants, leaseMs: options.lease, crew }, io.signal));
+  for await (const parts of readRuns(files.map(historyIn), options.merge, io.signal)) {
+    judged.push(await judgeRun(parts, { invariants, leaseMs: options.lease }, io.signal));
   }
   await print(judged, options.output, io);
   return exitCode(judged.map(({ verdict }) => verdict));
@@ -82,19 +84,17 @@ interface Requested {
 interface Judging {
   readonly invariants: readonly Requested[] | undefined;
   readonly leaseMs: number | undefined;
-  readonly crew: Crew | undefined;
 }
 
 async function* readRuns(
   files: readonly string[],
   merge: boolean | undefined,
   signal: AbortSignal,
-  crew: Crew | undefined,
 ): AsyncGenerator<HistoryGroup> {
   const histories: NamedHistory[] = [];
   for (const file of files) {
     const name = file === '-' ? 'stdin' : file;
-    const history = { ...(await loadHistory(file, name, signal, crew)), name };
+    const history = { ...(await readHistory(file, name, signal)), name };
     if (merge === false) yield [history];
     else histories.push(history);
   }
@@ -105,19 +105,19 @@ async function* readRuns(
 
 async function judgeRun(
   parts: HistoryGroup,
-  { invariants, leaseMs, crew }: Judging,
+  { invariants, leaseMs }: Judging,
   signal: AbortSignal,
 ): Promise<JudgedHistory> {
   const history = mergeHistories(parts);
   const { name, header, table, notes } = history;
   const requested = invariants ?? declaredInvariants(header);
-  const judged = await judgeHistory(
+  const judged = judgeTable(
     history,
     requested?.flatMap(({ specs }) => specs) ?? defaultInvariants(),
     leaseMs === undefined ? {} : { leaseMs },
-    signal,
-    crew,
   );
+  // Checking blocks the event loop. Handle a signal that arrived in the meantime.
+  await untilAborted(nextTurn().then(nextTurn), signal);
   const [cutShort] = parts.flatMap((part) => whyCutShort(part.table) ?? []);
   const timeUnit = findTimeUnitProblem(table);
   const results = judged

@@ -9,7 +9,6 @@ import type { Io } from '../../io.ts';
 import { lineWriter, progressOn, readWords, ticking, type Progress } from '../../output.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import type { FailedTarget } from '../../chosen-targets.ts';
-import { keepHeapSmall } from '../../small-heap.ts';
 import { openEach, targetFlag, type OpenedTarget } from '../../target-options.ts';
 import { containing } from './names.ts';
 import { openListing, serverWarner, type ListingSink } from './output.ts';
@@ -58,7 +57,6 @@ async function listTargets(
   options: ListOptions,
   io: Io,
 ): Promise<ExitCode> {
-  keepHeapSmall();
   const targets = await openEach(options, io);
   const backends = targets.flatMap((one) => ('failure' in one ? [] : [one.backend]));
   try {
