@@ -59,11 +59,3 @@ export const endShape: z.ZodType<CaptureEnd> = z.object({
     }),
   ),
 });
-
-/** 64-bit numbers as decimal strings. */
-export function toLine(value: object): string {
-  const json = JSON.stringify(value, (_key, field: unknown) =>
-    typeof field === 'bigint' ? field.toString() : field,
-  );
-  return `${json}\n`;
-}

@@ -4,11 +4,10 @@
  */
 import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
-import { TextDecoder } from 'node:util';
 import type { z } from 'zod';
 import type { CapturedLock, CaptureEnd, CaptureFacts } from '../../domain/lock/capture.ts';
 import { InputFileError, systemReason, UsageError } from '../../domain/errors.ts';
-import { LineSplitter } from '../../domain/line-splitter.ts';
+import { parseLine, readLines, type Line } from '../../platform/jsonl.ts';
 import {
   captureFormat,
   captureVersion,
@@ -29,7 +28,7 @@ export interface Capture {
 }
 
 /** A lock with ten thousand waiters is a line of megabytes. */
-const longestLine = 64 * 1024 * 1024;
+const maxLineMib = 64;
 const anew = 'make a new one with `fencepost ls --save FILE`';
 
 /**
@@ -38,7 +37,7 @@ const anew = 'make a new one with `fencepost ls --save FILE`';
  * @throws {InputFileError} `not-a-capture`, `bad-capture`, `capture-cut-off`
  */
 export async function openCapture(file: string): Promise<Capture> {
-  const lines = readLines(file);
+  const lines = captureLines(file);
   const first = await lines.next();
   const header = parseHeader(first.done === true ? undefined : first.value, file);
   await checkEnd(file);
@@ -64,7 +63,8 @@ async function* readLocks(
   for await (const { text, number } of lines) {
     if (ended) throw bad(file, number, 'something follows the end line');
     last = number;
-    const value = parseJson(text, file, number);
+    const value = parseLine(text);
+    if (value === undefined) throw bad(file, number, 'this line is not JSON');
     if (kindOf(value) === 'end') {
       const end = parse(endShape, value, file, number);
       if (end.locks !== locks) {
@@ -83,46 +83,23 @@ async function* readLocks(
   if (!ended) throw cutOff(file, last);
 }
 
-interface Line {
-  readonly text: string;
-  /** 1-based. */
-  readonly number: number;
-}
-
 /** @throws {UsageError} `unreadable-capture` */
-async function* readLines(file: string): AsyncGenerator<Line> {
-  let number = 0;
-  const splitter = new LineSplitter(longestLine, () =>
-    bad(file, number + 1, `this line is longer than ${longestLine / 2 ** 20} MiB`),
-  );
-  const decoder = new TextDecoder('utf-8', { fatal: true });
+async function* captureLines(file: string): AsyncGenerator<Line> {
   try {
-    const stream: AsyncIterable<Uint8Array> = createReadStream(file);
-    for await (const bytes of stream) {
-      for (const text of splitter.push(decoder.decode(bytes, { stream: true }))) {
-        number += 1;
-        yield { text, number };
-      }
-    }
+    yield* readLines(createReadStream(file), {
+      maxLineMib,
+      strictUtf8: true,
+      invalidLine: (number, message) => bad(file, number, message),
+    });
   } catch (cause) {
     if (cause instanceof InputFileError) throw cause;
-    // TextDecoder complains of bytes that no capture has.
-    if (cause instanceof TypeError) {
-      throw bad(file, number + 1, 'this is not a line of a capture');
-    }
     throw unreadable(file, cause);
   }
 }
 
 function parseHeader(line: Line | undefined, file: string): CaptureFacts {
   if (line === undefined) throw notACapture(file);
-  let value: unknown;
-  try {
-    value = JSON.parse(line.text);
-  } catch {
-    // Said below, with what a capture is.
-    throw notACapture(file);
-  }
+  const value = parseLine(line.text);
   const { format, schemaVersion } = fieldsOf(value);
   if (format !== captureFormat) throw notACapture(file);
   if (typeof schemaVersion === 'number' && schemaVersion > captureVersion) {
@@ -151,15 +128,6 @@ async function checkEnd(file: string): Promise<void> {
     throw cutOff(file, undefined);
   } finally {
     await handle.close();
-  }
-}
-
-function parseJson(text: string, file: string, line: number): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // The place says more than the parser's own words.
-    throw bad(file, line, 'this line is not JSON');
   }
 }
 

@@ -6,7 +6,8 @@ import { link, open, rename, rm, stat, type FileHandle } from 'node:fs/promises'
 import type { CaptureFacts, CaptureTally } from '../../domain/lock/capture.ts';
 import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
-import { captureFormat, captureVersion, toLine } from './capture-format.ts';
+import { formatLine } from '../../platform/jsonl.ts';
+import { captureFormat, captureVersion } from './capture-format.ts';
 import { lockJson } from './lock-shape.ts';
 
 const batchChars = 65_536;
@@ -43,19 +44,19 @@ export class CaptureWriter {
   /** Comes first. */
   begin(facts: CaptureFacts): void {
     const format = { format: captureFormat, schemaVersion: captureVersion };
-    this.#batch += toLine({ kind: 'header', ...format, ...facts });
+    this.#batch += formatLine({ kind: 'header', ...format, ...facts });
   }
 
   /** @param target its place among the targets of the header */
   async lock(lock: LockSnapshot, target: number): Promise<void> {
     this.#locks += 1;
-    this.#batch += toLine({ kind: 'lock', target, lock: lockJson(lock) });
+    this.#batch += formatLine({ kind: 'lock', target, lock: lockJson(lock) });
     if (this.#batch.length >= batchChars) await this.#flush();
   }
 
   /** Gives the file its name. @throws {UsageError} `capture-exists`, `unwritable-capture` */
   async finish(tallies: readonly CaptureTally[]): Promise<void> {
-    this.#batch += toLine({ kind: 'end', locks: this.#locks, tallies });
+    this.#batch += formatLine({ kind: 'end', locks: this.#locks, tallies });
     await this.#flush();
     await writing(this.#file, () => this.#handle.sync());
     await nameDraft(this.#draft, this.#file, this.#replace);
@@ -74,7 +75,7 @@ export class CaptureWriter {
   }
 }
 
-/** Told before anything is read, where it can be. */
+/** Fails early, before the target is read. */
 async function checkPlace(file: string, replace: boolean): Promise<void> {
   const found = await stat(file).catch(() => undefined);
   if (found === undefined) return;

@@ -4,7 +4,7 @@
  */
 import { open, type FileHandle } from 'node:fs/promises';
 import { InputFileError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
-import { LineSplitter } from '../../domain/line-splitter.ts';
+import { parseLine, readLines } from '../../platform/jsonl.ts';
 import { olderFile } from './recording-file.ts';
 import {
   isLockLine,
@@ -65,7 +65,7 @@ export async function readRecording(
 }
 
 /** A lock with ten thousand waiters is a line of megabytes. */
-const longestLine = 16 * 2 ** 20;
+const maxLineMib = 16;
 const made = 'a recording is made with `fencepost watch --record FILE`';
 
 interface OpenRecorder {
@@ -91,24 +91,20 @@ class RecordingReader {
   async read(handle: FileHandle): Promise<void> {
     this.#cutOff = false;
     this.#number = 0;
-    let ended = true;
-    const stream = handle.createReadStream({ encoding: 'utf8', autoClose: false });
-    const splitter = new LineSplitter(
-      longestLine,
-      () =>
+    const lines = readLines(handle.createReadStream({ autoClose: false }), {
+      maxLineMib,
+      strictUtf8: false,
+      invalidLine: (line, message) =>
         new InputFileError(
-          `this line is longer than ${longestLine / 2 ** 20} MiB`,
-          { file: this.#file, line: this.#number + 1, column: 1 },
+          message,
+          { file: this.#file, line, column: 1 },
           { code: 'not-a-recording', hint: made, definite: true },
         ),
-    );
-    const pieces: AsyncIterable<string> = stream;
-    for await (const piece of pieces) {
-      for (const text of splitter.push(piece)) this.#line(text);
-      ended = piece.endsWith('\n');
-    }
-    // Without its end it may be a number cut short: it is not taken for a line.
-    this.#cutOff = !ended;
+      onTruncated: () => {
+        this.#cutOff = true;
+      },
+    });
+    for await (const { text } of lines) this.#line(text);
   }
 
   finish(): Recording {
@@ -134,24 +130,18 @@ class RecordingReader {
       return;
     }
     const found = this.#recorders.get(line.recorder);
-    const own = found ?? { header: undefined, lines: [], seen: new Set<number>() };
-    if (found === undefined) this.#recorders.set(line.recorder, own);
-    if (own.seen.has(line.seq)) return;
-    own.seen.add(line.seq);
-    if (line.kind === 'recorder') own.header ??= line;
-    else if (!isLockLine(line) || this.#wanted(line)) own.lines.push(line);
-    else if (own.lines.at(-1)?.kind !== 'alive') own.lines.push(aliveOf(line));
-    else own.lines[own.lines.length - 1] = aliveOf(line);
+    const recorder = found ?? { header: undefined, lines: [], seen: new Set<number>() };
+    if (found === undefined) this.#recorders.set(line.recorder, recorder);
+    if (recorder.seen.has(line.seq)) return;
+    recorder.seen.add(line.seq);
+    if (line.kind === 'recorder') recorder.header ??= line;
+    else if (!isLockLine(line) || this.#wanted(line)) recorder.lines.push(line);
+    else if (recorder.lines.at(-1)?.kind !== 'alive') recorder.lines.push(aliveOf(line));
+    else recorder.lines[recorder.lines.length - 1] = aliveOf(line);
   }
 
   #parse(text: string): RecordingLine | undefined {
-    let value: unknown;
-    try {
-      value = JSON.parse(text);
-    } catch {
-      // Counted by the caller; the first line decides whether this is a recording at all.
-      value = undefined;
-    }
+    const value = parseLine(text);
     if (!this.#known) this.#checkKind(value);
     return recordingLine.safeParse(value).data;
   }

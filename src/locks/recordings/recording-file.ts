@@ -1,9 +1,10 @@
 /**
  * Appends to a recording that other recorders append to as well: whole lines, one writer at a time.
- * At half the limit the file makes way: it becomes FILE.1, in the place of the FILE.1 before.
+ * At half the limit the file is rotated to FILE.1, replacing the previous FILE.1.
  */
 import { open, rename, type FileHandle } from 'node:fs/promises';
 import { withFileLock } from '../../platform/files/file-lock.ts';
+import { appendLines } from '../../platform/jsonl.ts';
 import { recordingFormat } from './recording-format.ts';
 
 /** Both files together are never longer than this, unless one line alone is. */
@@ -54,14 +55,7 @@ export class RecordingFile {
   async #write(handle: FileHandle, lines: string, top: () => string): Promise<void> {
     const { ino, size } = await handle.stat({ bigint: true });
     const isOurs = ino === this.#inode && size > 0n;
-    const cut = size > 0n && !(await endsWithLineBreak(handle, Number(size)));
-    await handle.appendFile(`${cut ? '\n' : ''}${isOurs ? '' : top()}${lines}`);
-    await handle.datasync();
+    await appendLines(handle, isOurs ? lines : top() + lines);
     this.#inode = ino;
   }
-}
-
-async function endsWithLineBreak(handle: FileHandle, size: number): Promise<boolean> {
-  const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);
-  return buffer.toString('latin1') === '\n';
 }

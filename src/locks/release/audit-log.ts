@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { isSameCluster } from '../../domain/lock/cluster-id.ts';
 import { systemReason } from '../../domain/errors.ts';
+import { appendLines, formatLine, parseLine } from '../../platform/jsonl.ts';
 import { withFileLock } from '../../platform/files/file-lock.ts';
 import { tellCommand } from './tell-command.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
@@ -157,7 +158,7 @@ export class AuditLog {
   async append(entry: AuditEntry): Promise<AuditPlace> {
     const { line, ...place } = await this.#write(entry);
     if (this.#copyTo === undefined) return place;
-    // Not ended by Ctrl-C: an outcome is told even then.
+    // Not ended by Ctrl-C: an outcome is reported even then.
     const failure = await tellCommand(this.#copyTo, line, copyMs, new AbortController().signal);
     if (failure === undefined) return place;
     throw new CopyFailed(place, failure);
@@ -183,18 +184,13 @@ async function appendTo(
   entry: AuditEntry,
 ): Promise<AuditPlace & { readonly line: string }> {
   const before = await readFile(file, 'utf8');
-  // A line cut off by a crash is closed first, so that it spoils itself and not ours.
-  const cut = before !== '' && !before.endsWith('\n');
   const at = new Date().toISOString();
   const previous = digest(lastLine(before));
-  const line = JSON.stringify({ at, schemaVersion: 1, ...entry, previous }, (_, value: unknown) =>
-    typeof value === 'bigint' ? value.toString() : value,
-  );
-  await handle.appendFile(`${cut ? '\n' : ''}${line}\n`);
-  await handle.sync();
+  const line = formatLine({ at, schemaVersion: 1, ...entry, previous });
+  await appendLines(handle, line);
   const day = at.slice(0, 10);
   const today = before.split('\n').filter((old) => old.startsWith(`{"at":"${day}`)).length;
-  return { file, day, number: today + 1, line };
+  return { file, day, number: today + 1, line: line.trimEnd() };
 }
 
 /** Reads the text of a log. Lines that are no records are passed over: the chain tells of them. */
@@ -208,21 +204,12 @@ export function readChain(text: string): AuditChain {
     const day = /^\{"at":"(\d{4}-\d\d-\d\d)/.exec(row)?.[1] ?? '?';
     const number = (perDay.get(day) ?? 0) + 1;
     perDay.set(day, number);
-    const parsed = parseLine(row);
+    const parsed = lineShape.safeParse(parseLine(row)).data;
     if (parsed?.previous !== lastDigest) brokenAt ??= index + 1;
     if (parsed !== undefined) lines.push({ ...parsed, place: placeWord({ day, number }) });
     lastDigest = digest(row);
   });
   return { lines, brokenAt, count: rows.length, lastDigest };
-}
-
-function parseLine(row: string): z.output<typeof lineShape> | undefined {
-  try {
-    return lineShape.safeParse(JSON.parse(row)).data;
-  } catch {
-    // Not JSON: a line cut off or edited. The chain reports it; nothing is lost by going on.
-    return undefined;
-  }
 }
 
 function lastLine(text: string): string {

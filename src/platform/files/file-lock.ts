@@ -8,8 +8,22 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 /** A lock file that does not say whose it is (a crash between creation and writing) is dead by then. */
 const namelessMs = 10_000;
-const retryMs = 20;
 const noRoom: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO']);
+
+interface LockOptions {
+  readonly timeoutMs?: number;
+  readonly retryMs?: number;
+  /** Called once, if another process holds the lock. */
+  readonly onWait?: () => void;
+  /** The content of the lock file. Defaults to the host name and process ID. */
+  readonly owner?: string;
+  /** Whether the process that wrote `owner` has died. Needed with a custom `owner`. */
+  readonly isStale?: (owner: string, file: string) => Promise<boolean>;
+}
+
+export class FileLockTimeout extends Error {
+  readonly code = 'EBUSY';
+}
 
 /**
  * Runs `work` while holding `file`.
@@ -18,14 +32,22 @@ const noRoom: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO'
 export async function withFileLock<T>(
   file: string,
   work: () => Promise<T>,
-  timeoutMs = 5_000,
+  options: LockOptions = {},
 ): Promise<T> {
+  const { timeoutMs = 5_000, retryMs = 20, onWait } = options;
+  const { owner = `${hostname()} ${process.pid}`, isStale = isOwnerDead } = options;
   const deadline = performance.now() + timeoutMs;
-  while (!(await tryTake(file))) {
-    const left = await leftBehind(file);
-    if (left !== undefined) await takeAway(file, left);
-    else if (performance.now() > deadline) throw kept(file);
-    else await delay(retryMs);
+  let waiting = false;
+  while (!(await tryAcquire(file, owner))) {
+    const stale = await staleOwner(file, isStale);
+    if (stale !== undefined) {
+      await removeStale(file, stale);
+      continue;
+    }
+    if (performance.now() > deadline) throw new FileLockTimeout(`another process keeps ${file}`);
+    if (!waiting) onWait?.();
+    waiting = true;
+    await delay(retryMs);
   }
   try {
     return await work();
@@ -34,13 +56,9 @@ export async function withFileLock<T>(
   }
 }
 
-function kept(file: string): NodeJS.ErrnoException {
-  return Object.assign(new Error(`another process keeps ${file}`), { code: 'EBUSY' });
-}
-
-async function tryTake(file: string): Promise<boolean> {
+async function tryAcquire(file: string, owner: string): Promise<boolean> {
   try {
-    await writeFile(file, `${hostname()} ${process.pid}`, { flag: 'wx', mode: 0o600 });
+    await writeFile(file, owner, { flag: 'wx', mode: 0o600 });
     return true;
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false;
@@ -51,17 +69,20 @@ async function tryTake(file: string): Promise<boolean> {
 }
 
 /** Content of a lock file whose process is dead; undefined: it is alive, or the file is gone. */
-async function leftBehind(file: string): Promise<string | undefined> {
+async function staleOwner(file: string, isStale: typeof isOwnerDead): Promise<string | undefined> {
   try {
     const content = await readFile(file, 'utf8');
-    const owner = /^(\S+) (\d+)$/.exec(content);
-    if (owner?.[1] === hostname()) return isAlive(Number(owner[2])) ? undefined : content;
-    const { mtimeMs } = await stat(file);
-    return Date.now() - mtimeMs > namelessMs ? content : undefined;
+    return (await isStale(content, file)) ? content : undefined;
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return undefined;
     throw error;
   }
+}
+
+async function isOwnerDead(owner: string, file: string): Promise<boolean> {
+  const [, host, pid] = /^(\S+) (\d+)$/.exec(owner) ?? [];
+  if (host === hostname()) return !isAlive(Number(pid));
+  return Date.now() - (await stat(file)).mtimeMs > namelessMs;
 }
 
 function isAlive(pid: number): boolean {
@@ -73,12 +94,12 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Moved first and looked at again: a third process may have taken it over since the look. */
-async function takeAway(file: string, left: string): Promise<void> {
+/** Moves the file aside and rereads it, because another process may have just taken the lock. */
+async function removeStale(file: string, owner: string): Promise<void> {
   const aside = `${file}.${process.pid}`;
   try {
     await rename(file, aside);
-    if ((await readFile(aside, 'utf8')) !== left) await link(aside, file);
+    if ((await readFile(aside, 'utf8')) !== owner) await link(aside, file);
     await rm(aside, { force: true });
   } catch (error) {
     // Another was quicker: the next attempt to take it tells.

@@ -2,7 +2,7 @@
  * Changes a small file that people write: under a lock file, so that no change of another process is
  * lost, and by renaming a finished draft, so that the file is never half written.
  */
-import { open, realpath, rename, rm } from 'node:fs/promises';
+import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemCode } from '../../domain/errors.ts';
 import { readText, writtenByHand } from './bounded-text.ts';
@@ -19,29 +19,15 @@ export async function replaceFile(
   change: (before: string | undefined) => string,
 ): Promise<void> {
   makeFolder(dirname(file), 0o700);
-  const place = await realpath(file).catch(() => file);
-  await withFileLock(`${place}.lock`, async () => {
-    const before = await readText(place, writtenByHand).catch((error: unknown) => {
+  const path = await realpath(file).catch(() => file);
+  await withFileLock(`${path}.lock`, async () => {
+    const before = await readText(path, writtenByHand).catch((error: unknown) => {
       if (systemCode(error, '') === 'ENOENT') return undefined;
       throw error;
     });
     const after = change(before);
-    if (after !== before) await writeWhole(place, after);
+    if (after === before) return;
+    const { default: writeFileAtomic } = await import('write-file-atomic');
+    await writeFileAtomic(path, after, { mode: 0o600 });
   });
-}
-
-async function writeWhole(place: string, text: string): Promise<void> {
-  const draft = `${place}.${process.pid}.draft`;
-  try {
-    const handle = await open(draft, 'wx', 0o600);
-    try {
-      await handle.writeFile(text);
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
-    await rename(draft, place);
-  } finally {
-    await rm(draft, { force: true });
-  }
 }

@@ -10,7 +10,7 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 import { readAccount } from './read-account.ts';
 import { permissionsOf, readApplication, writesAll } from './read-application.ts';
 import { readLeases } from '../backend/leases.ts';
-import { pause } from '../backend/pause.ts';
+import { sleep } from '../../../domain/waiting.ts';
 import { orUnknown, readAlarms, readMembers } from '../backend/probe.ts';
 import type { FactRequest } from '../../../audit/suite.ts';
 import type { EtcdBackend } from '../backend/etcd-backend.ts';
@@ -74,7 +74,7 @@ async function readEach(
   );
   const polls = [await leaseLists(connection, signal)];
   if (answers.length > 1) {
-    await pause(secondPollMs, signal);
+    await sleep(secondPollMs, signal);
     polls.push(await leaseLists(connection, signal));
   }
   return target.endpoints.map((endpoint, index) => ({

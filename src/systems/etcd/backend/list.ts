@@ -13,7 +13,7 @@ import { ahead } from '../../../locks/streams.ts';
 import { findLock } from './find.ts';
 import { Grouper } from './groups.ts';
 import { LeaseMemory, type LeaseState } from './leases.ts';
-import { pacer } from './pause.ts';
+import { pacer } from './rate.ts';
 import { prefixRange, type KeyRange, covers, keyRange, within } from '../client/key-range.ts';
 import { readRange, type RangePage } from './range.ts';
 import { isLock, recognise, type EtcdConventions, type Recognised } from './recognise.ts';

@@ -18,7 +18,7 @@ import {
 import { findLock } from './find.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
 import { epochOf, readLease, type LeaseState } from './leases.ts';
-import { pause } from './pause.ts';
+import { sleep } from '../../../domain/waiting.ts';
 import { readKey } from './range.ts';
 import { holderOf } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
@@ -54,7 +54,7 @@ export async function sampleLease(
         (ms) => Math.max(minWindowMs, ms),
       ),
     read: () => readGrant(context, grant, signal),
-    pause: (ms) => pause(ms, signal),
+    pause: (ms) => sleep(ms, signal),
   };
   return sampleTtl(source, forMs, onProgress);
 }

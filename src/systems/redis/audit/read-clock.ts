@@ -6,7 +6,7 @@ import { answered } from './read-answer.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { storedKey } from '../backend/release/identity.ts';
 import { parseTime } from '../backend/page.ts';
-import { pause } from '../backend/pause.ts';
+import { sleep } from '../../../domain/waiting.ts';
 import { asNumber } from '../client/replies.ts';
 
 const [clockSamples, clockPauseMs] = [20, 20];
@@ -39,7 +39,7 @@ export async function readClock(
       driftMs: serverMs - (before + roundTripMs / 2),
       roundTripMs,
     });
-    await pause(clockPauseMs, signal);
+    await sleep(clockPauseMs, signal);
   }
   return known(summary(samples, performance.now() - start));
 }
@@ -92,7 +92,7 @@ export async function watchShortLocks(
       one.lastMs = ttl.value < 0 ? 0 : ttl.value;
       one.maxMs = Math.max(one.maxMs, one.lastMs);
     }
-    await pause(pollPauseMs, signal);
+    await sleep(pollPauseMs, signal);
   }
   return known(seen.map(({ name, maxMs, renewed }) => ({ name, maxMs, renewed })));
 }

@@ -18,7 +18,7 @@ import { ahead } from '../../../locks/streams.ts';
 import type { Sender } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import { absentRecord, type Page } from './page.ts';
-import { pause } from './pause.ts';
+import { sleep } from '../../../domain/waiting.ts';
 import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recognise.ts';
 import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
@@ -348,6 +348,6 @@ function pacer(perSecond: number | undefined, signal: AbortSignal): Pace {
   return async (read) => {
     total += read;
     const waitMs = start + (total / perSecond) * 1000 - performance.now();
-    if (waitMs > 0) await pause(waitMs, signal);
+    if (waitMs > 0) await sleep(waitMs, signal);
   };
 }

@@ -16,7 +16,7 @@ import type { RedisConnection } from '../client/connection.ts';
 import { unreadable } from '../client/errors.ts';
 import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
-import { pause } from './pause.ts';
+import { sleep } from '../../../domain/waiting.ts';
 import type { RecordReader } from './reader.ts';
 import type { RedisConventions } from './recognise.ts';
 import { readServerFacts } from './server-view.ts';
@@ -70,7 +70,7 @@ export async function sampleLease(
       ({ incarnation } = reading.observation);
       return reading;
     },
-    pause: (ms) => pause(ms, context.signal),
+    pause: (ms) => sleep(ms, context.signal),
   };
   return sampleTtl(source, forMs, onProgress);
 }

@@ -15,9 +15,9 @@ import { applicationRights } from './read-application.ts';
 import { readFolders, readParents, sessionsOf, readQueues } from './read-locks.ts';
 import { readMembers, type MemberState } from '../backend/ensemble.ts';
 import { readConfig } from '../backend/fingerprint.ts';
-import { pause } from '../backend/rate.ts';
 import type { FactRequest } from '../../../audit/suite.ts';
 import type { ZooKeeperBackend } from '../backend/zookeeper-backend.ts';
+import { sleep } from '../../../domain/waiting.ts';
 
 /** More requests than this that wait make a second look worth while. */
 const manyOutstanding = 10;
@@ -102,7 +102,7 @@ async function outstandingOf(
   const first = monitor.value.get('outstanding_requests');
   if (first === undefined) return unknown('the member does not tell outstanding_requests');
   if (first <= manyOutstanding) return known(first);
-  await pause(secondPollMs, signal);
+  await sleep(secondPollMs, signal);
   const { admin, word } = await readMonitor(requested);
   const later =
     valueOf(admin)?.get('outstanding_requests') ?? valueOf(word)?.get('outstanding_requests');

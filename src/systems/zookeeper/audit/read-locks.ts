@@ -10,7 +10,7 @@ import type { LockFolder, LockSession, LockQueue } from './facts.ts';
 import { findLock } from '../backend/find.ts';
 import { readIdentity } from '../backend/identity.ts';
 import { chrootOf, type InspectContext } from '../backend/inspect.ts';
-import { pause } from '../backend/rate.ts';
+import { sleep } from '../../../domain/waiting.ts';
 import { childPath, parentOf, rawPath } from '../backend/records.ts';
 import { toSnapshot, type Connections } from '../backend/snapshot.ts';
 import { withWatches } from '../backend/watching.ts';
@@ -147,7 +147,7 @@ async function pollTwice(
   const first = await untilAborted(poll(context, locks, connections), signal);
   const suspect = valueOf(first)?.some(({ stranded }) => stranded.length > 0) === true;
   if (first.kind === 'unknown' || !suspect) return first;
-  await pause(secondPollMs, signal);
+  await sleep(secondPollMs, signal);
   const again = await untilAborted(poll(context, locks, connections), signal);
   return mapKnown(again, (later) => first.value.map((queue) => inBoth(queue, later)));
 }

@@ -1,6 +1,5 @@
 /** Spreads requests over time, at most so many a second. */
-import { setTimeout as delay } from 'node:timers/promises';
-import { Interrupted } from '../../../domain/errors.ts';
+import { sleep } from '../../../domain/waiting.ts';
 
 /** Each call waits for its turn; without a limit it returns at once. */
 export function rateLimiter(
@@ -13,16 +12,6 @@ export function rateLimiter(
   return async () => {
     const waitMs = nextAt - performance.now();
     nextAt = Math.max(nextAt, performance.now()) + gapMs;
-    if (waitMs > 1) await pause(waitMs, signal);
+    if (waitMs > 1) await sleep(waitMs, signal);
   };
-}
-
-/** @throws {Interrupted} when `signal` is aborted before `ms` have passed */
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  try {
-    await delay(ms, undefined, { signal });
-  } catch {
-    // The only thing that a timer rejects with is the abort.
-    throw new Interrupted({ definite: true });
-  }
 }

@@ -8,7 +8,7 @@ import { readIdentity } from './identity.ts';
 import type { InspectContext } from './inspect.ts';
 import { poll, type Poll } from './grant-state.ts';
 import { readConnections } from '../client/members.ts';
-import { pause } from './rate.ts';
+import { sleep } from '../../../domain/waiting.ts';
 
 /** Packets received from the owner's session since the window began are its renewals. */
 export async function sampleSession(
@@ -45,7 +45,7 @@ export async function sampleSession(
         : ended(end[0], elapsedMs, observations, end[1]);
     }
     onProgress?.(elapsedMs, totalMs);
-    await pause(Math.min(500, Math.max(20, totalMs - elapsedMs)), signal);
+    await sleep(Math.min(500, Math.max(20, totalMs - elapsedMs)), signal);
   }
 }
 

@@ -122,19 +122,23 @@ describe('a lock file', () => {
     await new Promise((resolve) => dead.once('close', resolve));
     await writeFile(lockFile(), `${hostname()} ${dead.pid ?? 0}`);
     const timeoutMs = 0;
-    await expect(withFileLock(lockFile(), () => Promise.resolve(7), timeoutMs)).resolves.toBe(7);
+    await expect(withFileLock(lockFile(), () => Promise.resolve(7), { timeoutMs })).resolves.toBe(
+      7,
+    );
   });
 
   test('of a living process is waited for, then told', async () => {
     await writeFile(lockFile(), `${hostname()} ${process.ppid}`);
-    const waiting = withFileLock(lockFile(), () => Promise.resolve(), 100);
+    const waiting = withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 100 });
     await expect(waiting).rejects.toThrow('another process keeps');
   });
 
   test('that names nobody is left alone while it is young, and taken when it is old', async () => {
     await mkdir(folder, { recursive: true });
     await writeFile(lockFile(), '');
-    await expect(withFileLock(lockFile(), () => Promise.resolve(), 100)).rejects.toThrow('keeps');
+    await expect(
+      withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 100 }),
+    ).rejects.toThrow('keeps');
     await utimes(lockFile(), new Date(0), new Date(0));
     await withFileLock(lockFile(), () => Promise.resolve());
   });
