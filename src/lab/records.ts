@@ -2,16 +2,9 @@
  * Records of labs: one JSON file each in the user's state folder, so that other commands (and the
  * next one after a crash) find what runs. Removing a lab is the same whoever does it.
  */
-import {
-  appendFileSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import writeFileAtomic from 'write-file-atomic';
 import { z } from 'zod';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import { recordsFolder, removeLabFolder, type Environment } from './folders.ts';
@@ -64,9 +57,11 @@ export function recordFile(env: Environment, id: string): string {
 /** Writes the record in one step: a reader sees the old one or the new one. */
 export function writeRecord(file: string, record: LabRecord): void {
   makeFolder(dirname(file), 0o700);
-  const draft = `${file}.${process.pid}.draft`;
-  writeFileSync(draft, `${JSON.stringify(record, undefined, 2)}\n`, { mode: 0o600 });
-  renameSync(draft, file);
+  // No fsync: a lab does not survive a reboot.
+  writeFileAtomic.sync(file, `${JSON.stringify(record, undefined, 2)}\n`, {
+    mode: 0o600,
+    fsync: false,
+  });
 }
 
 /** The record in a file; undefined when it is gone or is not a record. */

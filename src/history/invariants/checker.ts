@@ -1,17 +1,33 @@
-/** The shape of an invariant checker: a pure function over a history. A throw is inconclusive. */
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { HistoryIndex } from '../model/history.ts';
 
+/**
+ * Checks one invariant against a history: the recorded lock operations, faults and server
+ * observations of a run. A checker is pure, so the same history always gets the same verdict.
+ */
 export interface Checker {
-  /** Name used in scenario files, e.g. `no-stale-write-accepted`. */
+  /** The name in scenario files and `--invariant`, e.g. `no-stale-write-accepted`. */
   readonly name: string;
-  /** One line for `--help` and reports. */
+  /** One-line description for help and reports. */
   readonly title: string;
-  /** Levels it distinguishes, the default first. */
+  /** Variants of the invariant, selected with `NAME:LEVEL`. The first is the default. */
   readonly levels?: readonly string[];
-  /** Judged only when named. */
+  /** If true, the invariant is checked only when it is requested by name. */
   readonly onRequest?: boolean;
-  /** One result for each lock that the history names; never an empty list. */
+  /**
+   * Returns one result per lock, or a single `not-exercised` result if there are no locks.
+   * `perLock` in conclude.ts does this. The verdicts are:
+   *
+   * - `held`: the history tested the invariant at least once, with no violation.
+   * - `violated`: the events listed in `witness` prove a violation.
+   * - `inconclusive`: the answer depends on something unknown, such as a lost reply.
+   * - `not-exercised`: nothing in the history tested the invariant.
+   *
+   * If this method throws, the invariant is reported as inconclusive.
+   *
+   * @param history operations and grants by lock; locks may be passed one at a time
+   * @param spec the requested level and options
+   */
   check(history: HistoryIndex, spec: InvariantSpec): readonly CheckResult[];
 }

@@ -24,13 +24,13 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
     const cause = causeOf(history, lock, release, ends);
     causes.set(cause, (causes.get(cause) ?? 0) + 1);
   }
-  const reported = [...causes].map(([cause, times]) => `${times} ${cause}`).join(', ');
+  const summary = [...causes].map(([cause, times]) => `${times} ${cause}`).join(', ');
   return {
     violation: secondRun(lock, empty),
     exercised: empty.length,
     held: `${count(empty.length, 'release')} matched nothing, and no work was done again for it`,
     idle: 'every release found its record',
-    remarks: empty.length === 0 ? [] : [`causes: ${reported}`],
+    remarks: empty.length === 0 ? [] : [`causes: ${summary}`],
   };
 }
 

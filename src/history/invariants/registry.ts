@@ -1,15 +1,14 @@
 /**
- * The shipped invariants, by name: an explicit list. A new checker is one file and one line here.
+ * The built-in invariants. To add one, implement `Checker` in a new file and list it in `checkers`.
  *
- * Nearly all of them decide by sorts and sweeps. A lost reply leaves two worlds, with its operation and
- * without, and several leave many; yet no search through them is needed. An operation that did happen can only
- * add a conflict (a second effect, an older write after a newer one) and never takes one away. So what is
- * violated without any lost operation is violated whatever happened, and what is violated only with some of
- * them is possible: inconclusive. test/unit/history/invariants/lost-replies.ts tries all worlds.
+ * An operation whose reply was lost may or may not have taken effect. Most checkers do not need to
+ * try every combination, because an extra operation can add a conflict but never remove one. A
+ * violation that exists without those operations is certain. One that depends on them is reported
+ * as inconclusive. test/unit/history/invariants/lost-replies.ts verifies this exhaustively.
  *
- * Only an answer that says "others were in the way" is the other way round: a lost acquire may explain it. For
- * exclusive locks a sweep still decides that; for read/write locks and semaphores order-search.ts searches,
- * within a bound. Both are compared with a search through every order (`npm run soak`).
+ * A "busy" reply is the exception, because an acquire with a lost reply can justify it. Exclusive
+ * locks still need only one pass over the sorted events. Read/write locks and semaphores use the
+ * bounded search in order-search.ts. `npm run soak` compares both with an exhaustive search.
  */
 import { UsageError } from '../../domain/errors.ts';
 import { nearestName } from '../../domain/nearest.ts';
@@ -100,11 +99,11 @@ export function parseInvariant(text: string): InvariantSpec {
 }
 
 /**
- * What `NAME` or `NAME:LEVEL` asks for. A name alone stands for all levels but belief: whoever asks for mutual
- * exclusion means that of the work as well.
+ * Expands `NAME` or `NAME:LEVEL` to the invariants to check. A name alone selects every level except
+ * `belief`, which only compares the periods in which clients thought they held the lock.
  * @throws {UsageError} as `parseInvariant`
  */
-export function invariantsCalled(text: string): readonly InvariantSpec[] {
+export function expandInvariant(text: string): readonly InvariantSpec[] {
   const one = parseInvariant(text);
   const checker = byName.get(text);
   return checker === undefined ? [one] : specsOf(checker);

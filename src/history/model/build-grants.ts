@@ -92,7 +92,7 @@ class GrantBuilder {
     const at = this.#timeOf(notice);
     const grant =
       ownerId === 0 ? this.#byWorker.get(workerId) : this.#ownedBy(ownerId, token(fence));
-    if (grant !== undefined && grant.grantedNs <= at) reported(grant, at, notice.seq);
+    if (grant !== undefined && grant.grantedNs <= at) recordLoss(grant, at, notice.seq);
   }
 
   /** An end that the service or an operator decided; a lease that merely ran out is no news. */
@@ -188,7 +188,7 @@ class GrantBuilder {
   #refused(grant: OpenGrant, operation: Operation): void {
     const { complete } = operation;
     if (complete !== undefined && tellsLoss(complete)) {
-      reported(grant, operation.replyNs, complete.seq);
+      recordLoss(grant, operation.replyNs, complete.seq);
     }
   }
 
@@ -276,7 +276,7 @@ function extend(grant: OpenGrant, untilNs: number): void {
   if (untilNs > grant.validUntilNs) grant.validUntilNs = untilNs;
 }
 
-function reported(grant: OpenGrant, atNs: number, seq: number): void {
+function recordLoss(grant: OpenGrant, atNs: number, seq: number): void {
   if (atNs >= grant.lossNs) return;
   grant.lossNs = atNs;
   grant.lossSeq = seq;

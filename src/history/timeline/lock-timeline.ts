@@ -161,8 +161,8 @@ interface WorkFacts {
  * deadline, for it may be dead by then; and as long as something shows it at work.
  */
 function workOf(grant: Grant, lock: LockHistory, { endNs, alone }: WorkFacts): Work {
-  const reported = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
-  const believed = reported === Infinity ? grant.validUntilNs : reported;
+  const stoppedNs = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
+  const believed = stoppedNs === Infinity ? grant.validUntilNs : stoppedNs;
   const signs = [
     ...lock.attempts
       .filter(({ operation }) => operation.grant === grant)

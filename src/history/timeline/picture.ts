@@ -60,7 +60,7 @@ function holdBars(grant: Grant, lanes: Lanes, endMs: number): readonly PictureBa
   const name = grantName(grant);
   const [fromMs, heldMs] = [toMs(grant.grantedNs), Math.min(toMs(grant.endNs), endMs)];
   const text = grant.fence === undefined ? grant.worker : `${grant.fence}`;
-  const reportedMs = Math.min(toMs(grant.lossNs), toMs(grant.release?.startNs ?? Infinity), endMs);
+  const stoppedMs = Math.min(toMs(grant.lossNs), toMs(grant.release?.startNs ?? Infinity), endMs);
   const bars: PictureBar[] = [
     {
       ...shared,
@@ -79,11 +79,11 @@ function holdBars(grant: Grant, lanes: Lanes, endMs: number): readonly PictureBa
       about: `${name} held the lock from ${atText(fromMs)} to ${atText(heldMs)}`,
     },
   ];
-  if (reportedMs <= heldMs) return bars;
+  if (stoppedMs <= heldMs) return bars;
   const about = `${name} still believed it held the lock: its lease was over at ${atText(heldMs)}`;
   return [
     ...bars,
-    { ...shared, kind: 'believed', fromMs: heldMs, toMs: reportedMs, text: `${text}?`, about },
+    { ...shared, kind: 'believed', fromMs: heldMs, toMs: stoppedMs, text: `${text}?`, about },
   ];
 }
 

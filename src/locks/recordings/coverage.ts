@@ -54,7 +54,7 @@ function watches(pattern: Text | undefined, lock: Text): boolean {
 function coveredBy(recorder: RecorderLines): readonly Covered[] {
   const { firstAt, lastAt, stopped, gaps, dropped } = recorder;
   const ends = stopped ? 'the recorder was stopped' : 'the recorder ended without a word';
-  const holes = [
+  const recorderGaps = [
     ...gaps.map(({ at, lostMs, reason }) => ({ toMs: Date.parse(at), lostMs, reason })),
     // When they were written is not known: of the time before, nothing is sure.
     ...dropped.map(({ at, lines, reason }) => ({
@@ -64,7 +64,7 @@ function coveredBy(recorder: RecorderLines): readonly Covered[] {
   ].sort((a, b) => a.toMs - b.toMs);
   const covered: Covered[] = [];
   let fromMs = Date.parse(firstAt);
-  for (const { toMs, lostMs, reason } of holes) {
+  for (const { toMs, lostMs, reason } of recorderGaps) {
     covered.push({ fromMs, toMs: Math.max(fromMs, toMs - lostMs), reason });
     fromMs = toMs;
   }

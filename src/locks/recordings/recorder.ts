@@ -9,11 +9,11 @@ import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
 import type { Change } from '../watch/changes.ts';
 import { CarriedLines } from './carried-lines.ts';
 import { defaultLimitBytes, firstChars, RecordingFile } from './recording-file.ts';
+import { formatLine } from '../../platform/jsonl.ts';
 import {
   isKept,
   recordingFormat,
   recordingVersion,
-  toRecordingLine,
   type RecorderFacts,
 } from './recording-format.ts';
 
@@ -99,7 +99,7 @@ export class Recorder {
 
   #push(fields: LineFields): string {
     const { kind, ...rest } = fields;
-    const line = toRecordingLine({ kind, recorder: this.#id, seq: this.#seq, ...rest });
+    const line = formatLine({ kind, recorder: this.#id, seq: this.#seq, ...rest });
     this.#seq += 1;
     this.#pending.push(line);
     this.#lastLineMs = performance.now();
@@ -152,7 +152,7 @@ export class Recorder {
     this.#seq += 1;
     const following = new Set(lines);
     const carried = this.#carried.lines().filter((line) => !following.has(line));
-    return [toRecordingLine(header), ...carried].join('');
+    return [formatLine(header), ...carried].join('');
   }
 
   #tell(problem: string | undefined): void {

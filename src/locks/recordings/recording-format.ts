@@ -134,14 +134,6 @@ export function isLockLine(found: RecordingLine): found is RecordedLockLine {
   return 'lock' in found;
 }
 
-/** 64-bit numbers as decimal strings; one line with its end. */
-export function toRecordingLine(value: object): string {
-  const json = JSON.stringify(value, (_key, field: unknown) =>
-    typeof field === 'bigint' ? field.toString() : field,
-  );
-  return `${json}\n`;
-}
-
 /** One lock of one target: two layouts may use one name. Text holds no line break. */
 export function recordedKey(found: Pick<LockChange, 'target' | 'lock' | 'convention'>): string {
   return `${found.target}\n${found.convention}\n${found.lock}`;

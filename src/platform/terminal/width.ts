@@ -1,6 +1,6 @@
 /**
- * How many terminal cells a text takes, and fitting it into a number of them. Not by string-width 4,
- * which cli-table3 brings: it takes every mark outside U+0300–U+036F for a cell.
+ * Measures text in terminal cells, and fits it to a width. string-width is not used: version 4 counts
+ * most combining marks as a cell, and version 7 is slow to load and cannot be required lazily on Node 20.
  */
 import { stripVTControlCharacters } from 'node:util';
 

@@ -4,7 +4,7 @@ import { eventText } from '../../../history/timeline/event-text.ts';
 import { rowOf } from '../../../history/model/event-rows.ts';
 import type { EventTable } from '../../../history/model/event-table.ts';
 import { invariantName } from '../../../history/invariants/conclude.ts';
-import { defaultInvariants, invariantsCalled } from '../../../history/invariants/registry.ts';
+import { defaultInvariants, expandInvariant } from '../../../history/invariants/registry.ts';
 import { findTimeUnitProblem, withTimeUnit } from '../../../history/invariants/time-unit.ts';
 import type { JudgedHistory } from '../../../domain/run/check-report.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
@@ -65,7 +65,7 @@ export async function checkHistories(
   }
   const invariants = options.invariant?.map((text) => ({
     requested: text,
-    specs: invariantsCalled(text),
+    specs: expandInvariant(text),
   }));
   const judged: JudgedHistory[] = [];
   for await (const parts of readRuns(files.map(historyIn), options.merge, io.signal)) {
@@ -76,13 +76,13 @@ export async function checkHistories(
 }
 
 /** What somebody asked for by one name: an invariant, or several levels of one. */
-interface Requested {
+interface RequestedInvariant {
   readonly requested: string;
   readonly specs: readonly InvariantSpec[];
 }
 
 interface Judging {
-  readonly invariants: readonly Requested[] | undefined;
+  readonly invariants: readonly RequestedInvariant[] | undefined;
   readonly leaseMs: number | undefined;
 }
 
@@ -148,12 +148,12 @@ function skipWithoutEvidence(result: CheckResult): CheckResult {
 }
 
 /** What the history's author declared must hold; undefined where nothing was declared. */
-function declaredInvariants(header: HistoryHeader): readonly Requested[] | undefined {
+function declaredInvariants(header: HistoryHeader): readonly RequestedInvariant[] | undefined {
   return header.invariants?.map((spec) => {
     const requested = invariantName(spec);
     return {
       requested,
-      specs: invariantsCalled(requested).map(({ level }) => ({
+      specs: expandInvariant(requested).map(({ level }) => ({
         ...spec,
         ...(level === undefined ? {} : { level }),
       })),
@@ -214,7 +214,7 @@ function readOnce(table: EventTable): {
  */
 function verdictOf(
   results: readonly CheckResult[],
-  requested: readonly Requested[] | undefined,
+  requested: readonly RequestedInvariant[] | undefined,
 ): Verdict {
   const [assumptions, ...judged] = results;
   const named = requested !== undefined;
