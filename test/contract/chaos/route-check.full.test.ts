@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { serverLink } from '../../../src/systems/redis/client/redis-link.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 import { runClassic } from './run-classic.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
+import { serverConnection } from '../../../src/systems/redis/client/outcomes.ts';
 
 let folder: string;
 beforeAll(() => {
@@ -27,9 +27,9 @@ async function goRound(seed: number, port: number) {
     return /name=(fencepost-run-\w+-A)/.exec(list)?.[1];
   });
   const target = parseTarget(`redis://127.0.0.1:${port}`);
-  const link = serverLink({ target, requestTimeoutMs: 1000, clientName }, target.endpoints[0]);
-  expect(await link.open()).toBeUndefined();
-  return link;
+  const connection = serverConnection({ target, requestTimeoutMs: 1000, clientName }, target.endpoints[0]);
+  expect(await connection.open()).toBeUndefined();
+  return connection;
 }
 
 describe.each([
@@ -42,9 +42,9 @@ describe.each([
   test(`is inconclusive when ${server} sees a connection of A beside its proxies`, async () => {
     const running = runClassic(lab.target, folder);
     const port = lab.lab.servers.find(({ name }) => name === server)?.port ?? 0;
-    const link = await goRound(parseTarget(lab.target).endpoints[0].port, port);
+    const connection = await goRound(parseTarget(lab.target).endpoints[0].port, port);
     const cell = await running;
-    link.close();
+    connection.close();
     expect(cell.outcome).toBe('inconclusive');
     const found = cell.problems.filter((problem) => goneRound.test(problem));
     expect(found, cell.problems.join('\n')).toHaveLength(1);

@@ -2,21 +2,21 @@
 import { serviceTimeoutMs, type LockConnection } from '../../../chaos/app/services.ts';
 import { TargetError } from '../../../domain/errors.ts';
 import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
-import { serverLink } from '../client/redis-link.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import { RedisLockStore, type SendCommand } from './lock-store.ts';
+import { serverConnection } from '../client/outcomes.ts';
 
 export async function openRedis(target: Target): Promise<LockConnection> {
   const [endpoint] = target.endpoints;
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
-  const link = serverLink(
+  const connection = serverConnection(
     { target, requestTimeoutMs: serviceTimeoutMs, clientName: 'fencepost-test' },
     endpoint,
   );
-  const failure = await link.open();
+  const failure = await connection.open();
   if (failure !== undefined) throw failure;
   const send: SendCommand = async (...command) => {
-    const reply = await link.send(...command);
+    const reply = await connection.send(...command);
     if (reply.outcome === 'ok') return reply.value;
     throw new TargetError(
       `${command[0]} failed on ${displayTarget(target)}: ${reply.detail ?? reply.code}`,
@@ -40,7 +40,7 @@ export async function openRedis(target: Target): Promise<LockConnection> {
       await send('FLUSHALL');
     },
     close() {
-      link.close();
+      connection.close();
       return Promise.resolve();
     },
   };

@@ -2,10 +2,11 @@
 import type { LockEntry, LockStore } from '../../../chaos/app/services.ts';
 import { isWholeName } from '../../../domain/glob.ts';
 import { textToBytes } from '../../../domain/text.ts';
-import { items, type Command, type RedisValue } from '../client/redis-link.ts';
 import { maxTokenBytes } from '../wire.ts';
+import { items, type RedisValue } from '../client/replies.ts';
+import type { RedisCommand } from '../client/outcomes.ts';
 
-export type SendCommand = (...command: Command) => Promise<RedisValue>;
+export type SendCommand = (...command: RedisCommand) => Promise<RedisValue>;
 
 /** Sets `kind` and `members` for KEYS[1] in database ARGV[1]. Reads one page of a collection. */
 const readMembers = `

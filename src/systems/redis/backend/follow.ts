@@ -33,12 +33,12 @@ export function followLocks(
       const patterns = patternsFor(query, conventions).map(
         (pattern) => channel + Buffer.from(textToBytes(pattern)).toString(),
       );
-      const reported = (bytes: Buffer): void => {
+      const message = (bytes: Buffer): void => {
         const key = bytesToText(bytes.subarray(channel.length));
         on.touched(refs.get(key) ?? { name: key });
       };
       try {
-        await connection.listen(patterns, { reported, lost: on.lost }, signal);
+        await connection.listen(patterns, { message, lost: on.lost }, signal);
       } catch (error) {
         // Not allowed, or the server is away: the look that follows says so.
         if (!(error instanceof FencepostError) || signal.aborted) throw error;

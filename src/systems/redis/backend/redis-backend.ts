@@ -19,14 +19,7 @@ import { previewRelease } from './release/preview.ts';
 import { probeServer } from './probe.ts';
 import { RecordReader } from './reader.ts';
 import { refused, releaseLock, type ReleaseContext } from './release/release.ts';
-import {
-  agreement,
-  doubts,
-  health,
-  Sentinels,
-  stillPrimary,
-  type SentinelView,
-} from '../client/sentinel.ts';
+import { Sentinels } from '../client/sentinel.ts';
 import { readServerFacts, toServerView, oneNode } from './server-view.ts';
 import { sampleLease } from './sample.ts';
 import type { RedisBackend } from './open.ts';
@@ -34,6 +27,7 @@ import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './release/preflight.ts';
 import { noteOtherDatabases } from './databases.ts';
 import { slotOf } from '../client/hash-slot.ts';
+import { agreement, doubts, health, stillPrimary, type SentinelView } from '../client/sentinel-view.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
 export function openRedisBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
@@ -54,7 +48,7 @@ export function openSentinelBackend(
 ): Promise<RedisBackend> {
   const sentinels = new Sentinels(target, options);
   const located = async (signal: AbortSignal): Promise<Endpoint> =>
-    (await sentinels.request(signal)).primary;
+    (await sentinels.view(signal)).primary;
   const connection = new RedisConnection(target, options, located);
   return Promise.resolve({
     ...redisBackend(target, connection, options, sentinels),
@@ -95,7 +89,7 @@ function redisBackend(
     inspect: async (ref, signal) => inspectLock(await backendContext(signal), ref),
     async probe(signal) {
       const found = await probeServer(connection, signal);
-      const view = await sentinels?.request(signal);
+      const view = await sentinels?.view(signal);
       return view === undefined ? found : { ...found, ...seenBySentinels(found, view) };
     },
     history: (ref, signal) => lockHistory(() => backendContext(signal), ref),
@@ -117,7 +111,7 @@ async function readContext(
   signal: AbortSignal,
 ): Promise<SnapshotContext> {
   const facts = await readServerFacts(connection, { signal });
-  const seen = named(await sentinels?.request(signal), connection.endpoint);
+  const seen = named(await sentinels?.view(signal), connection.endpoint);
   return {
     database: connection.database,
     runId: valueOf(facts.runId),
@@ -154,7 +148,7 @@ function writesOn(
     if (sentinels === undefined) return undefined;
     // Connected first: until then there is no address to compare.
     await connection.session(signal);
-    const still = stillPrimary(await sentinels.request(signal), connection.endpoint);
+    const still = stillPrimary(await sentinels.view(signal), connection.endpoint);
     return still.can ? undefined : refused(still.reason, still.remedy);
   };
   return {
@@ -185,7 +179,7 @@ function named(
 }
 
 function seenBySentinels(found: ServerInfo, view: SentinelView): Partial<ServerInfo> {
-  const ownWord = found.healthy;
+  const serverHealth = found.healthy;
   const { endpoint } = found.server;
   const topology = valueOf(found.topology) ?? 'primary';
   return {
@@ -193,6 +187,6 @@ function seenBySentinels(found: ServerInfo, view: SentinelView): Partial<ServerI
     server: { ...found.server, ...named(view, endpoint) },
     writable: found.writable.can ? stillPrimary(view, endpoint) : found.writable,
     // The server's own no first: it knows of a failover before the sentinels agree on one.
-    healthy: ownWord.kind === 'known' && !ownWord.value.can ? ownWord : known(health(view)),
+    healthy: serverHealth.kind === 'known' && !serverHealth.value.can ? serverHealth : known(health(view)),
   };
 }

@@ -7,16 +7,17 @@ import type { Ability } from '../../../domain/lock/server-info.ts';
 import {
   displayEndpoint,
   reachableAt,
-  type Endpoint,
+  type Endpoint, type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { badReply } from './errors.ts';
-import { asArray, asBuffer, asNumber, parsePairs } from './replies.ts';
+import { asArray, asBuffer, asNumber, asText, parsePairs } from './replies.ts';
 
 export interface ClusterNode {
   readonly id: string;
-  /** Reached from here. */
+  readonly announced: Endpoint;
+  /** The address after NAT mapping. */
   readonly endpoint: Endpoint;
   readonly primary: boolean;
 }
@@ -52,7 +53,7 @@ export class ClusterMap {
   /** @param told the endpoint that answered: an empty host in the reply means that one */
   static parse(
     target: Target,
-    reported: Endpoint,
+    source: Endpoint,
     slotsReply: unknown,
     infoReply: unknown,
   ): ClusterMap {
@@ -60,7 +61,7 @@ export class ClusterMap {
     const ranges = asArray(slotsReply, 'CLUSTER SLOTS').map((range): SlotRange => {
       const [first, last, ...members] = asArray(range, 'CLUSTER SLOTS');
       const [owner] = members.map((member, index) => {
-        const node = parseNode(target, reported, member, index === 0);
+        const node = parseNode(target, source, member, index === 0);
         if (!nodes.has(node.id)) nodes.set(node.id, node);
         return node;
       });
@@ -80,6 +81,11 @@ export class ClusterMap {
     );
   }
 
+  /** The slots at which the owner can change. */
+  get boundaries(): readonly number[] {
+    return this.#ranges.flatMap(({ first, last }) => [first, last + 1]);
+  }
+
   get primaries(): readonly ClusterNode[] {
     return this.nodes.filter(({ primary }) => primary);
   }
@@ -90,27 +96,34 @@ export class ClusterMap {
   }
 }
 
-/** Empty or `?`: the node does not know its own address, and is meant at the host of the one that told. */
-export function announcedHost(host: string, { host: ofTeller }: Pick<Endpoint, 'host'>): string {
-  return host === '' || host === '?' ? ofTeller : host;
+/** The host of a node that announces none. Clients then use the host of the node that replied. */
+export const noHost = '?';
+
+/** Applies the target's NAT map to an address that the node at `source` announced. */
+export function resolveAddress(target: Target, { host, port }: Endpoint, source: Pick<Endpoint, 'host'>): NatEntry {
+  const announced = { host: host === '' ? noHost : host, port };
+  const mapped = reachableAt(target, announced);
+  const reachable = mapped.host === noHost ? reachableAt(target, { host: source.host, port }) : mapped;
+  return { announced, reachable };
 }
 
-function parseNode(
-  target: Target,
-  reported: Endpoint,
-  member: unknown,
-  primary: boolean,
-): ClusterNode {
+function parseNode(target: Target, source: Endpoint, member: unknown, primary: boolean): ClusterNode {
   const [host, port, id] = asArray(member, 'CLUSTER SLOTS');
-  const announced = {
-    host: announcedHost(host === null ? '' : asBuffer(host, 'CLUSTER SLOTS').toString(), reported),
+  const address = {
+    host: host === null ? '' : asText(host, 'CLUSTER SLOTS'),
     port: asNumber(port, 'CLUSTER SLOTS'),
   };
-  return {
-    id: asBuffer(id, 'CLUSTER SLOTS').toString(),
-    endpoint: reachableAt(target, announced),
-    primary,
-  };
+  const { announced, reachable } = resolveAddress(target, address, source);
+  return { id: asBuffer(id, 'CLUSTER SLOTS').toString(), announced, endpoint: reachable, primary };
+}
+
+/** Parses CLUSTER NODES, whose lines are `id host:port@bus[,hostname] flags …`. */
+export function parseNodeList(reply: unknown): readonly (Endpoint & { readonly id: string })[] {
+  if (!Buffer.isBuffer(reply)) return [];
+  return [...reply.toString().matchAll(/^(\w+) (.*):(\d+)@\d+\S* (\S+)/gm)].flatMap(
+    ([, id = '', host = '', port, flags = '']) =>
+      /noaddr|handshake/.test(flags) ? [] : [{ id, host: stringToText(host), port: Number(port) }],
+  );
 }
 
 function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[]): Ability {
@@ -132,24 +145,23 @@ function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[
 /** `127.0.0.1:7000 serves slot 5, 127.0.0.1:7001 says 127.0.0.1:7002 does`. */
 export function disagreements(
   chosen: ClusterMap,
-  others: readonly { readonly reported: Endpoint; readonly map: ClusterMap }[],
+  others: readonly { readonly source: Endpoint; readonly map: ClusterMap }[],
 ): readonly string[] {
-  return others.flatMap(({ reported, map }) => {
+  return others.flatMap(({ source, map }) => {
     const slot = differingSlot(chosen, map);
     if (slot === undefined) return [];
     const [here, there] = [chosen.ownerOf(slot), map.ownerOf(slot)].map(nameOf);
     return [
-      `${displayEndpoint(reported)} sees slot ${slot} at ${there}, the latest news is ${here}`,
+      `${displayEndpoint(source)} sees slot ${slot} at ${there}, the latest news is ${here}`,
     ];
   });
 }
 
 /** The first slot that another node serves on the other map; undefined: all are served by the same. */
 export function differingSlot(one: ClusterMap, other: ClusterMap): number | undefined {
-  for (let slot = 0; slot < slots; slot += 1) {
-    if (one.ownerOf(slot)?.id !== other.ownerOf(slot)?.id) return slot;
-  }
-  return undefined;
+  return [...one.boundaries, ...other.boundaries]
+    .sort((a, b) => a - b)
+    .find((slot) => one.ownerOf(slot)?.id !== other.ownerOf(slot)?.id);
 }
 
 function nameOf(node: ClusterNode | undefined): string {

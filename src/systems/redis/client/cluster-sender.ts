@@ -3,20 +3,13 @@
  * A read that is told to go elsewhere goes there: MOVED (the map is old) or ASK (this key has gone
  * ahead of its slot). A write is never sent a second time.
  */
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
 import type { Cluster } from './cluster.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from './connection.ts';
 import { redirection, tolerated } from './errors.ts';
 import { asArray, asNumber } from './replies.ts';
 import type { FencepostError } from '../../../domain/errors.ts';
-
-/** Redirections followed for one command: more of them would be two nodes pointing at each other. */
-const hops = 5;
-
-const keyless = new Set(
-  'SCAN INFO ROLE TIME PUBSUB CLIENT HELLO PING CONFIG CLUSTER ACL COMMAND'.split(' '),
-);
-const keyAtSecond = new Set('OBJECT MEMORY XINFO'.split(' '));
+import { keyOf } from './hash-slot.ts';
 
 interface Answer {
   readonly node: RedisConnection;
@@ -97,17 +90,13 @@ export class ClusterSender implements Sender {
 
   async #settle(command: Command, first: Answer, how: RequestOptions): Promise<unknown> {
     if (isSubscriberCount(command)) return this.#countEverywhere(command, first.reply, how);
-    let { node, reply } = first;
-    for (let hop = 0; hop < hops && how.doing !== 'write'; hop += 1) {
-      const there = redirection(reply);
-      if (there === undefined) return reply;
-      if (there.kind === 'moved') await this.#cluster.refresh(how.signal);
-      node = this.#cluster.atAnnounced(there.to, node);
+    if (how.doing === 'write' || !(first.reply instanceof Error)) return first.reply;
+    return this.#cluster.followRedirections(first, redirection, async (node, kind) => {
+      if (kind === 'moved') await this.#cluster.refresh(how.signal);
       const key = keyOf(command);
-      if (there.kind === 'ask' && key !== undefined) this.#ahead.set(key, node.endpoint);
-      reply = await this.#one(node, there.kind === 'ask' ? [['ASKING'], command] : [command], how);
-    }
-    return reply;
+      if (kind === 'ask' && key !== undefined) this.#ahead.set(key, node.endpoint);
+      return this.#one(node, kind === 'ask' ? [['ASKING'], command] : [command], how);
+    });
   }
 
   async #one(
@@ -141,15 +130,3 @@ function isSubscriberCount([name, subcommand]: Command): boolean {
   return name === 'PUBSUB' && String(subcommand).endsWith('NUMSUB');
 }
 
-/** The command's (first) key: all keys of one command are in one slot, or it would be refused. */
-function keyOf(command: Command): Text | undefined {
-  const [name, ...args] = command;
-  if (keyless.has(name)) return undefined;
-  if (name.startsWith('EVAL')) return Number(args[1]) > 0 ? toText(args[2]) : undefined;
-  return toText(args[keyAtSecond.has(name) ? 1 : 0]);
-}
-
-function toText(argument: Command[number] | undefined): Text | undefined {
-  if (argument === undefined) return undefined;
-  return Buffer.isBuffer(argument) ? bytesToText(argument) : stringToText(String(argument));
-}

@@ -8,33 +8,34 @@ import {
 import {
   displayEndpoint,
   displayTarget,
-  reachableAt,
-  type Endpoint,
+  type Endpoint, type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { BackendOptions } from '../../../locks/backend.ts';
-import { announcedHost, ClusterMap, disagreements } from './cluster-map.ts';
+import { ClusterMap, disagreements, noHost, parseNodeList, resolveAddress } from './cluster-map.ts';
 import { slotOf } from './hash-slot.ts';
-import { RedisConnection } from './connection.ts';
-import { serverTarget } from '../target.ts';
+import type { ConnectionOptions, RedisConnection } from './connection.ts';
+import { tolerated, type Redirection } from './errors.ts';
+import { ConnectionPool } from './pool.ts';
 
-interface Reported {
-  readonly reported: Endpoint;
+/** Ends a loop of nodes that redirect to each other. */
+const maxRedirections = 5;
+
+interface NodeReport {
+  readonly source: Endpoint;
   readonly map: ClusterMap;
 }
 
-export class Cluster {
+export class Cluster extends ConnectionPool {
   readonly display: string;
   readonly #target: Target;
-  readonly #options: BackendOptions;
-  readonly #connections = new Map<string, RedisConnection>();
   #known: Promise<ClusterMap> | undefined;
   #doubts: readonly string[] = [];
   #disputed = false;
 
   /** @throws {UsageError} when the target names a database, or on a bad TLS file */
-  constructor(target: Target, options: BackendOptions) {
+  constructor(target: Target, options: ConnectionOptions) {
+    super(target, options);
     if (target.path !== '' && target.path !== '0') {
       throw new UsageError(`"${target.path}" is not a database of a Redis Cluster: it has only 0`, {
         code: 'bad-target',
@@ -42,8 +43,7 @@ export class Cluster {
         definite: true,
       });
     }
-    this.#target = { ...target, path: '' };
-    this.#options = options;
+    this.#target = target;
     this.display = displayTarget(target);
     for (const endpoint of target.endpoints) this.at(endpoint);
   }
@@ -64,16 +64,20 @@ export class Cluster {
 
   /** The present map; asked of all the target's hosts at once when there is none. */
   async map(signal: AbortSignal): Promise<ClusterMap> {
-    this.#known ??= this.#request(signal).catch((error: unknown) => {
+    this.#known ??= this.#fetchMap(signal).catch((error: unknown) => {
       this.#known = undefined;
       throw error;
     });
     return this.#known;
   }
 
-  /** To be called when a node says that the map is old. */
+  /** Discards the cached slot map. */
+  invalidate(): void {
+ this.#known = undefined;
+}
+
   async refresh(signal: AbortSignal): Promise<ClusterMap> {
-    this.#known = undefined;
+    this.invalidate();
     return this.map(signal);
   }
 
@@ -91,30 +95,51 @@ export class Cluster {
     return this.at(owner.endpoint);
   }
 
-  /** The connection to one node; opened when first used. */
-  at(endpoint: Endpoint): RedisConnection {
-    const name = displayEndpoint(endpoint);
-    const known = this.#connections.get(name);
-    if (known !== undefined) return known;
-    const node: Target = serverTarget(this.#target, endpoint);
-    const made = new RedisConnection(node, this.#options);
-    this.#connections.set(name, made);
-    return made;
+  /** The connection to an address that the node at `source` announced. */
+  atAnnounced(announced: Endpoint, source: RedisConnection): RedisConnection {
+    return this.at(resolveAddress(this.#target, announced, source).reachable);
   }
 
-  /** The connection to a node by the address that `teller` calls it: without a host, its own. */
-  atAnnounced(announced: Endpoint, teller: RedisConnection): RedisConnection {
-    const host = announcedHost(announced.host, teller);
-    return this.at(reachableAt(this.#target, { ...announced, host }));
+  /** Follows MOVED and ASK and returns the last reply. A node that redirects has executed nothing. */
+  async followRedirections<T>(
+    first: { readonly node: RedisConnection; readonly reply: T },
+    redirectionOf: (reply: T) => Redirection | undefined,
+    sendTo: (node: RedisConnection, kind: Redirection['kind']) => Promise<T>,
+  ): Promise<T> {
+    let { node, reply } = first;
+    for (let count = 0; count < maxRedirections; count += 1) {
+      const redirection = redirectionOf(reply);
+      if (redirection === undefined) break;
+      node = this.atAnnounced(redirection.to, node);
+      reply = await sendTo(node, redirection.kind);
+    }
+    return reply;
   }
 
-  async #request(signal: AbortSignal): Promise<ClusterMap> {
+  /** The addresses of all nodes, including replicas that are missing from the slot map. */
+  async announced(signal: AbortSignal): Promise<readonly NatEntry[]> {
+    const map = await this.map(signal).catch(tolerated);
+    const mapped = map instanceof Error ? [] : map.nodes;
+    const hostless = mapped.some(({ announced }) => announced.host === noHost);
+    const unmapped = await Promise.all(
+      this.#target.endpoints.map(async (seed) =>
+        parseNodeList(await this.at(seed).send(['CLUSTER', 'NODES'], { signal }).catch(tolerated))
+          // The slot map takes precedence, because its addresses are meant for clients.
+          .filter(({ id }) => !mapped.some((node) => node.id === id))
+          .map(({ host, port }) => resolveAddress(this.#target, { host: hostless ? noHost : host, port }, seed)),
+      ),
+    );
+    const all = [...mapped.map(({ announced, endpoint }) => ({ announced, reachable: endpoint })), ...unmapped.flat()];
+    return [...new Map(all.map((one) => [displayEndpoint(one.announced), one])).values()];
+  }
+
+  async #fetchMap(signal: AbortSignal): Promise<ClusterMap> {
     const answers = await Promise.all(
       this.#target.endpoints.map((endpoint) => this.#queryNode(endpoint, signal).catch(asError)),
     );
     const errors = answers.filter((one) => one instanceof FencepostError);
-    const reported = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
-    const [first, ...rest] = reported.sort((a, b) => b.map.epoch - a.map.epoch);
+    const reports = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
+    const [first, ...rest] = reports.sort((a, b) => b.map.epoch - a.map.epoch);
     if (first === undefined) {
       throw (
         errors.find((one) => one instanceof PermissionError || one instanceof UsageError) ??
@@ -128,10 +153,12 @@ export class Cluster {
       ...disputes,
       ...errors.map((error) => `a node cannot be asked: ${error.message}`),
     ];
+    // A cluster that is still forming has an empty map, which must not be cached.
+    if (first.map.nodes.length === 0) this.invalidate();
     return first.map;
   }
 
-  async #queryNode(endpoint: Endpoint, signal: AbortSignal): Promise<Reported> {
+  async #queryNode(endpoint: Endpoint, signal: AbortSignal): Promise<NodeReport> {
     const [slots, info] = await this.at(endpoint).sendAll(
       [
         ['CLUSTER', 'SLOTS'],
@@ -144,7 +171,7 @@ export class Cluster {
       if (/cluster support disabled/i.test(answer.message)) throw this.#notClustered(endpoint);
       throw answer;
     }
-    return { reported: endpoint, map: ClusterMap.parse(this.#target, endpoint, slots, info) };
+    return { source: endpoint, map: ClusterMap.parse(this.#target, endpoint, slots, info) };
   }
 
   #notClustered(endpoint: Endpoint): UsageError {
@@ -153,10 +180,6 @@ export class Cluster {
       hint: 'use redis:// for a single server, redis+sentinel:// for its sentinels, redlock:// for independent ones',
       definite: true,
     });
-  }
-
-  close(): void {
-    for (const connection of this.#connections.values()) connection.close();
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import { isIP } from 'node:net';
 import { Redis } from 'ioredis';
-import { Interrupted, UsageError } from '../../../domain/errors.ts';
+import { Interrupted, UsageError, type FencepostError } from '../../../domain/errors.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { readTlsFiles, type TlsFiles } from '../../../platform/tls-files.ts';
 import {
@@ -14,36 +14,22 @@ import {
   type Endpoint,
   type Target,
 } from '../../../domain/target.ts';
-import type { BackendOptions } from '../../../locks/backend.ts';
 import { isRefusal, isUnknownCommand, requestTimeout, toFencepostError } from './errors.ts';
 import type { ErrorContext } from './errors.ts';
 
 export type Argument = string | Buffer | number;
 export type Command = readonly [name: string, ...args: Argument[]];
 
-/** The part of ioredis that this adapter uses. */
-interface RedisClient {
-  readonly status: string;
-  connect(): Promise<void>;
-  callBuffer(command: string, args: Argument[]): Promise<unknown>;
-  pipeline(): RedisPipeline;
-  psubscribe(...patterns: string[]): Promise<unknown>;
-  disconnect(): void;
-  on(event: 'error', listener: (error: Error) => void): unknown;
-  on(event: 'end', listener: () => void): unknown;
-  on(
-    event: 'pmessageBuffer',
-    listener: (pattern: string, channel: Buffer, message: Buffer) => void,
-  ): unknown;
-}
-
-interface RedisPipeline {
-  callBuffer(command: string, args: Argument[]): unknown;
-  exec(): Promise<[Error | null, unknown][] | null>;
+export interface ConnectionOptions {
+  readonly connectTimeoutMs: number;
+  readonly requestTimeoutMs: number;
+  readonly clientName: string;
+  /** Behave like an application: commands update the idle time of keys, which eviction uses. */
+  readonly asApplication?: boolean;
 }
 
 interface Connected {
-  readonly client: RedisClient;
+  readonly client: Redis;
   /** Why it ended, if it did. */
   readonly cause: () => Error | undefined;
 }
@@ -68,7 +54,10 @@ export interface Sender {
 export interface Session extends Sender {
   /** Grows with every new connection of this backend. */
   readonly number: number;
+  isOpen(): boolean;
 }
+
+export type SessionSource = Pick<RedisConnection, 'display' | 'endpoint' | 'session' | 'close'>;
 
 /** Finds out where the server is now. @throws {TargetError} when nobody knows */
 export type Locate = (signal: AbortSignal) => Promise<Endpoint>;
@@ -79,10 +68,10 @@ export class RedisConnection implements Sender {
   readonly database: number;
   readonly #locate: Locate;
   readonly #target: Target;
-  readonly #options: BackendOptions;
+  readonly #options: ConnectionOptions;
   readonly #tls: TlsFiles | undefined;
   #endpoint: Endpoint;
-  #current: { readonly session: Session; readonly client: RedisClient } | undefined;
+  #current: { readonly session: Session; readonly client: Redis } | undefined;
   #opening: Promise<Session> | undefined;
   #count = 0;
   #closed = false;
@@ -91,7 +80,7 @@ export class RedisConnection implements Sender {
    * @param locate asked for the server before every connect; default: the target's first endpoint
    * @throws {UsageError} on a database that is no number, or an unreadable TLS file
    */
-  constructor(target: Target, options: BackendOptions, locate?: Locate) {
+  constructor(target: Target, options: ConnectionOptions, locate?: Locate) {
     const [first] = target.endpoints;
     this.#target = target;
     this.#options = options;
@@ -112,12 +101,16 @@ export class RedisConnection implements Sender {
     return this.#endpoint.host;
   }
 
-  /** The present connection, or a new one. */
-  async session(signal: AbortSignal): Promise<Session> {
+  get isOpen(): boolean {
+    return this.#current?.client.status === 'ready';
+  }
+
+  /** The current session, or a new one. Concurrent callers share one connection attempt. */
+  async session(signal: AbortSignal, connectTimeoutMs?: number): Promise<Session> {
     if (signal.aborted) throw new Interrupted();
     if (this.#closed) throw toFencepostError(new Error('closed'), this.#context('connect'));
     if (this.#current?.client.status === 'ready') return this.#current.session;
-    this.#opening ??= this.#open(signal).finally(() => {
+    this.#opening ??= this.#open(signal, connectTimeoutMs).finally(() => {
       this.#opening = undefined;
     });
     return untilAborted(this.#opening, signal, {});
@@ -143,7 +136,7 @@ export class RedisConnection implements Sender {
    */
   async listen(
     patterns: readonly string[],
-    on: { readonly reported: (channel: Buffer) => void; readonly lost: () => void },
+    on: { readonly message: (channel: Buffer) => void; readonly lost: () => void },
     signal: AbortSignal,
   ): Promise<void> {
     const { client } = await this.#connect(signal);
@@ -151,7 +144,7 @@ export class RedisConnection implements Sender {
       client.disconnect();
     };
     client.on('pmessageBuffer', (_pattern, channel) => {
-      on.reported(channel);
+      on.message(channel);
     });
     signal.addEventListener('abort', end);
     const at = this.#context('read');
@@ -173,17 +166,17 @@ export class RedisConnection implements Sender {
     });
   }
 
-  async #open(signal: AbortSignal): Promise<Session> {
-    const { client, cause } = await this.#connect(signal);
+  async #open(signal: AbortSignal, timeoutMs?: number): Promise<Session> {
+    const { client, cause } = await this.#connect(signal, timeoutMs);
     const session = this.#bind(client, cause);
     this.#current = { session, client };
     return session;
   }
 
-  async #connect(signal: AbortSignal): Promise<Connected> {
+  async #connect(signal: AbortSignal, timeoutMs = this.#options.connectTimeoutMs): Promise<Connected> {
     this.#endpoint = await this.#locate(signal);
     const { client, cause } = this.#client();
-    const commands = handshake(this.#target, this.database, this.#options.clientName);
+    const commands = handshake(this.#target, this.database, this.#options);
     const at = this.#context('connect');
     try {
       const connectAndGreet = async (): Promise<unknown[]> => {
@@ -193,12 +186,8 @@ export class RedisConnection implements Sender {
       const drop = (): void => {
         client.disconnect();
       };
-      const answers = await withDeadline(connectAndGreet, {
-        drop,
-        timeoutMs: this.#options.connectTimeoutMs,
-        at,
-      });
-      checkHandshake(commands, answers, at);
+      const answers = await withDeadline(connectAndGreet, { drop, timeoutMs, at });
+      checkHandshake(commands, answers, at, this.#options);
       if (this.#closed) throw new Error('closed');
     } catch (error) {
       client.disconnect();
@@ -215,7 +204,7 @@ export class RedisConnection implements Sender {
 
   #client(): Connected {
     const { host, port } = this.#endpoint;
-    const client: RedisClient = new Redis({
+    const client = new Redis({
       host,
       port,
       ...(this.#tls === undefined ? {} : { tls: { ...this.#tls, servername: this.#serverName() } }),
@@ -239,7 +228,7 @@ export class RedisConnection implements Sender {
     return { client, cause: () => first };
   }
 
-  #bind(client: RedisClient, cause: () => Error | undefined): Session {
+  #bind(client: Redis, cause: () => Error | undefined): Session {
     const drop = (): void => {
       client.disconnect();
       // Its socket closes a little later; until then ioredis still calls it ready.
@@ -258,6 +247,7 @@ export class RedisConnection implements Sender {
     this.#count += 1;
     return {
       number: this.#count,
+isOpen: () => this.#current?.client === client && this.isOpen,
       send: ([name, ...args], how) => run(() => client.callBuffer(name, args), how),
       sendAll: async (commands, how) => {
         const answers = await run(() => pipeline(client, commands), how);
@@ -274,7 +264,7 @@ export class RedisConnection implements Sender {
   }
 }
 
-async function pipeline(client: RedisClient, commands: readonly Command[]): Promise<unknown[]> {
+async function pipeline(client: Redis, commands: readonly Command[]): Promise<unknown[]> {
   if (commands.length === 0) return [];
   const batch = client.pipeline();
   for (const [name, ...args] of commands) batch.callBuffer(name, args);
@@ -287,7 +277,7 @@ async function pipeline(client: RedisClient, commands: readonly Command[]): Prom
 }
 
 /** AUTH and SELECT must succeed; the name, and leaving idle times alone (7.2), are best effort. */
-function handshake(target: Target, database: number, clientName: string): readonly Command[] {
+function handshake(target: Target, database: number, options: ConnectionOptions): readonly Command[] {
   const commands: Command[] = [];
   const { username } = target;
   const password = target.password?.reveal();
@@ -295,16 +285,23 @@ function handshake(target: Target, database: number, clientName: string): readon
     // Without a password too: going on as the default user would act under another name.
     commands.push(['AUTH', username, password ?? '']);
   } else if (password !== undefined) commands.push(['AUTH', password]);
-  commands.push(['CLIENT', 'SETNAME', clientName], ['CLIENT', 'NO-TOUCH', 'ON']);
+  commands.push(['CLIENT', 'SETNAME', options.clientName]);
+  if (options.asApplication !== true) commands.push(['CLIENT', 'NO-TOUCH', 'ON']);
   if (database !== 0) commands.push(['SELECT', database]);
   return commands;
+}
+
+const temporaryStates = new Set(['target-busy', 'target-loading', 'replica-stale']);
+
+function isUnavailable(error: FencepostError): boolean {
+  return error.code === 'server-error' || isUnknownCommand(error) || isRefusal(error);
 }
 
 function checkHandshake(
   commands: readonly Command[],
   answers: readonly unknown[],
   at: ErrorContext,
-): void {
+{ asApplication = false }: ConnectionOptions): void {
   for (const [index, answer] of answers.entries()) {
     if (!(answer instanceof Error)) continue;
     const name = commands[index]?.[0];
@@ -316,7 +313,8 @@ function checkHandshake(
       continue;
     }
     const error = toFencepostError(answer, at);
-    const tolerable = isRefusal(error) || isUnknownCommand(error) || error.code === 'server-error';
+    // An application stays connected to a busy server, which then refuses each command.
+    const tolerable = isUnavailable(error) || (asApplication && temporaryStates.has(error.code));
     if (name === 'CLIENT' && tolerable) continue;
     throw error;
   }
@@ -337,11 +335,12 @@ async function withDeadline<T>(
 ): Promise<T> {
   const { drop, timeoutMs, at, signal } = limit;
   let timer: NodeJS.Timeout | undefined;
+  let lastTurn: NodeJS.Immediate | undefined;
   let onAbort: (() => void) | undefined;
   const cut = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
-      reject(requestTimeout(timeoutMs, at));
-      drop();
+      // After SIGCONT the timer is overdue, but the reply may be in the socket. Read it first.
+lastTurn = setImmediate(() => { reject(requestTimeout(timeoutMs, at)); drop(); });
     }, timeoutMs);
     onAbort = () => {
       reject(new Interrupted());
@@ -353,6 +352,7 @@ async function withDeadline<T>(
     return await Promise.race([work(), cut]);
   } finally {
     clearTimeout(timer);
+clearImmediate(lastTurn);
     if (onAbort !== undefined) signal?.removeEventListener('abort', onAbort);
   }
 }

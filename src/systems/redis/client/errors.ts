@@ -266,6 +266,7 @@ export function requestTimeout(timeoutMs: number, at: ErrorContext): TargetError
       at.doing === 'connect'
         ? unreachableHint('', at)
         : 'is the server up and not stopped or overloaded?',
+cause: new Error(`no reply within ${timeoutMs} ms`),
     definite: at.doing !== 'write',
   });
 }
@@ -301,7 +302,11 @@ export interface Redirection {
 
 /** What `MOVED` and `ASK` say; undefined for anything else. */
 export function redirection(error: unknown): Redirection | undefined {
-  const match = /^(MOVED|ASK) \d+ (.*):(\d+)$/.exec(serverWord(error));
+  return parseRedirection(serverMessage(error));
+}
+
+export function parseRedirection(message: string): Redirection | undefined {
+  const match = /^(MOVED|ASK) \d+ (.*):(\d+)$/.exec(message);
   if (match === null) return undefined;
   const [, word, host = '', port] = match;
   return { kind: word === 'ASK' ? 'ask' : 'moved', to: { host, port: Number(port) } };
@@ -309,11 +314,11 @@ export function redirection(error: unknown): Redirection | undefined {
 
 /** Whether some of a command's keys have gone ahead of their slot, so that no node has them all. */
 export function isTornApart(error: unknown): boolean {
-  return serverWord(error).startsWith('TRYAGAIN');
+  return serverMessage(error).startsWith('TRYAGAIN');
 }
 
 /** The server's own sentence behind an error of ours. */
-function serverWord(error: unknown): string {
+function serverMessage(error: unknown): string {
   return error instanceof TargetError && error.cause instanceof Error ? error.cause.message : '';
 }
 
@@ -323,6 +328,11 @@ export function isUnknownCommand(error: unknown): boolean {
     error instanceof TargetError &&
     /unknown (?:redis )?(?:sub)?command|unknown subcommand/i.test(error.message)
   );
+}
+
+/** The server or socket error behind one of our errors. Its message is already escaped. */
+export function rootCause(error: Error): Error {
+  return error.cause instanceof Error ? rootCause(error.cause) : error;
 }
 
 function codeOf(error: Error): string {

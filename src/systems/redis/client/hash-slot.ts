@@ -1,8 +1,22 @@
 /** Hash slots of Redis Cluster: keys of one slot are always on one node, and can change in one step. */
 import calculateSlot from 'cluster-key-slot';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 
 /** 0 to 16383: CRC16 of the part between the first braces, or of the whole key. */
 export function slotOf(key: Text): number {
   return calculateSlot(Buffer.from(textToBytes(key)));
+}
+
+const keyless = new Set(
+  'SCAN INFO ROLE TIME PUBSUB CLIENT HELLO PING CONFIG CLUSTER ACL COMMAND'.split(' '),
+);
+const keyAtSecond = new Set('OBJECT MEMORY XINFO'.split(' '));
+
+/** The first key of a command. The server requires all of its keys to be in one slot. */
+export function keyOf([name, ...args]: readonly [string, ...(string | number | Uint8Array)[]]): Text | undefined {
+  const isScript = name.startsWith('EVAL');
+  if (keyless.has(name) || (isScript && Number(args[1]) === 0)) return undefined;
+  const key = isScript ? args[2] : args[keyAtSecond.has(name) ? 1 : 0];
+  if (key === undefined) return undefined;
+  return key instanceof Uint8Array ? bytesToText(key) : stringToText(String(key));
 }

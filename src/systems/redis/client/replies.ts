@@ -1,5 +1,5 @@
 /** Reads the shapes of Redis replies: bytes, numbers and arrays, or a clear complaint. */
-import { bytesToText, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import { badReply } from './errors.ts';
 
 /** @throws {TargetError} `bad-reply` */
@@ -35,4 +35,32 @@ export function parsePairs(text: string, between: RegExp, sign: ':' | '='): Map<
     if (at > 0) pairs.set(line.slice(0, at), line.slice(at + 1).trim());
   }
   return pairs;
+}
+
+/** A decoded reply: strings are `Text`, integers are bigint and nil is undefined. */
+export type RedisValue = Text | bigint | undefined | readonly RedisValue[];
+
+export function toValue(reply: unknown): RedisValue {
+  if (reply === null || reply === undefined) return undefined;
+  if (Buffer.isBuffer(reply)) return bytesToText(reply);
+  if (typeof reply === 'number') return BigInt(reply);
+  if (typeof reply === 'string') return stringToText(reply);
+  if (Array.isArray(reply)) return reply.map(toValue);
+  return stringToText(JSON.stringify(reply));
+}
+
+/** The elements of an array reply. Empty for any other reply. */
+export function items(value: RedisValue): readonly RedisValue[] {
+  return typeof value === 'object' ? value : [];
+}
+
+/** The string fields of a reply in which names and values alternate. */
+export function fieldsOf(value: RedisValue): ReadonlyMap<string, Text> {
+  const flat = items(value);
+  const fields = new Map<string, Text>();
+  for (let at = 0; at < flat.length; at += 2) {
+    const field = flat[at + 1];
+    if (typeof field === 'string') fields.set(String(flat[at]), field);
+  }
+  return fields;
 }

@@ -11,58 +11,34 @@ import {
   TargetError,
   UsageError,
 } from '../../../domain/errors.ts';
-import type { Ability } from '../../../domain/lock/server-info.ts';
 import {
   displayEndpoint,
   displayTarget,
   reachableAt,
-  type Endpoint,
+  type Endpoint, type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
-import { bytesToText, stringToText } from '../../../domain/text.ts';
-import type { BackendOptions } from '../../../locks/backend.ts';
-import { RedisConnection, type Command } from './connection.ts';
-import { badReply } from './errors.ts';
-import { asArray, asBuffer } from './replies.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { RedisConnection, type Command, type ConnectionOptions, type Session, type SessionSource } from './connection.ts';
+import { badReply, rootCause, tolerated } from './errors.ts';
+import { fieldsOf, items, toValue } from './replies.ts';
 import { serverTarget } from '../target.ts';
+import { electedPrimary, type SentinelReport, type SentinelView } from './sentinel-view.ts';
 
-/** What one sentinel says of the primary. */
-export interface Testimony {
-  /** `host:port` of the sentinel. */
-  readonly sentinel: string;
-  /** As announced. */
-  readonly primary: Endpoint;
-  /** `host:port` of that primary, reached from here. */
-  readonly reached: string;
-  readonly flags: readonly string[];
-  readonly replicas: number;
-  /** Grows with every failover; the sentinel with the highest has the latest news. */
-  readonly configEpoch: number;
-  /** Since this sentinel takes that server for the primary. */
-  readonly primaryForMs: number;
-}
-
-export interface SentinelView {
-  readonly name: string;
-  /** Reached from here: what most sentinels name, and among equals those with the latest news. */
-  readonly primary: Endpoint;
-  readonly testimonies: readonly [Testimony, ...Testimony[]];
-  /** Sentences about sentinels that could not be asked. */
-  readonly silent: readonly string[];
-}
+const urlHint = 'write redis+sentinel://host:26379,host:26379/PRIMARY_NAME';
 
 /** Connections to all sentinels of one target. */
 export class Sentinels {
   readonly name: string;
   readonly #target: Target;
-  readonly #connections: readonly Requested[];
+  readonly members: readonly Sentinel[];
 
   /** @throws {UsageError} when the target names no primary */
-  constructor(target: Target, options: BackendOptions) {
-    this.name = primaryName(target);
+  constructor(target: Target, options: ConnectionOptions, name = primaryName(target)) {
+    this.name = name;
     this.#target = target;
-    this.#connections = target.endpoints.map(
-      (endpoint) => new Requested(target, endpoint, options),
+    this.members = target.endpoints.map(
+      (endpoint) => new Sentinel(target, endpoint, options),
     );
   }
 
@@ -71,19 +47,19 @@ export class Sentinels {
    * @throws {UsageError} `unknown-primary` when they watch no primary of that name
    * @throws {TargetError | PermissionError} when none could be asked
    */
-  async request(signal: AbortSignal): Promise<SentinelView> {
+  async view(signal: AbortSignal): Promise<SentinelView> {
     const answers = await Promise.all(
-      this.#connections.map((one) => one.testify(this.name, signal).catch(asError)),
+      this.members.map((one) => one.report(this.name, signal).catch(asError)),
     );
     const errors = answers.filter((one) => one instanceof FencepostError);
     const [first, ...rest] = answers.flatMap((one) => (one instanceof FencepostError ? [] : [one]));
-    if (first === undefined) throw this.#none(errors);
-    const testimonies = [first, ...rest] as const;
-    const announced = chosen(testimonies);
+    if (first === undefined) throw this.#discoveryError(errors);
+    const reports = [first, ...rest] as const;
+    const announced = electedPrimary(reports);
     return {
       name: this.name,
       primary: reachableAt(this.#target, announced),
-      testimonies,
+      reports,
       silent: errors.map((error) => error.message),
     };
   }
@@ -96,14 +72,51 @@ export class Sentinels {
     readonly { readonly sentinel: string; readonly replies: unknown[] | FencepostError }[]
   > {
     return Promise.all(
-      this.#connections.map(async (one) => ({
-        sentinel: one.name,
-        replies: await one.queryEither(commands, signal).catch(asError),
+      this.members.map(async (one) => ({
+        sentinel: one.endpoint,
+        replies: await one.sendAll(commands, signal).catch(asError),
       })),
     );
   }
 
-  #none(errors: readonly FencepostError[]): FencepostError {
+  /**
+   * The announced address that applications are given. During a failover it changes to the promoted
+   * replica before `view` does, and it requires only the permission that applications have.
+   * @throws {TargetError} `target-unreachable`
+   */
+  async primaryForClients(signal: AbortSignal): Promise<Endpoint> {
+    const replies = await this.#queryAll('GET-MASTER-ADDR-BY-NAME', signal);
+    const [first, ...rest] = replies.flatMap((reply) => {
+      const [host, port] = reply instanceof Error ? [] : items(toValue(reply));
+      if (typeof host !== 'string' || typeof port !== 'string') return [];
+      return [{ primary: { host, port: Number(port) }, configEpoch: 0 }];
+    });
+    if (first !== undefined) return electedPrimary([first, ...rest]);
+    const [failure] = replies.every((reply) => reply instanceof Error) ? replies : [];
+    const [problem, hint] = failure === undefined
+      ? [`names a primary "${stringToText(this.name)}"`, urlHint]
+      : [`answers: ${rootCause(failure).message}`, 'check that the sentinels are running and reachable'];
+    const message = `no sentinel of ${displayTarget(this.#target)} ${problem}`;
+    throw new TargetError(message, { code: 'target-unreachable', hint, definite: true });
+  }
+
+  /** The addresses of the primary and of every replica that any sentinel knows. */
+  async announced(signal: AbortSignal): Promise<readonly NatEntry[]> {
+    const replicas = (await this.#queryAll('REPLICAS', signal))
+      .flatMap((reply) => (reply instanceof Error ? [] : items(toValue(reply)).map(fieldsOf)))
+      .map((fields) => ({ host: fields.get('ip') ?? '', port: Number(fields.get('port')) }));
+    const primary = await this.primaryForClients(signal).catch(tolerated);
+    const all = primary instanceof Error ? replicas : [primary, ...replicas];
+    const distinct = new Map(all.map((one) => [displayEndpoint(one), one]));
+    return [...distinct.values()].map((announced) => ({ announced, reachable: reachableAt(this.#target, announced) }));
+  }
+
+  async #queryAll(subcommand: string, signal: AbortSignal): Promise<readonly unknown[]> {
+    const all = await this.each([['SENTINEL', subcommand, this.name]], signal);
+    return all.map(({ replies }) => (replies instanceof Error ? replies : replies[0]));
+  }
+
+  #discoveryError(errors: readonly FencepostError[]): FencepostError {
     // A clear no of one sentinel says more than the silence of the others.
     const clear = errors.find((one) => one instanceof UsageError || one instanceof PermissionError);
     if (clear !== undefined) return clear;
@@ -118,46 +131,54 @@ export class Sentinels {
   }
 
   close(): void {
-    for (const one of this.#connections) one.close();
+    for (const one of this.members) one.close();
   }
 }
 
 /** One sentinel, by each account that it may know. */
-class Requested {
+export class Sentinel implements SessionSource {
+  readonly display: string;
   readonly #target: Target;
   readonly #endpoint: Endpoint;
-  readonly #hasOwnAccount: boolean;
+  readonly #hasSentinelAccount: boolean;
   readonly #connections: readonly RedisConnection[];
 
-  constructor(target: Target, endpoint: Endpoint, options: BackendOptions) {
+  constructor(target: Target, endpoint: Endpoint, options: ConnectionOptions) {
     const sentinel: Target = { ...serverTarget(target, endpoint), path: '' };
     this.#target = target;
     this.#endpoint = endpoint;
-    this.#hasOwnAccount = hasSentinelAccount(target);
+this.display = displayTarget(sentinel);
+    this.#hasSentinelAccount = hasSentinelAccount(target);
     this.#connections = sentinelAccounts(target).map(
       (account) => new RedisConnection({ ...sentinel, ...account }, options),
     );
   }
 
-  async testify(name: string, signal: AbortSignal): Promise<Testimony> {
-    const [reply] = await this.queryEither([['SENTINEL', 'MASTER', name]], signal);
+  async report(name: string, signal: AbortSignal): Promise<SentinelReport> {
+    const [reply] = await this.sendAll([['SENTINEL', 'MASTER', name]], signal);
     if (reply instanceof Error) {
       if (/No such master/i.test(reply.message)) throw this.#unknownPrimary(name);
       throw reply;
     }
-    return parseTestimony(this.#target, this.name, reply);
+    return parseReport(this.#target, this.endpoint, reply);
   }
 
-  get name(): string {
+  get endpoint(): string {
     return displayEndpoint(this.#endpoint);
   }
 
-  /** By the first account that is let in. @throws {PermissionError} what the first one was told */
-  async queryEither(commands: readonly Command[], signal: AbortSignal): Promise<unknown[]> {
+  async sendAll(commands: readonly Command[], signal: AbortSignal): Promise<unknown[]> {
+    return (await this.session(signal)).sendAll(commands, { signal });
+  }
+
+  /** Uses the first account that the sentinel accepts. @throws {PermissionError} if it accepts none */
+  async session(signal: AbortSignal, connectTimeoutMs?: number): Promise<Session> {
+    const open = this.#connections.find(({ isOpen }) => isOpen);
+    if (open !== undefined) return open.session(signal);
     let refusal: PermissionError | undefined;
     for (const connection of this.#connections) {
       try {
-        return await connection.sendAll(commands, { signal });
+        return await connection.session(signal, connectTimeoutMs);
       } catch (error) {
         if (!(error instanceof PermissionError)) {
           if (refusal === undefined) throw error;
@@ -166,12 +187,12 @@ class Requested {
         refusal ??= error;
       }
     }
-    throw this.#turnedAway(refusal);
+    throw this.#loginRefused(refusal);
   }
 
-  #turnedAway(cause: PermissionError | undefined): PermissionError {
-    const account = this.#hasOwnAccount ? 'the account given for it' : 'the account of the servers';
-    return new PermissionError(`sentinel ${this.name} does not let in ${account}`, {
+  #loginRefused(cause: PermissionError | undefined): PermissionError {
+    const account = this.#hasSentinelAccount ? 'the account given for it' : 'the account of the servers';
+    return new PermissionError(`sentinel ${this.endpoint} does not let in ${account}`, {
       code: cause?.code ?? 'wrong-password',
       hint: 'sentinels have users of their own: add sentinel-user=NAME&sentinel-password-file=FILE to the URL',
       cause,
@@ -200,136 +221,24 @@ function primaryName(target: Target): string {
   if (name !== '' && more.length === 0) return name;
   throw new UsageError(`${displayTarget(target)} names no primary`, {
     code: 'bad-target',
-    hint: 'write redis+sentinel://host:26379,host:26379/PRIMARY_NAME',
+    hint: urlHint,
     definite: true,
   });
 }
 
-function parseTestimony(target: Target, sentinel: string, reply: unknown): Testimony {
-  const flat = asArray(reply, 'SENTINEL MASTER').map((one) =>
-    asBuffer(one, 'SENTINEL MASTER').toString(),
-  );
-  const field = (name: string): string | undefined => flat[flat.indexOf(name) + 1];
-  const [host, port] = [field('ip'), Number(field('port'))];
+function parseReport(target: Target, sentinel: string, reply: unknown): SentinelReport {
+  const fields = fieldsOf(toValue(reply));
+  const [host, port] = [fields.get('ip'), Number(fields.get('port'))];
   if (host === undefined || !Number.isInteger(port)) throw badReply('SENTINEL MASTER');
   return {
     sentinel,
     primary: { host, port },
     reached: displayEndpoint(reachableAt(target, { host, port })),
-    flags: (field('flags') ?? '').split(',').map((flag) => bytesToText(Buffer.from(flag))),
-    replicas: Number(field('num-slaves') ?? 0),
-    configEpoch: Number(field('config-epoch') ?? 0),
-    primaryForMs: Number(field('role-reported-time') ?? Number.POSITIVE_INFINITY),
+    flags: (fields.get('flags') ?? '').split(','),
+    replicas: Number(fields.get('num-slaves') ?? 0),
+    configEpoch: Number(fields.get('config-epoch') ?? 0),
+    primaryForMs: Number(fields.get('role-reported-time') ?? Number.POSITIVE_INFINITY),
   };
-}
-
-function chosen(testimonies: readonly [Testimony, ...Testimony[]]): Endpoint {
-  const votes = new Map<string, number>();
-  for (const { primary } of testimonies) {
-    const named = displayEndpoint(primary);
-    votes.set(named, (votes.get(named) ?? 0) + 1);
-  }
-  const weight = (one: Testimony): number => votes.get(displayEndpoint(one.primary)) ?? 0;
-  return testimonies.reduce((best, one) =>
-    weight(one) > weight(best) ||
-    (weight(one) === weight(best) && one.configEpoch > best.configEpoch)
-      ? one
-      : best,
-  ).primary;
-}
-
-/** `Sentinel mymaster, 3 of 3 agree`. */
-export function agreement({ name, testimonies, silent }: SentinelView): string {
-  const total = testimonies.length + silent.length;
-  return `Sentinel ${stringToText(name)}, ${agreeing(testimonies).length} of ${total} agree`;
-}
-
-/** What speaks against trusting the primary that was chosen. */
-export function doubts(view: SentinelView): readonly string[] {
-  const { testimonies, silent } = view;
-  const named = displayEndpoint(chosen(testimonies));
-  const others = testimonies.filter(({ primary }) => displayEndpoint(primary) !== named);
-  return [
-    ...others.map(
-      ({ sentinel, primary }) =>
-        `sentinel ${sentinel} names ${stringToText(displayEndpoint(primary))} as primary, the others ${stringToText(named)}`,
-    ),
-    ...silent.map((why) => `a sentinel cannot be asked: ${why}`),
-  ];
-}
-
-/** For so long after a failover, locks that the old primary granted may be missing on the new one. */
-const settledMs = 30_000;
-
-/** Whether the sentinels see a healthy primary. */
-export function health(view: SentinelView): Ability {
-  for (const { sentinel, flags } of view.testimonies) {
-    const bad = flags.filter((flag) =>
-      /^(s_down|o_down|failover_in_progress|disconnected)$/.test(flag),
-    );
-    if (bad.length > 0) {
-      return { can: false, reason: `sentinel ${sentinel} says of the primary: ${bad.join(', ')}` };
-    }
-  }
-  // Each failover raises the epoch: at 0 there was none, however young the sentinel is. One that was
-  // started again counts from then: a failover is news to most of them.
-  const recent = view.testimonies.filter(
-    ({ configEpoch, primaryForMs }) => configEpoch > 0 && primaryForMs < settledMs,
-  );
-  const [latest] = recent;
-  if (latest !== undefined && recent.length * 2 > view.testimonies.length) {
-    const ago = Math.round(latest.primaryForMs / 1000);
-    return {
-      can: false,
-      reason: `sentinel ${latest.sentinel} changed the primary ${ago}s ago: locks may have been lost`,
-      remedy: `look at the lock again in ${settledMs / 1000}s`,
-    };
-  }
-  const total = view.testimonies.length + view.silent.length;
-  if (agreeing(view.testimonies).length * 2 <= total) {
-    return {
-      can: false,
-      reason: `no majority of the ${total} sentinels names one primary`,
-      remedy: doubts(view).join('; '),
-    };
-  }
-  return { can: true };
-}
-
-const replacing = 'failover_in_progress';
-
-/**
- * Whether the server at this address is the primary still. After a failover an open connection stays
- * with the old one for seconds, or for as long as that one is cut off; it takes writes, and they are
- * lost. The higher epoch is the later news, whoever is in the majority.
- */
-export function stillPrimary({ primary, testimonies }: SentinelView, endpoint: string): Ability {
-  const naming = testimonies.filter(({ reached }) => reached === endpoint);
-  const leaving = naming.find(({ flags }) => flags.includes(replacing));
-  if (leaving !== undefined) {
-    return {
-      can: false,
-      reason: `sentinel ${leaving.sentinel} is replacing this primary by another`,
-      remedy: 'plan again when the failover is over',
-    };
-  }
-  const epoch = Math.max(-1, ...naming.map(({ configEpoch }) => configEpoch));
-  const later = testimonies.find(
-    ({ reached, configEpoch, flags }) =>
-      reached !== endpoint && configEpoch > epoch && !flags.includes(replacing),
-  );
-  const named = later?.reached ?? displayEndpoint(primary);
-  if (named === endpoint) return { can: true };
-  return {
-    can: false,
-    reason: `the sentinels name ${stringToText(named)} as primary by now, not ${stringToText(endpoint)}`,
-    remedy: 'plan again',
-  };
-}
-
-function agreeing(testimonies: SentinelView['testimonies']): readonly Testimony[] {
-  const named = displayEndpoint(chosen(testimonies));
-  return testimonies.filter(({ primary }) => displayEndpoint(primary) === named);
 }
 
 function asError(error: unknown): FencepostError {

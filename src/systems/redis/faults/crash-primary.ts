@@ -76,7 +76,7 @@ async function beginCrash(
   const { primary, servers } = nodes;
   try {
     if (servers.shared) await requireKeptData(nodes, context);
-    const before = await factsOf(primary.link);
+    const before = await factsOf(primary.connection);
     await context.willDo(`primary ${primary.name} killed`, { type: 'ends-with-run' });
     return await context.withoutPolling(async () => {
       await crasher.kill(nodes);
@@ -89,11 +89,11 @@ async function beginCrash(
       await untilTrue(seen, withinMs, signal);
       await crasher.bringBack(nodes);
       const follows = async (): Promise<boolean> => {
-        const now = await factsOf(primary.link);
+        const now = await factsOf(primary.connection);
         return now.role === 'slave' && now.linkUp && isFollowing(now, promoted.endpoint, target);
       };
       const back = await untilTrue(follows, withinMs, signal);
-      const after = await factsOf(primary.link);
+      const after = await factsOf(primary.connection);
       const anew = after.runId !== undefined && after.runId !== before.runId;
       return {
         target: primary.name,
@@ -122,13 +122,13 @@ async function requireKeptData(
     const risk = 'it could come back without its data';
     throw notApplied(`${primary.name} has no complete append-only file: ${risk}`);
   }
-  if (target.kind === 'redis' && (await isWatched(primary.link))) {
+  if (target.kind === 'redis' && (await isWatched(primary.connection))) {
     throw notApplied(`a Sentinel watches ${primary.name}, or may: name it in the target`);
   }
-  const { offset: had } = await factsOf(primary.link);
-  for (const { name, link } of replicas) {
+  const { offset: had } = await factsOf(primary.connection);
+  for (const { name, connection } of replicas) {
     const inStep = async (): Promise<boolean> => {
-      const { linkUp, offset } = await factsOf(link);
+      const { linkUp, offset } = await factsOf(connection);
       return linkUp && had !== undefined && offset !== undefined && offset >= had;
     };
     if (await untilTrue(inStep, inStepWithinMs, signal)) continue;
@@ -137,8 +137,8 @@ async function requireKeptData(
 }
 
 /** While the file is written anew it may lack what was there before it was switched on. */
-async function isOnDisk({ link }: DataServer): Promise<boolean> {
-  const info = await infoOf(link);
+async function isOnDisk({ connection }: DataServer): Promise<boolean> {
+  const info = await infoOf(connection);
   const rewritten =
     info('aof_rewrite_in_progress') === '0' && info('aof_rewrite_scheduled') === '0';
   return info('aof_enabled') === '1' && info('aof_last_write_status') === 'ok' && rewritten;
@@ -153,8 +153,8 @@ async function promoteFurthest(
     throw notApplied(`${primary.name} lets clients in again: no replica is promoted beside it`);
   }
   let furthest: { readonly name: string; readonly offset: bigint } | undefined;
-  for (const { name, link } of replicas) {
-    const { offset } = await factsOf(link);
+  for (const { name, connection } of replicas) {
+    const { offset } = await factsOf(connection);
     if (offset === undefined || (furthest !== undefined && offset <= furthest.offset)) continue;
     furthest = { name, offset };
   }
@@ -169,7 +169,7 @@ async function promotedOf(
 ): Promise<DataServer> {
   let promoted: DataServer | undefined;
   const found = async (): Promise<boolean> => {
-    const roles = await Promise.all(replicas.map(async ({ link }) => (await factsOf(link)).role));
+    const roles = await Promise.all(replicas.map(async ({ connection }) => (await factsOf(connection)).role));
     promoted = replicas[roles.indexOf('master')];
     return promoted !== undefined && (await isNamed(promoted, context));
   };

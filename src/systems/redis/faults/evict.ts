@@ -5,7 +5,6 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { ServerLink } from '../client/redis-link.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
 import {
   infoOf,
@@ -15,15 +14,16 @@ import {
   withoutDecidingRedis,
 } from './one-redis.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 /** How memory is taken and given back; tests break it to see that the evidence notices. */
 export interface MemoryTaker {
-  readonly take: (link: ServerLink, lock: string, policy: string) => Promise<void>;
-  readonly giveBack: (link: ServerLink, maxmemory: string, policy: string) => Promise<void>;
+  readonly take: (connection: ServerConnection, lock: string, policy: string) => Promise<void>;
+  readonly giveBack: (connection: ServerConnection, maxmemory: string, policy: string) => Promise<void>;
 }
 
 const byConfig: MemoryTaker = {
-  take: (link, _lock, policy) => setMemory(link, '1', policy),
+  take: (connection, _lock, policy) => setMemory(connection, '1', policy),
   giveBack: setMemory,
 };
 
@@ -57,17 +57,17 @@ async function beginEvict(
   const { observer, lock, options, nowNs, signal } = context;
   const one = await openOneRedis(context);
   const { name, held } = one;
-  const link = one.connect();
+  const connection = one.connect();
   try {
-    const before = await infoOf(link);
+    const before = await infoOf(connection);
     const [limit, policy] = memoryLimits(before);
     await context.willDo(`maxmemory of ${name} taken away`, { type: 'ends-with-run' });
-    await taker.take(link, lock, String(options['policy'] ?? policies[0]));
+    await taker.take(connection, lock, String(options['policy'] ?? policies[0]));
     const gone = async (): Promise<boolean> => (await observer.state(lock)).kind === 'absent';
     const absent = await untilTrue(gone, withinMs, signal);
-    const after = await infoOf(link);
-    await taker.giveBack(link, limit, policy);
-    const back = memoryLimits(await infoOf(link));
+    const after = await infoOf(connection);
+    await taker.giveBack(connection, limit, policy);
+    const back = memoryLimits(await infoOf(connection));
     const grew = (field: string): number => Number(after(field)) - Number(before(field));
     const evidence: readonly Evidence[] = [
       {
@@ -94,6 +94,6 @@ async function beginEvict(
     ];
     return { target: name, evidence, end: () => Promise.resolve([]) };
   } finally {
-    link.close();
+    connection.close();
   }
 }

@@ -9,8 +9,6 @@ import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { reachableAt, type Endpoint, type Target } from '../../../domain/target.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
-import { items, type ServerLink } from '../client/redis-link.ts';
-import { openSentinel } from '../client/redis-sentinel-link.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
 import {
@@ -24,6 +22,9 @@ import {
   type ReplicationFacts,
 } from './redis-servers.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { items } from '../client/replies.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
+import { sentinelConnection } from '../client/routing.ts';
 
 /** How it is brought about; tests break it to see that the evidence notices. */
 export type FailoverStarter = (nodes: Replicated, context: FaultContext) => Promise<void>;
@@ -31,17 +32,17 @@ export type FailoverStarter = (nodes: Replicated, context: FaultContext) => Prom
 const byCommand: FailoverStarter = async ({ replicas }, { target }) => {
   if (target.kind === 'redis-cluster') return order(replicas[0], 'CLUSTER', 'FAILOVER');
   const [endpoint] = target.endpoints;
-  const link = await sentinelAt(target, endpoint);
+  const connection = sentinelAt(target, endpoint);
   try {
-    const sentinel = { name: 'the first sentinel', endpoint, link };
+    const sentinel = { name: 'the first sentinel', endpoint, connection };
     await order(sentinel, 'SENTINEL', 'FAILOVER', target.path);
   } finally {
-    link.close();
+    connection.close();
   }
 };
 
-function sentinelAt(target: Target, endpoint: Endpoint): Promise<ServerLink> {
-  return openSentinel({ target, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
+function sentinelAt(target: Target, endpoint: Endpoint): ServerConnection {
+  return sentinelConnection({ target, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
 }
 
 /** Whether every sentinel sends clients to that server; without any: true. */
@@ -51,9 +52,9 @@ export async function isNamed(
 ): Promise<boolean> {
   if (target.kind !== 'redis-sentinel') return true;
   const named = target.endpoints.map(async (sentinel) => {
-    const link = await sentinelAt(target, sentinel);
-    const reply = await link.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', target.path);
-    link.close();
+    const connection = sentinelAt(target, sentinel);
+    const reply = await connection.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', target.path);
+    connection.close();
     const [host, port] = reply.outcome === 'ok' ? items(reply.value) : [];
     const announced = { host: String(host), port: Number(port) };
     return isDeepStrictEqual(reachableAt(target, announced), endpoint);
@@ -98,16 +99,16 @@ async function beginFailover(
   const { primary, replicas } = nodes;
   try {
     const held = await observer.state(lock);
-    const before = await factsOf(primary.link);
+    const before = await factsOf(primary.connection);
     await context.willDo(`failover of ${primary.name}`, { type: 'ends-with-run' });
     return await context.withoutPolling(async () => {
       await start(nodes, context);
       let promoted: DataServer | undefined;
       const isOver = async (): Promise<boolean> => {
-        const old = await factsOf(primary.link);
+        const old = await factsOf(primary.connection);
         promoted = replicas.find(({ endpoint }) => isFollowing(old, endpoint, context.target));
         if (promoted === undefined || !old.linkUp) return false;
-        const leads = (await factsOf(promoted.link)).role === 'master';
+        const leads = (await factsOf(promoted.connection)).role === 'master';
         return leads && (await isNamed(promoted, context));
       };
       const over = await untilTrue(isOver, withinMs, signal);
@@ -139,7 +140,7 @@ async function rolesEvidence(
   before: ReplicationFacts,
   { nowNs }: FaultContext,
 ): Promise<Evidence> {
-  const [left, now] = [await factsOf(old.link), await factsOf(promoted.link)];
+  const [left, now] = [await factsOf(old.connection), await factsOf(promoted.connection)];
   const alive = left.runId !== undefined && left.runId === before.runId;
   return {
     source: `${old.name} and ${promoted.name}`,
@@ -157,7 +158,7 @@ async function historyEvidence(
   before: ReplicationFacts,
   { nowNs }: FaultContext,
 ): Promise<Evidence> {
-  const { before: shared } = await factsOf(promoted.link);
+  const { before: shared } = await factsOf(promoted.connection);
   const had = shared?.replicationId === before.replicationId ? shared?.offset : undefined;
   const all = had !== undefined && before.offset !== undefined && had >= before.offset;
   return {

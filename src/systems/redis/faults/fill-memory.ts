@@ -4,7 +4,6 @@
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { ServerLink } from '../client/redis-link.ts';
 import {
   endOnce,
   type ActiveFault,
@@ -19,15 +18,16 @@ import {
   withoutDecidingRedis,
 } from './one-redis.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 /** How memory is used up and given back; tests break it to see that the evidence notices. */
 export interface MemoryFiller {
-  readonly fill: (link: ServerLink) => Promise<void>;
-  readonly giveBack: (link: ServerLink, maxmemory: string, policy: string) => Promise<void>;
+  readonly fill: (connection: ServerConnection) => Promise<void>;
+  readonly giveBack: (connection: ServerConnection, maxmemory: string, policy: string) => Promise<void>;
 }
 
 const byConfig: MemoryFiller = {
-  fill: (link) => setMemory(link, '1', 'noeviction'),
+  fill: (connection) => setMemory(connection, '1', 'noeviction'),
   giveBack: setMemory,
 };
 
@@ -62,12 +62,12 @@ async function beginFill(
   const { observer, lock, owner, nowNs, signal } = context;
   const one = await openOneRedis(context);
   const { name } = one;
-  const link = one.connect();
-  const before = await infoOf(link);
+  const connection = one.connect();
+  const before = await infoOf(connection);
   const [limit, policy] = memoryLimits(before);
   /** What a write is answered: a key of our own, which goes by itself, in the slot of the lock. */
   const answered = async (): Promise<string> => {
-    const reply = await link.send('SET', `{${lock}}/full`, '1', 'PX', '60000');
+    const reply = await connection.send('SET', `{${lock}}/full`, '1', 'PX', '60000');
     return reply.outcome === 'ok' ? 'OK' : reply.code;
   };
   const writes = async (wanted: string, proves: string): Promise<Evidence> => {
@@ -81,7 +81,7 @@ async function beginFill(
   };
   const keeps = async (): Promise<Evidence> => {
     const state = await observer.state(lock);
-    const grew = Number((await infoOf(link))('evicted_keys')) - Number(before('evicted_keys'));
+    const grew = Number((await infoOf(connection))('evicted_keys')) - Number(before('evicted_keys'));
     const held = state.kind === 'held' && state.owner === owner;
     const fact = `${held ? 'the lock is there' : 'the lock is gone'}, ${grew} keys evicted`;
     const proves = 'a full server keeps the locks that it has';
@@ -89,19 +89,19 @@ async function beginFill(
   };
   const end = async (): Promise<readonly Evidence[]> => {
     const lasted = await writes('OOM', 'it was full until now');
-    await filler.giveBack(link, limit, policy);
+    await filler.giveBack(connection, limit, policy);
     const evidence = [lasted, await writes('OK', 'its memory is given back')];
-    link.close();
+    connection.close();
     return evidence;
   };
   try {
     await context.willDo(`memory of ${name} used up`, { type: 'ends-with-run' });
-    await filler.fill(link);
+    await filler.fill(connection);
     const evidence = [await writes('OOM', 'it is full'), await keeps()];
     return { target: name, evidence, end: endOnce(end) };
   } catch (error) {
-    await setMemory(link, limit, policy);
-    link.close();
+    await setMemory(connection, limit, policy);
+    connection.close();
     throw error;
   }
 }

@@ -55,7 +55,7 @@ async function beginHold(context: FaultContext, how: Holder): Promise<ActiveFaul
     // The others may have turned to a promoted one, and lost it again.
     const evidence = await markerEvidence(cutOff, [], marker, context);
     await lift();
-    await primary.link.send('DEL', marker);
+    await primary.connection.send('DEL', marker);
     nodes.close();
     return evidence;
   };

@@ -24,9 +24,9 @@ export const keepDataFault: Fault = {
 async function beginKeep(context: FaultContext): Promise<ActiveFault> {
   const { nowNs } = context;
   const { name, connect } = await reachOneRedis(context);
-  const link = connect();
+  const connection = connect();
   try {
-    const data = await dataFolder(link);
+    const data = await dataFolder(connection);
     if (data === undefined) {
       throw new FaultNotApplied(`${name} does not say where its data is`, {
         code: 'fault-not-applied',
@@ -35,7 +35,7 @@ async function beginKeep(context: FaultContext): Promise<ActiveFault> {
     }
     await context.willDo(`data of ${name} copied`, { type: 'ends-with-run' });
     const bytes = keepData(data);
-    const writes = (await infoOf(link))('aof_last_write_status');
+    const writes = (await infoOf(connection))('aof_last_write_status');
     return {
       target: name,
       evidence: [
@@ -50,6 +50,6 @@ async function beginKeep(context: FaultContext): Promise<ActiveFault> {
       end: () => Promise.resolve([]),
     };
   } finally {
-    link.close();
+    connection.close();
   }
 }

@@ -4,11 +4,12 @@
  */
 import { cpSync, existsSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { items, type ServerLink } from '../client/redis-link.ts';
+import { items } from '../client/replies.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 /** Where the server has its data; undefined: it does not say. */
-export async function dataFolder(link: ServerLink): Promise<string | undefined> {
-  const reply = await link.send('CONFIG', 'GET', 'dir');
+export async function dataFolder(connection: ServerConnection): Promise<string | undefined> {
+  const reply = await connection.send('CONFIG', 'GET', 'dir');
   const [, dir] = reply.outcome === 'ok' ? items(reply.value) : [];
   return typeof dir === 'string' ? dir : undefined;
 }

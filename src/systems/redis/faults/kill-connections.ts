@@ -5,18 +5,18 @@
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { ServerLink } from '../client/redis-link.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import type { ActiveFault, Fault, FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
-import { linkTo } from './redis-servers.ts';
+import { connectionTo } from './redis-servers.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 /** Closes one connection by its address; tests break it to see that the evidence notices. */
-type ConnectionKiller = (link: ServerLink, address: string) => Promise<void>;
+type ConnectionKiller = (connection: ServerConnection, address: string) => Promise<void>;
 
-const byCommand: ConnectionKiller = async (link, address) => {
+const byCommand: ConnectionKiller = async (connection, address) => {
   // One that has just closed by itself is no failure: the server is asked what it has left.
-  await link.send('CLIENT', 'KILL', 'ADDR', address);
+  await connection.send('CLIENT', 'KILL', 'ADDR', address);
 };
 
 const reportedWithinMs = 2000;
@@ -58,23 +58,23 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
   await context.willDo(`connections of worker ${worker.id} closed`, { type: 'ends-with-run' });
   const evidence: Evidence[] = [];
   for (const { proxy, open } of aimed) {
-    const link = linkTo(target, proxy.upstream);
+    const connection = connectionTo(target, proxy.upstream);
     try {
-      const listed = await known(link, open);
-      for (const address of open) await kill(link, address);
+      const listed = await known(connection, open);
+      for (const address of open) await kill(connection, address);
       let left = open;
       const gone = async (): Promise<boolean> =>
-        (left = await known(link, open)).length === 0 && !stillOpen(proxy, open);
+        (left = await known(connection, open)).length === 0 && !stillOpen(proxy, open);
       const holds = await untilTrue(gone, goneWithinMs, signal);
       evidence.push({
-        source: link.name,
+        source: connection.name,
         atNs: nowNs(),
         fact: `${listed.length} connections of worker ${worker.id} before, ${left.length} of them after`,
         proves: 'the server closed them',
         holds: holds && listed.length > 0,
       });
     } finally {
-      link.close();
+      connection.close();
     }
   }
   // One question and its answer: by then the worker has heard that they are closed.
@@ -87,8 +87,8 @@ function stillOpen(proxy: WorkerProxy, addresses: readonly string[]): boolean {
 }
 
 /** Those of `addresses` that the server lists as its clients. */
-async function known(link: ServerLink, addresses: readonly string[]): Promise<readonly string[]> {
-  const reply = await link.send('CLIENT', 'LIST');
+async function known(connection: ServerConnection, addresses: readonly string[]): Promise<readonly string[]> {
+  const reply = await connection.send('CLIENT', 'LIST');
   const text = reply.outcome === 'ok' && typeof reply.value === 'string' ? reply.value : '';
   return addresses.filter((address) => text.includes(` addr=${address} `));
 }

@@ -59,12 +59,12 @@ async function beginLoss(context: FaultContext, kill: PrimaryEnder): Promise<Act
   const nodes = await openReplicated(context);
   try {
     const held = await context.observer.state(context.lock);
-    const before = await factsOf(nodes.primary.link);
+    const before = await factsOf(nodes.primary.connection);
     await context.willDo(`${nodes.primary.name} killed`, { type: 'ends-with-run' });
     const { promoted, refusal, state } = await context.withoutPolling(() =>
       loseAndPromote(nodes, context, kill),
     );
-    const after = await factsOf(promoted.link);
+    const after = await factsOf(promoted.connection);
     return {
       target: nodes.primary.name,
       evidence: [
@@ -135,7 +135,7 @@ async function promoteByHand({ servers, primary, replicas, chosen }: Replicated)
 }
 
 async function findPrimary(replicas: readonly DataServer[]): Promise<DataServer | undefined> {
-  const roles = await Promise.all(replicas.map(async ({ link }) => (await factsOf(link)).role));
+  const roles = await Promise.all(replicas.map(async ({ connection }) => (await factsOf(connection)).role));
   return replicas[roles.indexOf('master')];
 }
 
@@ -211,9 +211,9 @@ async function followEvidence(
   if (target.kind !== 'redis') return [];
   const others = replicas.filter((replica) => replica !== promoted);
   return Promise.all(
-    others.map(async ({ name, link }): Promise<Evidence> => {
+    others.map(async ({ name, connection }): Promise<Evidence> => {
       const follows = async (): Promise<boolean> => {
-        const { role, follows: whom, linkUp } = await factsOf(link);
+        const { role, follows: whom, linkUp } = await factsOf(connection);
         const there = role === 'slave' && linkUp && isDeepStrictEqual(whom, promoted.endpoint);
         return there && (await confirmedBy(others.length, promoted));
       };
@@ -225,9 +225,9 @@ async function followEvidence(
 }
 
 /** A link that is up is not yet one whose confirmations count: something must have been confirmed. */
-async function confirmedBy(count: number, { link }: DataServer): Promise<boolean> {
-  await link.send('PUBLISH', 'fencepost-follow', '');
-  const reply = await link.send('WAIT', String(count), String(confirmedWithinMs));
+async function confirmedBy(count: number, { connection }: DataServer): Promise<boolean> {
+  await connection.send('PUBLISH', 'fencepost-follow', '');
+  const reply = await connection.send('WAIT', String(count), String(confirmedWithinMs));
   return reply.outcome === 'ok' && Number(reply.value) >= count;
 }
 

@@ -6,7 +6,6 @@
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { items } from '../client/redis-link.ts';
 import {
   endOnce,
   type ActiveFault,
@@ -15,6 +14,7 @@ import {
   type FaultPlace,
 } from '../../../chaos/faults/fault.ts';
 import { openReplicated, order, type DataServer } from './redis-servers.ts';
+import { items } from '../client/replies.ts';
 
 /** How the slot is set; tests break it to see that the evidence notices. */
 export type SlotSetter = (node: DataServer, ...args: readonly string[]) => Promise<void>;
@@ -91,10 +91,10 @@ async function planMigration(
       definite: true,
     });
   }
-  const slot = await from.link.send('CLUSTER', 'KEYSLOT', lock);
+  const slot = await from.connection.send('CLUSTER', 'KEYSLOT', lock);
   const ids = await Promise.all(
     [from, to].map(async (node) => {
-      const id = await node.link.send('CLUSTER', 'MYID');
+      const id = await node.connection.send('CLUSTER', 'MYID');
       return [node, id.outcome === 'ok' ? String(id.value) : ''] as const;
     }),
   );
@@ -102,8 +102,8 @@ async function planMigration(
 }
 
 /** How often it has sent a client to the other node for one question. */
-async function answeredQuery({ link }: DataServer): Promise<number> {
-  const reply = await link.send('INFO', 'errorstats');
+async function answeredQuery({ connection }: DataServer): Promise<number> {
+  const reply = await connection.send('INFO', 'errorstats');
   const text = reply.outcome === 'ok' ? String(reply.value) : '';
   return Number(/errorstat_ASK:count=(\d+)/.exec(text)?.[1] ?? '0');
 }
@@ -138,7 +138,7 @@ async function ownerEvidence(
   { slot, from, to }: Migration,
   nowNs: () => bigint,
 ): Promise<Evidence> {
-  const left = await from.link.send('CLUSTER', 'COUNTKEYSINSLOT', slot);
+  const left = await from.connection.send('CLUSTER', 'COUNTKEYSINSLOT', slot);
   const moved = left.outcome === 'ok' && left.value === 0n;
   const settled = !`${await mapOf(from)}${await mapOf(to)}`.includes(`[${slot}-`);
   return {
@@ -150,15 +150,15 @@ async function ownerEvidence(
   };
 }
 
-async function mapOf({ link }: DataServer): Promise<string> {
-  const reply = await link.send('CLUSTER', 'NODES');
+async function mapOf({ connection }: DataServer): Promise<string> {
+  const reply = await connection.send('CLUSTER', 'NODES');
   return reply.outcome === 'ok' ? String(reply.value) : '';
 }
 
 async function moveKeys({ slot, from, to }: Migration): Promise<void> {
   const { host, port } = to.endpoint;
   for (;;) {
-    const reply = await from.link.send('CLUSTER', 'GETKEYSINSLOT', slot, keysAtOnce);
+    const reply = await from.connection.send('CLUSTER', 'GETKEYSINSLOT', slot, keysAtOnce);
     const keys = reply.outcome === 'ok' ? items(reply.value).map(String) : [];
     if (keys.length === 0) return;
     await order(from, 'MIGRATE', host, String(port), '', '0', moveWithinMs, 'KEYS', ...keys);

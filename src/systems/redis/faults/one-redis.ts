@@ -3,11 +3,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
-import { serverLink, type ServerLink } from '../client/redis-link.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
 import { openReplicated } from './redis-servers.ts';
+import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 
 export interface OneRedis {
   readonly servers: DeploymentServers;
@@ -16,7 +16,7 @@ export interface OneRedis {
   /** The worker's hold as this server has it. */
   readonly held: { readonly key: string; readonly ttlMs: number };
   /** A connection of its own; a new one after a restart. @param patienceMs for each answer */
-  connect(timeoutMs?: number): ServerLink;
+  connect(timeoutMs?: number): ServerConnection;
 }
 
 /** Why no fault can act on one Redis server there; undefined: one can. */
@@ -57,17 +57,17 @@ export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis
   const name = known?.name ?? displayEndpoint(endpoint);
   const direct = { ...target, path: target.kind === 'redis-sentinel' ? '' : target.path };
   const clientName = 'fencepost-fault';
-  const connect = (timeoutMs = requestTimeoutMs): ServerLink =>
-    serverLink({ target: direct, requestTimeoutMs: timeoutMs, clientName }, endpoint);
+  const connect = (timeoutMs = requestTimeoutMs): ServerConnection =>
+    serverConnection({ target: direct, requestTimeoutMs: timeoutMs, clientName }, endpoint);
   return { servers, name, endpoint, connect };
 }
 
 /** As `reachOneRedis`. @throws {FaultNotApplied} unless the worker's hold is on it, too */
 export async function openOneRedis(context: FaultContext): Promise<OneRedis> {
   const one = await reachOneRedis(context);
-  const link = one.connect();
-  const held = await holdOn(link, context);
-  link.close();
+  const connection = one.connect();
+  const held = await holdOn(connection, context);
+  connection.close();
   if (held === undefined) {
     const { id } = context.worker;
     throw notApplied(`${id} does not hold the lock on ${one.name}: there is nothing to lose`);
@@ -86,20 +86,20 @@ async function endpointOf(context: FaultContext): Promise<Endpoint | undefined> 
 
 /** A string with the owner token, or a hash with it in a field. */
 async function holdOn(
-  link: ServerLink,
+  connection: ServerConnection,
   { lock, owner }: FaultContext,
 ): Promise<OneRedis['held'] | undefined> {
   if (owner === undefined) return undefined;
   for (const key of [lock, fencedKeys(lock).lock]) {
-    const type = await link.send('TYPE', key);
+    const type = await connection.send('TYPE', key);
     const read: Record<string, readonly [string, ...string[]]> = {
       string: ['GET', key],
       hash: ['HGET', key, fencedFields.owner],
     };
     const command = type.outcome === 'ok' ? read[String(type.value)] : undefined;
     if (command === undefined) continue;
-    const found = await link.send(...command);
-    const ttl = await link.send('PTTL', key);
+    const found = await connection.send(...command);
+    const ttl = await connection.send('PTTL', key);
     if (found.outcome !== 'ok' || found.value !== owner || ttl.outcome !== 'ok') continue;
     return { key, ttlMs: Number(ttl.value) };
   }
@@ -107,8 +107,8 @@ async function holdOn(
 }
 
 /** Whether the server has a key now; undefined: it does not answer. */
-export async function hasKey(link: ServerLink, key: string): Promise<boolean | undefined> {
-  const reply = await link.send('EXISTS', key);
+export async function hasKey(connection: ServerConnection, key: string): Promise<boolean | undefined> {
+  const reply = await connection.send('EXISTS', key);
   return reply.outcome === 'ok' ? reply.value === 1n : undefined;
 }
 
@@ -119,16 +119,16 @@ function notApplied(message: string): FaultNotApplied {
 /** Fields of INFO, by name; undefined: it does not say. */
 export type Info = (name: string) => string | undefined;
 
-export async function infoOf(link: ServerLink): Promise<Info> {
-  const reply = await link.send('INFO');
+export async function infoOf(connection: ServerConnection): Promise<Info> {
+  const reply = await connection.send('INFO');
   const text = reply.outcome === 'ok' ? String(reply.value) : '';
   // Line ends are escaped in it, like all that a server says.
   return (name) => new RegExp(`${name}:([\\w-]+)`).exec(text)?.[1];
 }
 
 /** Whether a Sentinel watches the server, also when the target names none; true when it does not tell. */
-export async function isWatched(link: ServerLink): Promise<boolean> {
-  const reply = await link.send('CLIENT', 'LIST');
+export async function isWatched(connection: ServerConnection): Promise<boolean> {
+  const reply = await connection.send('CLIENT', 'LIST');
   return reply.outcome !== 'ok' || String(reply.value).includes(' name=sentinel-');
 }
 
@@ -138,9 +138,9 @@ export function memoryLimits(info: Info): readonly [maxmemory: string, policy: s
 }
 
 export async function setMemory(
-  link: ServerLink,
+  connection: ServerConnection,
   maxmemory: string,
   policy: string,
 ): Promise<void> {
-  await link.send('CONFIG', 'SET', 'maxmemory', maxmemory, 'maxmemory-policy', policy);
+  await connection.send('CONFIG', 'SET', 'maxmemory', maxmemory, 'maxmemory-policy', policy);
 }

@@ -11,16 +11,16 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { urlWithoutPassword } from '../../../domain/full-url.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
-import type { ServerLink } from '../client/redis-link.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
 import { infoOf, isWatched, reachOneRedis, withoutOneRedis } from './one-redis.ts';
-import { linkTo, order } from './redis-servers.ts';
+import { connectionTo, order } from './redis-servers.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 /** How it is done; tests break it to see that the evidence notices. */
-type WritePauser = (link: ServerLink, name: string, forMs: number) => Promise<void>;
+type WritePauser = (connection: ServerConnection, name: string, forMs: number) => Promise<void>;
 
-const byCommand: WritePauser = (link, name, forMs) =>
-  order({ name, link }, 'CLIENT', 'PAUSE', String(forMs), 'WRITE');
+const byCommand: WritePauser = (connection, name, forMs) =>
+  order({ name, connection }, 'CLIENT', 'PAUSE', String(forMs), 'WRITE');
 
 const deposed = 'Sentinel would take the primary for dead, and writes of others would be lost';
 
@@ -105,9 +105,9 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
 
 /** Ends such a pause before its time. @throws {TargetError} when the server does not answer */
 export async function unpauseWrites(target: Target, endpoint: Endpoint): Promise<void> {
-  const link = linkTo(target, endpoint);
-  const reply = await link.send('CLIENT', 'UNPAUSE');
-  link.close();
+  const connection = connectionTo(target, endpoint);
+  const reply = await connection.send('CLIENT', 'UNPAUSE');
+  connection.close();
   if (reply.outcome === 'ok') return;
   const name = displayEndpoint(endpoint);
   throw new TargetError(`${name} still holds up writes: ${reply.detail ?? reply.code}`, {

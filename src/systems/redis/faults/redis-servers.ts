@@ -8,10 +8,11 @@ import {
   type Endpoint,
   type Target,
 } from '../../../domain/target.ts';
-import { serverLink, type RedisValue, type ServerLink } from '../client/redis-link.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
+import type { RedisValue } from '../client/replies.ts';
 
 /** What a server says of itself; undefined fields: it does not say. */
 export interface ReplicationFacts {
@@ -30,7 +31,7 @@ export interface ReplicationFacts {
 export interface DataServer {
   readonly name: string;
   readonly endpoint: Endpoint;
-  readonly link: ServerLink;
+  readonly connection: ServerConnection;
 }
 
 /** The primary that has the lock, its replicas, and the means to end them. */
@@ -81,10 +82,10 @@ export async function openReplicated(context: FaultContext): Promise<Replicated>
   const open = servers.all.map(({ name, endpoint }) => ({
     name,
     endpoint,
-    link: linkTo(target, endpoint),
+    connection: connectionTo(target, endpoint),
   }));
   const close = (): void => {
-    for (const { link } of open) link.close();
+    for (const { connection } of open) connection.close();
   };
   try {
     const { primary, primaries, replicas } = await shardOf(context, open);
@@ -106,7 +107,7 @@ async function shardOf(
   open: readonly DataServer[],
 ): Promise<Pick<Replicated, 'primary' | 'primaries' | 'replicas'>> {
   const reported = await Promise.all(
-    open.map(async (server) => ({ server, ...(await factsOf(server.link)) })),
+    open.map(async (server) => ({ server, ...(await factsOf(server.connection)) })),
   );
   const having = (role: string): typeof reported => reported.filter((one) => one.role === role);
   const primaries = having('master').map(({ server }) => server);
@@ -130,9 +131,9 @@ async function ownersOfSlot(
   primaries: readonly DataServer[],
 ): Promise<readonly DataServer[]> {
   const owns = await Promise.all(
-    primaries.map(async ({ link }) => {
+    primaries.map(async ({ connection }) => {
       // Answered by the owner alone; the others answer MOVED.
-      const reply = await link.send('EXISTS', lock);
+      const reply = await connection.send('EXISTS', lock);
       return reply.outcome === 'ok';
     }),
   );
@@ -140,9 +141,9 @@ async function ownersOfSlot(
 }
 
 /** One server of the target, past whatever names its primary, with the account of the target. */
-export function linkTo(target: Target, endpoint: Endpoint): ServerLink {
+export function connectionTo(target: Target, endpoint: Endpoint): ServerConnection {
   const direct = { ...target, path: '' };
-  return serverLink({ target: direct, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
+  return serverConnection({ target: direct, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
 }
 
 /** Whether a server says that it follows the one that is reached at `endpoint`. */
@@ -163,10 +164,10 @@ function notApplied(message: string, hint: string | undefined): FaultNotApplied 
 }
 
 /** What the server says now; nothing known when it does not answer. */
-export async function factsOf(link: ServerLink): Promise<ReplicationFacts> {
+export async function factsOf(connection: ServerConnection): Promise<ReplicationFacts> {
   const [server, replication] = [
-    await link.send('INFO', 'server'),
-    await link.send('INFO', 'replication'),
+    await connection.send('INFO', 'server'),
+    await connection.send('INFO', 'replication'),
   ];
   const text = [server, replication]
     .map((reply) => (reply.outcome === 'ok' ? String(reply.value) : ''))
@@ -203,30 +204,30 @@ function historyBefore(
 
 /** What a server has under `key`, a replica of a Cluster, too; undefined: it does not answer. */
 export async function valueAt(
-  { link }: DataServer,
+  { connection }: DataServer,
   key: string,
 ): Promise<{ readonly value: RedisValue } | undefined> {
-  const connection = await link.pin(key);
+  const pinned = await connection.pin();
   // Outside a Cluster it is refused, and not needed.
-  await connection.send('READONLY');
-  const reply = await connection.send('GET', key);
+  await pinned.send('READONLY');
+  const reply = await pinned.send('GET', key);
   return reply.outcome === 'ok' ? reply : undefined;
 }
 
 /** Why a new connection to `endpoint` is refused; undefined when it is let in. */
 export async function refusalAt(target: Target, endpoint: Endpoint): Promise<string | undefined> {
-  const link = linkTo(target, endpoint);
-  const failure = await link.open();
-  link.close();
+  const connection = connectionTo(target, endpoint);
+  const failure = await connection.open();
+  connection.close();
   return failure?.message;
 }
 
 /** Sends a command that must work. @throws {FaultNotApplied} with what the server answered */
 export async function order(
-  { name, link }: Pick<DataServer, 'name' | 'link'>,
+  { name, connection }: Pick<DataServer, 'name' | 'connection'>,
   ...command: readonly [string, ...string[]]
 ): Promise<void> {
-  const reply = await link.send(...command);
+  const reply = await connection.send(...command);
   if (reply.outcome === 'ok') return;
   throw notApplied(`${name} refused ${command[0]}: ${reply.detail ?? reply.code}`, undefined);
 }

@@ -5,13 +5,13 @@
  */
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { items } from '../client/redis-link.ts';
 import { rawFraming } from '../../../proxy/framing.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import { startTcpProxy } from '../../../proxy/tcp-proxy.ts';
 import type { FaultContext } from '../../../chaos/faults/fault.ts';
 import { factsOf, order, type DataServer, type Replicated } from './redis-servers.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import { items } from '../client/replies.ts';
 
 /** The action itself; tests break it to see that the evidence notices. */
 export interface Holder {
@@ -119,8 +119,8 @@ async function allFollow(
   { signal }: FaultContext,
 ): Promise<void> {
   const follow = async (): Promise<boolean> => {
-    const { offset } = await factsOf(primary.link);
-    const all = await Promise.all(replicas.map(({ link }) => factsOf(link)));
+    const { offset } = await factsOf(primary.connection);
+    const all = await Promise.all(replicas.map(({ connection }) => factsOf(connection)));
     return all.every((one) => one.linkUp && (one.offset ?? 0n) >= (offset ?? 1n));
   };
   if (await untilTrue(follow, followsWithinMs, signal)) return;
@@ -135,11 +135,11 @@ async function followDirectly(
   primary: DataServer,
   throughUs: readonly DataServer[],
 ): Promise<void> {
-  const alive = (await factsOf(primary.link)).role === 'master';
+  const alive = (await factsOf(primary.connection)).role === 'master';
   if (!alive) return;
   const { host, port } = primary.endpoint;
   for (const replica of throughUs) {
-    if ((await factsOf(replica.link)).role !== 'slave') continue;
+    if ((await factsOf(replica.connection)).role !== 'slave') continue;
     await order(replica, 'REPLICAOF', host, String(port));
   }
 }
@@ -160,7 +160,7 @@ async function byRefusal(
     evidence: () =>
       Promise.all(
         cutOff.map(async (replica): Promise<Evidence> => {
-          const isDown = async (): Promise<boolean> => !(await factsOf(replica.link)).linkUp;
+          const isDown = async (): Promise<boolean> => !(await factsOf(replica.connection)).linkUp;
           const holds = await untilTrue(isDown, heldWithinMs, context.signal);
           const fact = `link of ${replica.name} to ${nodes.primary.name} ${holds ? 'down' : 'up'}`;
           const proves = 'it is not let in by its primary';
@@ -176,8 +176,8 @@ async function byRefusal(
 }
 
 /** By which it signs on at its primary; empty: without one. */
-async function passwordOf({ link }: DataServer): Promise<string> {
-  const reply = await link.send('CONFIG', 'GET', 'masterauth');
+async function passwordOf({ connection }: DataServer): Promise<string> {
+  const reply = await connection.send('CONFIG', 'GET', 'masterauth');
   const [, value] = reply.outcome === 'ok' ? items(reply.value) : [];
   return typeof value === 'string' ? value : '';
 }

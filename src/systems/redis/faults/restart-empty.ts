@@ -8,10 +8,10 @@ import { z } from 'zod';
 import { parseDuration } from '../../../domain/duration.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
-import type { ServerLink } from '../client/redis-link.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
 import { hasKey, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 /** How it is restarted; tests break it to see that the evidence notices. */
 export type Restarter = (one: OneRedis, downMs: number, signal: AbortSignal) => Promise<void>;
@@ -53,14 +53,14 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
   const one = await openOneRedis(context);
   const { held, name } = one;
   const downMs = parseDuration(String(options['down'] ?? '0ms'));
-  const request = async <T>(question: (link: ServerLink) => Promise<T>): Promise<T> => {
-    const link = one.connect();
-    const answer = await question(link);
-    link.close();
+  const request = async <T>(question: (connection: ServerConnection) => Promise<T>): Promise<T> => {
+    const connection = one.connect();
+    const answer = await question(connection);
+    connection.close();
     return answer;
   };
   const runId = (): Promise<string | undefined> =>
-    request(async (link) => (await infoOf(link))('run_id'));
+    request(async (connection) => (await infoOf(connection))('run_id'));
   const before = await runId();
   await context.willDo(`${name} restarted empty`, { type: 'ends-with-run' });
   return context.withoutPolling(async () => {
@@ -71,7 +71,7 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
     await untilTrue(async () => (after = await runId()) !== undefined, answersWithinMs, signal);
     let has: boolean | undefined;
     const reported = async (): Promise<boolean> =>
-      (has = await request((link) => hasKey(link, held.key))) !== undefined;
+      (has = await request((connection) => hasKey(connection, held.key))) !== undefined;
     await untilTrue(reported, answersWithinMs, signal);
     // Its connection went down with the server.
     const looked = (): Promise<boolean> =>

@@ -7,11 +7,11 @@ import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
-import type { ServerLink } from '../client/redis-link.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
 import { cutTail, dataFolder, isKept, putBack } from './kept-data.ts';
 import { hasKey, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
+import type { ServerConnection } from '../client/outcomes.ts';
 
 /** What is done to the data of the server while it is down; tests break it. @returns bytes lost */
 export type Ager = (data: string, lost: 'snapshot' | 'aof-tail') => number;
@@ -67,14 +67,14 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
     await servers.kill(name);
     const lostBytes = age(data, route);
     await servers.start(name, { empty: false });
-    const link = one.connect();
-    let after = await tellsOf(link, held.key, lock);
+    const connection = one.connect();
+    let after = await tellsOf(connection, held.key, lock);
     await untilTrue(
-      async () => (after = await tellsOf(link, held.key, lock)).has !== undefined,
+      async () => (after = await tellsOf(connection, held.key, lock)).has !== undefined,
       answersWithinMs,
       signal,
     );
-    link.close();
+    connection.close();
     // Its connection went down with the server.
     const looked = (): Promise<boolean> =>
       observer.state(lock).then(
@@ -87,12 +87,12 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
   });
 }
 
-async function tellsOf(link: ServerLink, key: string, lock: string): Promise<Reported> {
-  const counter = await link.send('GET', fencedKeys(lock).fence);
+async function tellsOf(connection: ServerConnection, key: string, lock: string): Promise<Reported> {
+  const counter = await connection.send('GET', fencedKeys(lock).fence);
   const value = counter.outcome === 'ok' ? counter.value : undefined;
   return {
-    runId: (await infoOf(link))('run_id'),
-    has: await hasKey(link, key),
+    runId: (await infoOf(connection))('run_id'),
+    has: await hasKey(connection, key),
     counter: typeof value === 'string' ? BigInt(value) : undefined,
   };
 }

@@ -2,26 +2,22 @@
  * What the Redis protocols share: running a script as one request, and telling lock requests apart on the wire.
  */
 import type { Reply, WireFormat } from '../../../chaos/protocol/protocol.ts';
-import {
-  items,
-  type RedisArgument,
-  type RedisSender,
-  type RedisValue,
-} from '../client/redis-link.ts';
 import type { RequestFrame } from '../../../proxy/framing.ts';
 import { respFraming } from '../framing.ts';
+import { items, type RedisValue } from '../client/replies.ts';
+import type { RedisArgument, RedisSender } from '../client/outcomes.ts';
 
 /** A script's answer: its first word and the rest. */
 export type ScriptReply = Reply<{ readonly word: string; readonly rest: readonly RedisValue[] }>;
 
 /** EVAL with the whole text: never NOSCRIPT, never a second request. */
 export async function runScript(
-  link: Pick<RedisSender, 'send'>,
+  connection: Pick<RedisSender, 'send'>,
   script: string,
   keys: readonly string[],
   args: readonly RedisArgument[],
 ): Promise<ScriptReply> {
-  const reply = await link.send('EVAL', script, keys.length, ...keys, ...args);
+  const reply = await connection.send('EVAL', script, keys.length, ...keys, ...args);
   if (reply.outcome !== 'ok') return reply;
   const [word, ...rest] = items(reply.value).length > 0 ? items(reply.value) : [reply.value];
   if (typeof word === 'string') return { outcome: 'ok', word, rest };

@@ -8,8 +8,9 @@ import {
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { ObservedEnd, ObservedGrant } from '../../../chaos/protocol/protocol.ts';
-import { items, type RedisSender, type RedisValue } from '../client/redis-link.ts';
 import { read, type LockTrack } from './observer.ts';
+import { items, type RedisValue } from '../client/replies.ts';
+import type { RedisSender } from '../client/outcomes.ts';
 
 /** One entry of the stream. */
 export interface HistoryEntry {
@@ -21,12 +22,12 @@ export interface HistoryEntry {
 
 /** Every entry that the stream still has, oldest first. @throws {TargetError} `observation-failed` */
 export async function readHistory(
-  link: Pick<RedisSender, 'send'>,
+  connection: Pick<RedisSender, 'send'>,
   lock: string,
 ): Promise<readonly HistoryEntry[]> {
   const key = fencedKeys(lock).history;
   const value = await read(
-    link.send('XRANGE', key, '-', '+', 'COUNT', 2 * fencedHistoryLength),
+    connection.send('XRANGE', key, '-', '+', 'COUNT', 2 * fencedHistoryLength),
     `history of lock ${lock}`,
   );
   return items(value).flatMap(toEntry);

@@ -15,8 +15,6 @@ import type {
 } from '../../../chaos/protocol/protocol.ts';
 import { endIn, grantsIn, readHistory, toFence } from './fenced-history.ts';
 import { observe } from './fenced-scripts.ts';
-import { items, type RedisLink } from '../client/redis-link.ts';
-import { openRedisLink } from '../client/open-redis-link.ts';
 import {
   clientAddresses,
   connectionsOf,
@@ -26,26 +24,29 @@ import {
   surroundingsOf,
   unlinkByPrefix,
 } from './observer.ts';
+import { items } from '../client/replies.ts';
+import type { TargetConnection } from '../client/outcomes.ts';
+import { connectToTarget } from '../client/routing.ts';
 
 export const observeRedisFenced: LockProtocol['observe'] = async (context) =>
-  new FencedObserver(await openRedisLink(context));
+  new FencedObserver(await connectToTarget(context));
 
 class FencedObserver implements LockObserver {
-  readonly #link: RedisLink;
+  readonly #connection: TargetConnection;
   readonly #tracks = new Map<string, LockTrack>();
 
-  constructor(link: RedisLink) {
-    this.#link = link;
+  constructor(connection: TargetConnection) {
+    this.#connection = connection;
   }
 
   serverTimeMs(): Promise<number> {
-    return serverTime(this.#link);
+    return serverTime(this.#connection);
   }
 
   async state(lock: string): Promise<ObservedState> {
     const keys = fencedKeys(lock);
     const value = await read(
-      this.#link.send('EVAL', observe, 3, keys.lock, keys.fence, keys.history),
+      this.#connection.send('EVAL', observe, 3, keys.lock, keys.fence, keys.history),
       `lock ${lock}`,
     );
     const [now, owner, fence, ttl, lease] = items(value);
@@ -58,34 +59,34 @@ class FencedObserver implements LockObserver {
   }
 
   async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    return grantsIn(await readHistory(this.#link, lock));
+    return grantsIn(await readHistory(this.#connection, lock));
   }
 
   async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
     await this.state(lock);
-    return endIn(await readHistory(this.#link, lock), owner, this.#track(lock));
+    return endIn(await readHistory(this.#connection, lock), owner, this.#track(lock));
   }
 
   clientAddresses(): Promise<readonly string[] | undefined> {
-    return clientAddresses(this.#link);
+    return clientAddresses(this.#connection);
   }
 
   connectionsOf(clientName: string): Promise<readonly ServerConnections[]> {
-    return connectionsOf(this.#link, clientName);
+    return connectionsOf(this.#connection, clientName);
   }
 
   surroundings(): Promise<Surroundings> {
-    return surroundingsOf([this.#link]);
+    return surroundingsOf([this.#connection]);
   }
 
   cleanUp(prefix: string): Promise<void> {
     // The three keys of a lock share what comes before its name.
     const [before = ''] = fencedKeys('|').lock.split('|');
-    return unlinkByPrefix(this.#link, `${before}${prefix}`);
+    return unlinkByPrefix(this.#connection, `${before}${prefix}`);
   }
 
   close(): Promise<void> {
-    this.#link.close();
+    this.#connection.close();
     return Promise.resolve();
   }
 

@@ -22,8 +22,8 @@ import { redisWire, refused, runScript, ttlOf } from './client.ts';
 import * as scripts from './fenced-scripts.ts';
 import { toFence } from './fenced-history.ts';
 import { observeRedisFenced } from './fenced-observer.ts';
-import { redisDefiniteCodes, type RedisSender } from '../client/redis-link.ts';
-import { openRedisLink, redisServers } from '../client/open-redis-link.ts';
+import { redisDefiniteCodes, type RedisSender } from '../client/outcomes.ts';
+import { connectToTarget, redisServers } from '../client/routing.ts';
 
 export const redisFenced: LockProtocol = {
   id: 'redis-fenced',
@@ -38,24 +38,24 @@ export const redisFenced: LockProtocol = {
   interventions: { 'remove-record': removeFenced },
   servers: redisServers,
   async connect(context) {
-    return fencedClient(await openRedisLink(context), context);
+    return fencedClient(await connectToTarget(context), context);
   },
   observe: observeRedisFenced,
 };
 
 /** The fenced client on a connection of the caller's. */
-export function fencedClient(link: RedisSender, context: ProtocolContext): LockClient {
-  return new FencedClient(link, context);
+export function fencedClient(connection: RedisSender, context: ProtocolContext): LockClient {
+  return new FencedClient(connection, context);
 }
 
 class FencedClient implements LockClient {
-  readonly #link: RedisSender;
+  readonly #connection: RedisSender;
   readonly #mutation: MutationRole | undefined;
   readonly #betweenRequests: () => Promise<void>;
   readonly #random: () => number;
 
-  constructor(link: RedisSender, context: ProtocolContext) {
-    this.#link = link;
+  constructor(connection: RedisSender, context: ProtocolContext) {
+    this.#connection = connection;
     this.#mutation = context.mutation;
     this.#betweenRequests = betweenRequestsOf(context);
     this.#random = context.random ?? Math.random;
@@ -67,7 +67,7 @@ class FencedClient implements LockClient {
     let script = scripts.acquire;
     if (this.#mutation === 'fence-does-not-grow') script = scripts.acquireSameFence;
     if (this.#mutation === 'fence-outside-the-atomic-step') {
-      const taken = await runScript(this.#link, scripts.takeFence, keysOf(request.lock), []);
+      const taken = await runScript(this.#connection, scripts.takeFence, keysOf(request.lock), []);
       if (taken.outcome !== 'ok') return taken;
       await this.#betweenRequests();
       script = scripts.acquireWithGivenFence;
@@ -108,7 +108,7 @@ class FencedClient implements LockClient {
     args: readonly (Uint8Array | string | number)[],
   ): Promise<Reply<{ grant: Grant }>> {
     const sentNs = process.hrtime.bigint();
-    const reply = await runScript(this.#link, script, keysOf(lock), args);
+    const reply = await runScript(this.#connection, script, keysOf(lock), args);
     if (reply.outcome !== 'ok') return reply;
     if (reply.word !== 'ok') return refused(reply);
     const fence = toFence(reply.rest[0]);
@@ -136,7 +136,7 @@ class FencedClient implements LockClient {
     if (this.#mutation === 'renew-drops-ttl') script = scripts.renewDroppingTtl;
     if (this.#mutation === 'renew-re-creates') script = scripts.renewReCreating;
     const args = [...grantArgs(grant), leaseMs];
-    const reply = await runScript(this.#link, script, keysOf(lock), args);
+    const reply = await runScript(this.#connection, script, keysOf(lock), args);
     if (reply.outcome !== 'ok') return reply;
     if (reply.word !== 'ok') return refused(reply);
     // The variant without a TTL believes what it asked for, as its real counterparts do.
@@ -148,13 +148,13 @@ class FencedClient implements LockClient {
     let script = scripts.release;
     if (this.#mutation === 'release-without-owner-check') script = scripts.releaseAnyone;
     if (this.#mutation === 'check-then-delete') {
-      const mine = await runScript(this.#link, scripts.confirm, keysOf(lock), grantArgs(grant));
+      const mine = await runScript(this.#connection, scripts.confirm, keysOf(lock), grantArgs(grant));
       if (mine.outcome !== 'ok') return mine;
       if (mine.word !== 'ok') return refused(mine);
       await this.#betweenRequests();
       script = scripts.releaseAnyone;
     }
-    const reply = await runScript(this.#link, script, keysOf(lock), grantArgs(grant));
+    const reply = await runScript(this.#connection, script, keysOf(lock), grantArgs(grant));
     if (reply.outcome !== 'ok') return reply;
     return reply.word === 'ok' ? { outcome: 'ok' } : refused(reply);
   }
@@ -165,7 +165,7 @@ class FencedClient implements LockClient {
   }
 
   close(): Promise<void> {
-    this.#link.close();
+    this.#connection.close();
     return Promise.resolve();
   }
 }

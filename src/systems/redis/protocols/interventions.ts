@@ -1,10 +1,10 @@
 /** What an operator can do to a Redis lock past its holder: delete its key. */
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { textToBytes } from '../../../domain/text.ts';
-import { openRedisLink } from '../client/open-redis-link.ts';
 import type { Intervention } from '../../../chaos/protocol/protocol.ts';
-import { items } from '../client/redis-link.ts';
 import { read } from './observer.ts';
+import { items } from '../client/replies.ts';
+import { connectToTarget } from '../client/routing.ts';
 
 /** Leaves no release in the history: to the protocol it is a key that has gone. */
 const removeIfOwned = `-- fencepost:intervene
@@ -19,10 +19,10 @@ return {ttl, redis.call('DEL', KEYS[1]), redis.call('EXISTS', KEYS[1])}`;
 
 function removeKey(keyOf: (lock: string) => string, field: string): Intervention {
   return async (context, lock, owner) => {
-    const link = await openRedisLink(context);
+    const connection = await connectToTarget(context);
     try {
       const key = keyOf(lock);
-      const requested = link.send('EVAL', removeIfOwned, 1, key, textToBytes(owner), field);
+      const requested = connection.send('EVAL', removeIfOwned, 1, key, textToBytes(owner), field);
       const [ttlMs, deleted, left] = items(await read(requested, `key ${key}`));
       if (deleted === undefined) return undefined;
       return {
@@ -31,7 +31,7 @@ function removeKey(keyOf: (lock: string) => string, field: string): Intervention
         holds: deleted === 1n && left === 0n && typeof ttlMs === 'bigint' && ttlMs > 0n,
       };
     } finally {
-      link.close();
+      connection.close();
     }
   };
 }

@@ -5,7 +5,8 @@
 import { InternalError, TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { Reply, ServerConnections, Surroundings } from '../../../chaos/protocol/protocol.ts';
-import { items, type RedisLink, type RedisSender, type RedisValue } from '../client/redis-link.ts';
+import { items, type RedisValue } from '../client/replies.ts';
+import type { TargetConnection, RedisSender } from '../client/outcomes.ts';
 
 /** The value of an observer's read. @throws {TargetError} `observation-failed` */
 export async function read(
@@ -21,27 +22,27 @@ export async function read(
 }
 
 /** Epoch ms by the server's TIME. */
-export async function serverTime(link: RedisLink): Promise<number> {
-  const [primary] = await link.primaries();
-  const value = await read((primary ?? link).send('TIME'), 'TIME');
+export async function serverTime(connection: TargetConnection): Promise<number> {
+  const [primary] = await connection.primaries();
+  const value = await read((primary ?? connection).send('TIME'), 'TIME');
   const [seconds, micros] = items(value);
   return Number(seconds) * 1000 + Math.floor(Number(micros) / 1000);
 }
 
 /** Addresses of all connections but our own; undefined when no server tells. */
-export async function clientAddresses(link: RedisLink): Promise<readonly string[] | undefined> {
-  const seen = await connectionsOf(link, undefined);
+export async function clientAddresses(connection: TargetConnection): Promise<readonly string[] | undefined> {
+  const seen = await connectionsOf(connection, undefined);
   const lists = seen.flatMap(({ addresses }) => (addresses === undefined ? [] : [addresses]));
   return lists.length === 0 ? undefined : lists.flat();
 }
 
-/** Connections but our own, on every server of the link; with `clientName`: those called so. */
+/** Connections but our own, on every server of the connection; with `clientName`: those called so. */
 export async function connectionsOf(
-  link: RedisLink,
+  connection: TargetConnection,
   clientName: string | undefined,
 ): Promise<readonly ServerConnections[]> {
   return Promise.all(
-    (await link.servers()).map(async (server) => ({
+    (await connection.servers()).map(async (server) => ({
       server: server.name,
       addresses: await clientsOf(server, clientName),
     })),
@@ -71,9 +72,9 @@ async function clientsOf(
 const notOthers = /^(?:sentinel-|fencepost)/;
 
 /** Connections on every server, and keys on every one that has some, in all databases. */
-export async function surroundingsOf(links: readonly RedisLink[]): Promise<Surroundings> {
-  const servers = (await Promise.all(links.map((link) => link.servers()))).flat();
-  const primaries = (await Promise.all(links.map((link) => link.primaries()))).flat();
+export async function surroundingsOf(connections: readonly TargetConnection[]): Promise<Surroundings> {
+  const servers = (await Promise.all(connections.map((connection) => connection.servers()))).flat();
+  const primaries = (await Promise.all(connections.map((connection) => connection.primaries()))).flat();
   const clients = await Promise.all(servers.map(othersOn));
   const keys = await Promise.all(primaries.map(keysOn));
   const count = sum(clients);
@@ -110,18 +111,18 @@ const pageSize = 500;
 const shortestPrefix = 8;
 
 /** Unlinks every key that begins with `keyPrefix`, page by page, on each server that holds keys. */
-export async function unlinkByPrefix(link: RedisLink, keyPrefix: string): Promise<void> {
+export async function unlinkByPrefix(connection: TargetConnection, keyPrefix: string): Promise<void> {
   if (keyPrefix.length < shortestPrefix) {
     throw new InternalError(`refusing to clean up under the short prefix "${keyPrefix}"`, {
       code: 'short-prefix',
     });
   }
   const pattern = `${keyPrefix.replace(/[\\*?[\]]/g, '\\$&')}*`;
-  for (const primary of await link.primaries()) await unlinkMatching(link, primary, pattern);
+  for (const primary of await connection.primaries()) await unlinkMatching(connection, primary, pattern);
 }
 
 async function unlinkMatching(
-  link: RedisLink,
+  connection: TargetConnection,
   server: Pick<RedisSender, 'send'>,
   pattern: string,
 ): Promise<void> {
@@ -135,7 +136,7 @@ async function unlinkMatching(
     cursor = typeof next === 'string' ? next : '0';
     const names = items(keys).filter((key) => typeof key === 'string');
     // Key by key: in a cluster a command takes only keys of one slot, whose node may have changed.
-    await Promise.all(names.map((name) => read(link.send('UNLINK', name), 'UNLINK')));
+    await Promise.all(names.map((name) => read(connection.send('UNLINK', name), 'UNLINK')));
   } while (cursor !== '0');
 }
 

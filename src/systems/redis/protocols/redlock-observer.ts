@@ -17,7 +17,6 @@ import type {
   Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
 import { endIn, grantsIn, readHistory } from './fenced-history.ts';
-import { items, type RedisValue } from '../client/redis-link.ts';
 import {
   clientAddresses,
   connectionsOf,
@@ -28,6 +27,7 @@ import {
 import { observe } from './string-scripts.ts';
 import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
 import { RedlockTrack } from './redlock-track.ts';
+import { items, type RedisValue } from '../client/replies.ts';
 
 export async function observeRedlock(
   context: Omit<ProtocolContext, 'mutation'>,
@@ -56,16 +56,16 @@ class RedlockObserver implements LockObserver {
   }
 
   async serverTimeMs(): Promise<number> {
-    for (const link of this.nodes.links) {
-      const time = await serverTime(link).catch(asTargetError);
+    for (const connection of this.nodes.connections) {
+      const time = await serverTime(connection).catch(asTargetError);
       if (typeof time === 'number') return time;
     }
-    throw unreadable('the time', 0, this.nodes.links.length);
+    throw unreadable('the time', 0, this.nodes.connections.length);
   }
 
   async state(lock: string): Promise<ObservedState> {
-    const { links, majority } = this.nodes;
-    const replies = await Promise.all(links.map((link) => link.send('EVAL', observe, 1, lock)));
+    const { connections, majority } = this.nodes;
+    const replies = await Promise.all(connections.map((connection) => connection.send('EVAL', observe, 1, lock)));
     const parts = replies.flatMap((reply, server) =>
       reply.outcome === 'ok' ? [toPart(items(reply.value), server)] : [],
     );
@@ -73,7 +73,7 @@ class RedlockObserver implements LockObserver {
     for (const { server, owner, ttlMs, atMs } of parts) {
       track.add(server, { atMs, owner, ttlMs: finite(ttlMs), leaseMs: undefined });
     }
-    if (parts.length < majority) throw unreadable(`lock ${lock}`, parts.length, links.length);
+    if (parts.length < majority) throw unreadable(`lock ${lock}`, parts.length, connections.length);
     const holders = byOwner(parts);
     const [owner, ttls = []] = [...holders].find(([, held]) => held.length >= majority) ?? [];
     // The majority is lost when the least needed of its records goes.
@@ -83,7 +83,7 @@ class RedlockObserver implements LockObserver {
       return { kind: 'held', owner, fence: await this.fenceOf(lock, owner), ttlMs, record: lock };
     }
     if (holders.size === 0) return { kind: 'absent' };
-    return { kind: 'absent', partial: partialText(holders, links.length) };
+    return { kind: 'absent', partial: partialText(holders, connections.length) };
   }
 
   protected fenceOf(_lock: string, _owner: OwnerToken): Promise<FencingToken | undefined> {
@@ -105,24 +105,24 @@ class RedlockObserver implements LockObserver {
   }
 
   async clientAddresses(): Promise<readonly string[] | undefined> {
-    const lists = await Promise.all(this.nodes.links.map((link) => clientAddresses(link)));
+    const lists = await Promise.all(this.nodes.connections.map((connection) => clientAddresses(connection)));
     return lists.every((list) => list === undefined) ? undefined : lists.flatMap((l) => l ?? []);
   }
 
   async connectionsOf(clientName: string): Promise<readonly ServerConnections[]> {
-    const { links } = this.nodes;
-    return (await Promise.all(links.map((link) => connectionsOf(link, clientName)))).flat();
+    const { connections } = this.nodes;
+    return (await Promise.all(connections.map((connection) => connectionsOf(connection, clientName)))).flat();
   }
 
   surroundings(): Promise<Surroundings> {
-    return surroundingsOf(this.nodes.links);
+    return surroundingsOf(this.nodes.connections);
   }
 
   async cleanUp(prefix: string): Promise<void> {
     const [before = ''] = fencedKeys('|').lock.split('|');
-    for (const link of this.nodes.links) {
-      await unlinkByPrefix(link, prefix);
-      await unlinkByPrefix(link, `${before}${prefix}`);
+    for (const connection of this.nodes.connections) {
+      await unlinkByPrefix(connection, prefix);
+      await unlinkByPrefix(connection, `${before}${prefix}`);
     }
   }
 
@@ -132,8 +132,8 @@ class RedlockObserver implements LockObserver {
   }
 
   protected track(lock: string): RedlockTrack {
-    const { links, majority } = this.nodes;
-    const track = this.#tracks.get(lock) ?? new RedlockTrack(links.length, majority);
+    const { connections, majority } = this.nodes;
+    const track = this.#tracks.get(lock) ?? new RedlockTrack(connections.length, majority);
     this.#tracks.set(lock, track);
     return track;
   }
@@ -152,7 +152,7 @@ class FencedRedlockObserver extends RedlockObserver {
   }
 
   override async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    const grants = grantsIn(await readHistory(this.nodes.links[0], lock));
+    const grants = grantsIn(await readHistory(this.nodes.connections[0], lock));
     for (const { owner, fence } of grants) {
       if (fence !== undefined) this.#fences.set(owner, fence);
     }
@@ -161,7 +161,7 @@ class FencedRedlockObserver extends RedlockObserver {
 
   override async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
     await this.state(lock);
-    return endIn(await readHistory(this.nodes.links[0], lock), owner, this.track(lock));
+    return endIn(await readHistory(this.nodes.connections[0], lock), owner, this.track(lock));
   }
 }
 

@@ -22,11 +22,11 @@ import {
 } from '../../../chaos/protocol/protocol.ts';
 import { redisWire, runScript, ttlOf, type ScriptReply } from './client.ts';
 import { toFence } from './fenced-history.ts';
-import { redisDefiniteCodes } from '../client/redis-link.ts';
 import * as record from './string-scripts.ts';
 import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
 import { observeRedlock } from './redlock-observer.ts';
 import * as scripts from './redlock-scripts.ts';
+import { redisDefiniteCodes } from '../client/outcomes.ts';
 
 const common = {
   family: 'redis',
@@ -135,7 +135,7 @@ class RedlockClient implements LockClient {
     let given: string | undefined;
     if (this.#mutation === 'fence-outside-the-atomic-step') {
       const { fence } = fencedKeys(request.lock);
-      const taken = await runScript(this.#nodes.links[0], scripts.takeFence, [fence], []);
+      const taken = await runScript(this.#nodes.connections[0], scripts.takeFence, [fence], []);
       if (taken.outcome !== 'ok') return taken;
       await this.#betweenRequests();
       given = taken.word;
@@ -186,7 +186,7 @@ class RedlockClient implements LockClient {
     if (this.#mutation === 'fence-does-not-grow') script = scripts.sameFence;
     if (given !== undefined) script = scripts.givenFence;
     const args = given === undefined ? [owner] : [owner, given];
-    const reply = await runScript(this.#nodes.links[0], script, [keys.fence, keys.history], args);
+    const reply = await runScript(this.#nodes.connections[0], script, [keys.fence, keys.history], args);
     return reply.outcome === 'ok' && reply.word === 'ok' ? toFence(reply.rest[0]) : undefined;
   }
 
@@ -208,8 +208,8 @@ class RedlockClient implements LockClient {
       return reply.outcome === 'ok' && reply.word === 'ok' && !answered;
     }).length;
     const { ok } = countOf(replies);
-    const { links, majority } = this.#nodes;
-    const detail = `${ok} of ${links.length} servers granted it, ${majority} are needed`;
+    const { connections, majority } = this.#nodes;
+    const detail = `${ok} of ${connections.length} servers granted it, ${majority} are needed`;
     if (left < majority) return { outcome: 'fail', code, detail };
     return {
       outcome: 'unknown',
@@ -243,7 +243,7 @@ class RedlockClient implements LockClient {
       const ttlMs = script === record.renewDroppingTtl ? leaseMs : count.ttlMs;
       return { outcome: 'ok', grantedTtlMs: Math.max(0, Math.floor(ttlMs - driftMs(ttlMs))) };
     }
-    const total = this.#nodes.links.length;
+    const total = this.#nodes.connections.length;
     for (const tell of this.#listeners) {
       tell(lock, `the renewal reached ${count.ok} of ${total} servers`);
     }
@@ -260,8 +260,8 @@ class RedlockClient implements LockClient {
       blind = true;
     }
     const count = countOf(await this.#releaseEverywhere(lock, grant, blind));
-    const { links, majority } = this.#nodes;
-    if (count.refused > links.length - majority) return notOwner();
+    const { connections, majority } = this.#nodes;
+    if (count.refused > connections.length - majority) return notOwner();
     // A majority lacks it: nobody holds it any more, whatever the others have.
     if (count.ok + count.refused >= majority) return { outcome: 'ok' };
     return this.#tooFew(count);
@@ -273,18 +273,18 @@ class RedlockClient implements LockClient {
     if (!this.#fenced) return this.#nodes.script(plain, [lock], [owner]);
     const logged = blind ? scripts.loggedReleaseAnyone : scripts.loggedRelease;
     const { history } = fencedKeys(lock);
-    const [first, ...rest] = this.#nodes.links;
+    const [first, ...rest] = this.#nodes.connections;
     return Promise.all([
       runScript(first, logged, [lock, history], [owner, String(grant.fence ?? '')]),
-      ...rest.map((link) => runScript(link, plain, [lock], [owner])),
+      ...rest.map((connection) => runScript(connection, plain, [lock], [owner])),
     ]);
   }
 
   /** No majority said yes: gone if a majority cannot have it, else it hangs on who was silent. */
   #tooFew(count: Count): Reply<never> {
-    const { links, majority } = this.#nodes;
-    const detail = `${count.ok} of ${links.length} servers said yes, ${count.refused} no`;
-    if (count.refused > links.length - majority) return notOwner(detail);
+    const { connections, majority } = this.#nodes;
+    const detail = `${count.ok} of ${connections.length} servers said yes, ${count.refused} no`;
+    if (count.refused > connections.length - majority) return notOwner(detail);
     return count.unknown > 0
       ? { outcome: 'unknown', code: 'majority-unknown', detail }
       : { outcome: 'fail', code: 'no-majority', detail };

@@ -28,13 +28,6 @@ import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import * as scripts from './string-scripts.ts';
 import { redisWire, refused, runScript, ttlOf } from './client.ts';
 import {
-  items,
-  redisDefiniteCodes,
-  type RedisLink,
-  type RedisSender,
-} from '../client/redis-link.ts';
-import { openRedisLink, redisServers } from '../client/open-redis-link.ts';
-import {
   clientAddresses,
   connectionsOf,
   LockTrack,
@@ -43,6 +36,9 @@ import {
   surroundingsOf,
   unlinkByPrefix,
 } from './observer.ts';
+import { items } from '../client/replies.ts';
+import { redisDefiniteCodes, type TargetConnection, type RedisSender } from '../client/outcomes.ts';
+import { connectToTarget, redisServers } from '../client/routing.ts';
 
 export const redisSetNx: LockProtocol = {
   id: 'redis-set-nx',
@@ -61,26 +57,26 @@ export const redisSetNx: LockProtocol = {
   interventions: { 'remove-record': removeString },
   servers: redisServers,
   async connect(context) {
-    return setNxClient(await openRedisLink(context), context);
+    return setNxClient(await connectToTarget(context), context);
   },
   async observe(context) {
-    return new SetNxObserver(await openRedisLink(context));
+    return new SetNxObserver(await connectToTarget(context));
   },
 };
 
 /** The plain client on a connection of the caller's. */
-export function setNxClient(link: RedisSender, context: ProtocolContext): LockClient {
-  return new SetNxClient(link, context);
+export function setNxClient(connection: RedisSender, context: ProtocolContext): LockClient {
+  return new SetNxClient(connection, context);
 }
 
 class SetNxClient implements LockClient {
-  readonly #link: RedisSender;
+  readonly #connection: RedisSender;
   readonly #mutation: MutationRole | undefined;
   readonly #betweenRequests: () => Promise<void>;
   readonly #random: () => number;
 
-  constructor(link: RedisSender, context: ProtocolContext) {
-    this.#link = link;
+  constructor(connection: RedisSender, context: ProtocolContext) {
+    this.#connection = connection;
     this.#mutation = context.mutation;
     this.#betweenRequests = betweenRequestsOf(context);
     this.#random = context.random ?? Math.random;
@@ -95,12 +91,12 @@ class SetNxClient implements LockClient {
     const sentNs = process.hrtime.bigint();
     const apart = this.#mutation === 'expiry-in-a-second-request';
     const expiry = apart ? [] : ['PX', leaseMs];
-    const reply = await this.#link.send('SET', lock, textToBytes(owner), 'NX', ...expiry);
+    const reply = await this.#connection.send('SET', lock, textToBytes(owner), 'NX', ...expiry);
     if (reply.outcome !== 'ok') return reply;
     if (reply.value === undefined) return { outcome: 'fail', code: 'busy' };
     if (apart) {
       await this.#betweenRequests();
-      const expires = await this.#link.send('PEXPIRE', lock, leaseMs);
+      const expires = await this.#connection.send('PEXPIRE', lock, leaseMs);
       if (expires.outcome !== 'ok') return expires;
     }
     // PX is exact, and a read-back would be a second request.
@@ -109,7 +105,7 @@ class SetNxClient implements LockClient {
 
   async confirm({ lock, owner }: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
     const sentNs = process.hrtime.bigint();
-    const reply = await runScript(this.#link, scripts.confirm, [lock], [textToBytes(owner)]);
+    const reply = await runScript(this.#connection, scripts.confirm, [lock], [textToBytes(owner)]);
     if (reply.outcome !== 'ok') return reply;
     if (reply.word !== 'ok') return refused(reply);
     return { outcome: 'ok', grant: grantOf(lock, owner, ttlOf(reply.rest[0]), sentNs) };
@@ -124,7 +120,7 @@ class SetNxClient implements LockClient {
     if (this.#mutation === 'renew-without-owner-check') script = scripts.renewAnyone;
     if (this.#mutation === 'renew-drops-ttl') script = scripts.renewDroppingTtl;
     if (this.#mutation === 'renew-re-creates') script = scripts.renewReCreating;
-    const reply = await runScript(this.#link, script, [lock], [textToBytes(grant.owner), leaseMs]);
+    const reply = await runScript(this.#connection, script, [lock], [textToBytes(grant.owner), leaseMs]);
     if (reply.outcome !== 'ok') return reply;
     if (reply.word !== 'ok') return refused(reply);
     // The variant without a TTL believes what it asked for, as its real counterparts do.
@@ -137,13 +133,13 @@ class SetNxClient implements LockClient {
     let script = scripts.release;
     if (this.#mutation === 'release-without-owner-check') script = scripts.releaseAnyone;
     if (this.#mutation === 'check-then-delete') {
-      const mine = await runScript(this.#link, scripts.confirm, [lock], args);
+      const mine = await runScript(this.#connection, scripts.confirm, [lock], args);
       if (mine.outcome !== 'ok') return mine;
       if (mine.word !== 'ok') return refused(mine);
       await this.#betweenRequests();
       script = scripts.releaseAnyone;
     }
-    const reply = await runScript(this.#link, script, [lock], args);
+    const reply = await runScript(this.#connection, script, [lock], args);
     if (reply.outcome !== 'ok') return reply;
     return reply.word === 'ok' ? { outcome: 'ok' } : refused(reply);
   }
@@ -154,7 +150,7 @@ class SetNxClient implements LockClient {
   }
 
   close(): Promise<void> {
-    this.#link.close();
+    this.#connection.close();
     return Promise.resolve();
   }
 }
@@ -170,19 +166,19 @@ function grantOf(lock: string, owner: OwnerToken, grantedTtlMs: number, sentNs: 
 }
 
 class SetNxObserver implements LockObserver {
-  readonly #link: RedisLink;
+  readonly #connection: TargetConnection;
   readonly #tracks = new Map<string, LockTrack>();
 
-  constructor(link: RedisLink) {
-    this.#link = link;
+  constructor(connection: TargetConnection) {
+    this.#connection = connection;
   }
 
   serverTimeMs(): Promise<number> {
-    return serverTime(this.#link);
+    return serverTime(this.#connection);
   }
 
   async state(lock: string): Promise<ObservedState> {
-    const reply = read(this.#link.send('EVAL', scripts.observe, 1, lock), `lock ${lock}`);
+    const reply = read(this.#connection.send('EVAL', scripts.observe, 1, lock), `lock ${lock}`);
     const [now, owner, ttl] = items(await reply);
     const held = typeof owner === 'string' ? owner : undefined;
     const ttlMs = typeof ttl === 'bigint' && ttl >= 0n ? Number(ttl) : undefined;
@@ -206,23 +202,23 @@ class SetNxObserver implements LockObserver {
   }
 
   clientAddresses(): Promise<readonly string[] | undefined> {
-    return clientAddresses(this.#link);
+    return clientAddresses(this.#connection);
   }
 
   connectionsOf(clientName: string): Promise<readonly ServerConnections[]> {
-    return connectionsOf(this.#link, clientName);
+    return connectionsOf(this.#connection, clientName);
   }
 
   surroundings(): Promise<Surroundings> {
-    return surroundingsOf([this.#link]);
+    return surroundingsOf([this.#connection]);
   }
 
   cleanUp(prefix: string): Promise<void> {
-    return unlinkByPrefix(this.#link, prefix);
+    return unlinkByPrefix(this.#connection, prefix);
   }
 
   close(): Promise<void> {
-    this.#link.close();
+    this.#connection.close();
     return Promise.resolve();
   }
 

@@ -15,9 +15,9 @@ import type {
 } from '../../../chaos/protocol/protocol.ts';
 import { runScript } from './client.ts';
 import { fencedClient, redisFenced } from './fenced.ts';
-import { type RedisLink, type RedisSender } from '../client/redis-link.ts';
-import { openRedisLink } from '../client/open-redis-link.ts';
 import { redisSetNx, setNxClient } from './set-nx.ts';
+import type { TargetConnection, RedisSender } from '../client/outcomes.ts';
+import { connectToTarget } from '../client/routing.ts';
 
 /** Replicas that must confirm. */
 const confirmations = 1;
@@ -30,7 +30,7 @@ const tooFewForRenewal = 'too-few-replicas-renewed';
 /** The lock under the `WAIT`: how it is taken, and how its record is written again. */
 interface Base {
   readonly protocol: LockProtocol;
-  readonly client: (link: RedisSender, context: ProtocolContext) => LockClient;
+  readonly client: (connection: RedisSender, context: ProtocolContext) => LockClient;
   readonly record: (lock: string) => string;
   /** Lua that reads the owner of KEYS[1]. */
   readonly readOwner: string;
@@ -60,7 +60,7 @@ function waiting(id: string, base: Base): LockProtocol {
     shortfallCodes: [tooFewReplicas, tooFewAndUnknown, tooFewForRenewal],
     definiteCodes: [...protocol.definiteCodes, tooFewReplicas],
     async connect(context) {
-      return new WaitingClient(await openRedisLink(context), context, base);
+      return new WaitingClient(await connectToTarget(context), context, base);
     },
   };
 }
@@ -75,17 +75,17 @@ redis.call('PEXPIRE', KEYS[1], left)
 return {'ok'}`;
 
 class WaitingClient implements LockClient {
-  readonly #link: RedisLink;
+  readonly #connection: TargetConnection;
   readonly #context: ProtocolContext;
   readonly #base: Base;
   readonly #plain: LockClient;
   readonly #waitMs: number;
 
-  constructor(link: RedisLink, context: ProtocolContext, base: Base) {
-    this.#link = link;
+  constructor(connection: TargetConnection, context: ProtocolContext, base: Base) {
+    this.#connection = connection;
     this.#context = context;
     this.#base = base;
-    this.#plain = base.client(link, context);
+    this.#plain = base.client(connection, context);
     this.#waitMs = Math.min(longestWaitMs, Math.floor(context.requestTimeoutMs / 2));
   }
 
@@ -102,7 +102,7 @@ class WaitingClient implements LockClient {
     take: (client: LockClient) => Promise<Reply<{ grant: Grant }>>,
   ): Promise<Reply<{ grant: Grant }>> {
     // WAIT counts what was written on its own connection: a new one has replicated all of nothing.
-    const connection = await this.#link.pin(this.#base.record(lock));
+    const connection = await this.#connection.pin(this.#base.record(lock));
     const pinned = { send: connection.send, close: () => undefined };
     const reply = await take(this.#base.client(pinned, this.#context));
     if (reply.outcome !== 'ok') return reply;
@@ -151,7 +151,7 @@ class WaitingClient implements LockClient {
     grant: Grant,
     leaseMs: number,
   ): Promise<Reply<{ grantedTtlMs: number }>> {
-    const connection = await this.#link.pin(this.#base.record(lock));
+    const connection = await this.#connection.pin(this.#base.record(lock));
     const pinned = { send: connection.send, close: () => undefined };
     const reply = await this.#base.client(pinned, this.#context).renew(lock, grant, leaseMs);
     if (reply.outcome !== 'ok') return reply;

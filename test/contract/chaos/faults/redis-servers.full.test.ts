@@ -82,14 +82,14 @@ describeServerFault(lab, redisFenced, {
   options: { for: '1500ms' },
   mutants: {
     'does nothing': createPauseWrites(nothing),
-    'lets go half-way': createPauseWrites(async (link) => {
-      await link.send('CLIENT', 'PAUSE', '750', 'WRITE');
+    'lets go half-way': createPauseWrites(async (connection) => {
+      await connection.send('CLIENT', 'PAUSE', '750', 'WRITE');
     }),
-    'does not let go in time': createPauseWrites(async (link) => {
-      await link.send('CLIENT', 'PAUSE', '30000', 'WRITE');
+    'does not let go in time': createPauseWrites(async (connection) => {
+      await connection.send('CLIENT', 'PAUSE', '30000', 'WRITE');
     }),
-    'pauses reads, too': createPauseWrites(async (link) => {
-      await link.send('CLIENT', 'PAUSE', '1500', 'ALL');
+    'pauses reads, too': createPauseWrites(async (connection) => {
+      await connection.send('CLIENT', 'PAUSE', '1500', 'ALL');
     }),
   },
 });
@@ -99,7 +99,7 @@ describeServerFault(filled, redisFenced, {
   mutants: {
     'does nothing': createFillMemory({ fill: nothing }, impatientMs),
     'evicts the lock': createFillMemory({
-      fill: (link) => setMemory(link, '1', 'volatile-ttl'),
+      fill: (connection) => setMemory(connection, '1', 'volatile-ttl'),
     }),
     'never gives the memory back': createFillMemory({ giveBack: nothing }, impatientMs),
   },
@@ -110,13 +110,13 @@ describeServerFault(lab, redisFenced, {
   mutants: {
     'does nothing': createEvict({ take: nothing }, impatientMs),
     'deletes the key instead': createEvict({
-      take: async (link, lock) => {
-        await link.send('DEL', lock);
+      take: async (connection, lock) => {
+        await connection.send('DEL', lock);
       },
     }),
     'lets it expire instead': createEvict({
-      take: async (link, lock) => {
-        await link.send('PEXPIRE', lock, '1');
+      take: async (connection, lock) => {
+        await connection.send('PEXPIRE', lock, '1');
       },
     }),
     'never gives the memory back': createEvict({ giveBack: nothing }),

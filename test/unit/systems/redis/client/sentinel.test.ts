@@ -1,16 +1,11 @@
 /** What is made of the words of several sentinels, which hear of a failover one after the other. */
 import { describe, expect, test } from 'vitest';
-import {
-  health,
-  stillPrimary,
-  type SentinelView,
-  type Testimony,
-} from '../../../../../src/systems/redis/client/sentinel.ts';
+import { health, stillPrimary, type SentinelView, type SentinelReport } from '../../../../../src/systems/redis/client/sentinel-view.ts';
 
 const old = { host: '10.0.0.1', port: 6379 };
 const next = { host: '10.0.0.2', port: 6379 };
 
-const names = (primary: typeof old, more: Partial<Testimony> = {}): Testimony => ({
+const names = (primary: typeof old, more: Partial<SentinelReport> = {}): SentinelReport => ({
   sentinel: '10.0.0.9:26379',
   primary,
   reached: `${primary.host}:${primary.port}`,
@@ -21,8 +16,8 @@ const names = (primary: typeof old, more: Partial<Testimony> = {}): Testimony =>
   ...more,
 });
 
-function view(...[first, ...rest]: [Testimony, ...Testimony[]]): SentinelView {
-  return { name: 'mymaster', primary: first.primary, testimonies: [first, ...rest], silent: [] };
+function view(...[first, ...rest]: [SentinelReport, ...SentinelReport[]]): SentinelView {
+  return { name: 'mymaster', primary: first.primary, reports: [first, ...rest], silent: [] };
 }
 
 describe('whether a server is the primary still', () => {

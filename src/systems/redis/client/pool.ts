@@ -1,0 +1,27 @@
+/** One connection for each data server of a Sentinel or Cluster target. */
+import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
+import { serverTarget } from '../target.ts';
+import { RedisConnection, type ConnectionOptions } from './connection.ts';
+
+export class ConnectionPool {
+  readonly #target: Target;
+  readonly #options: ConnectionOptions;
+  readonly #connections = new Map<string, RedisConnection>();
+
+  constructor(target: Target, options: ConnectionOptions) {
+    this.#target = { ...target, path: '' };
+    this.#options = options;
+  }
+
+  /** The connection to one server, opened on first use. */
+  at(endpoint: Endpoint): RedisConnection {
+    const name = displayEndpoint(endpoint);
+    const connection = this.#connections.get(name) ?? new RedisConnection(serverTarget(this.#target, endpoint), this.#options);
+    this.#connections.set(name, connection);
+    return connection;
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close();
+  }
+}

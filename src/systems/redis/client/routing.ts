@@ -1,0 +1,220 @@
+/**
+ * Routes a lock protocol's commands to the current primary. A command is tried again only if it was
+ * not sent, or if the server refused it with READONLY, MOVED or ASK. An unknown outcome is final.
+ */
+import { TargetError, UsageError, type FencepostError } from '../../../domain/errors.ts';
+import { displayTarget, reachableAt, type Endpoint, type NatEntry, type Target } from '../../../domain/target.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import { Cluster } from './cluster.ts';
+import type { RedisConnection } from './connection.ts';
+import { parseRedirection, tolerated } from './errors.ts';
+import { keyOf } from './hash-slot.ts';
+import { connectionOptions, neverAborted, notSent, serverConnection, ServerConnection, type ClientOptions, type RedisCommand, type RedisReply, type RedisSender, type TargetConnection } from './outcomes.ts';
+import { ConnectionPool } from './pool.ts';
+import { Sentinel, Sentinels } from './sentinel.ts';
+
+/**
+ * Opens and authenticates the first connections to a target.
+ * @throws {UsageError} `protocol-target` if the target is not a single server, Sentinel or Cluster
+ * @throws {TargetError} `target-unreachable` @throws {PermissionError} `target-refused`
+ */
+export async function connectToTarget(options: ClientOptions): Promise<TargetConnection> {
+  const connection = connectionFor(options);
+  const failure = await connection.open();
+  if (failure === undefined) return connection;
+  connection.close();
+  throw failure;
+}
+
+function connectionFor(options: ClientOptions): ServerConnection | SentinelRouter | ClusterRouter {
+  const { target } = options;
+  if (target.kind === 'redis') return serverConnection(options, target.endpoints[0]);
+  if (target.kind === 'redis-sentinel') return new SentinelRouter(options);
+  if (target.kind === 'redis-cluster') return new ClusterRouter(options);
+  throw new UsageError(`${displayTarget(target)} is no Redis with one lock server`, {
+    code: 'protocol-target',
+    hint: 'this protocol runs on redis://, redis+sentinel:// and redis+cluster:// targets',
+    definite: true,
+  });
+}
+
+/** The addresses that Sentinel or Cluster announce to clients. Empty for a single server. */
+export async function redisServers(options: ClientOptions): Promise<readonly NatEntry[]> {
+  const connection = await connectToTarget(options);
+  try {
+    return await connection.announced();
+  } finally {
+    connection.close();
+  }
+}
+
+/** A connection to one sentinel, opened on first use. */
+export function sentinelConnection(options: ClientOptions, endpoint: Endpoint): ServerConnection {
+  return new ServerConnection(new Sentinel(options.target, endpoint, connectionOptions(options)));
+}
+
+/** The server for a command, or the reason that none was found. */
+type Route = RedisConnection | FencepostError;
+
+/** Outcome codes that suggest that the primary has changed. */
+const staleRoute = /^(?:connect-failed|connection-lost|timeout|READONLY|MOVED|CLUSTERDOWN|MASTERDOWN)$/;
+
+async function pinRoute(route: Route, cache: { invalidate(): void }): Promise<Pick<RedisSender, 'send'>> {
+  if (route instanceof Error) return { send: () => Promise.resolve(notSent(route.message)) };
+  const pinned = await new ServerConnection(route).pin();
+  return {
+    async send(...command) {
+      const reply = await pinned.send(...command);
+      if (reply.outcome !== 'ok' && staleRoute.test(reply.code)) cache.invalidate();
+      return reply;
+    },
+  };
+}
+
+function failedWith(reply: RedisReply, ...codes: readonly string[]): boolean {
+  return reply.outcome === 'fail' && codes.includes(reply.code);
+}
+
+class SentinelRouter implements TargetConnection {
+  readonly #target: Target;
+  readonly #sentinels: Sentinels;
+  readonly #pool: ConnectionPool;
+  #primary: Promise<Route> | undefined;
+
+  constructor(options: ClientOptions) {
+    this.#target = options.target;
+    this.#sentinels = new Sentinels(options.target, connectionOptions(options), options.target.path);
+    this.#pool = new ConnectionPool(options.target, connectionOptions(options));
+  }
+
+  async open(): Promise<FencepostError | undefined> {
+    const route = await this.#route();
+    return route instanceof Error ? route : new ServerConnection(route).open();
+  }
+
+  async send(...command: RedisCommand): Promise<RedisReply> {
+    const attempt = async (): Promise<RedisReply> => (await pinRoute(await this.#route(), this)).send(...command);
+    const reply = await attempt();
+    return failedWith(reply, 'connect-failed', 'READONLY') ? attempt() : reply;
+  }
+
+  async pin(): Promise<Pick<RedisSender, 'send'>> {
+    const route = await this.#route();
+    const unreachable = !(route instanceof Error) && (await new ServerConnection(route).open()) !== undefined;
+    return pinRoute(unreachable ? await this.#route() : route, this);
+  }
+
+  async primaries(): Promise<readonly ServerConnection[]> {
+    const route = await this.#route();
+    if (route instanceof Error) throw route;
+    return [new ServerConnection(route)];
+  }
+
+  async servers(): Promise<readonly ServerConnection[]> {
+    const servers = (await this.announced()).map(({ reachable }) => this.#pool.at(reachable));
+    return [...this.#sentinels.members, ...servers].map((one) => new ServerConnection(one));
+  }
+
+  announced(): Promise<readonly NatEntry[]> {
+    return this.#sentinels.announced(neverAborted());
+  }
+
+  invalidate(): void {
+    this.#primary = undefined;
+  }
+
+  close(): void {
+    this.#sentinels.close();
+    this.#pool.close();
+  }
+
+  /** Repeats discovery before a reconnect, because a demoted primary still answers reads. */
+  async #route(): Promise<Route> {
+    const cached = this.#primary;
+    const route = await cached;
+    if (!(route instanceof Error) && route?.isOpen === true) return route;
+    if (this.#primary === cached) this.invalidate();
+    this.#primary ??= this.#sentinels
+      .primaryForClients(neverAborted())
+      .then((primary) => this.#pool.at(reachableAt(this.#target, primary)), tolerated);
+    return this.#primary;
+  }
+}
+
+class ClusterRouter implements TargetConnection {
+  readonly #seeds: readonly Endpoint[];
+  readonly #cluster: Cluster;
+
+  constructor(options: ClientOptions) {
+    this.#seeds = options.target.endpoints;
+    this.#cluster = new Cluster({ ...options.target, path: '' }, connectionOptions(options));
+  }
+
+  async open(): Promise<FencepostError | undefined> {
+    const failures = await Promise.all(this.#at(this.#seeds).map((seed) => seed.open()));
+    if (failures.every((failure) => failure !== undefined)) return failures[0];
+    return this.primaries().then(() => undefined, tolerated);
+  }
+
+  async send(...command: RedisCommand): Promise<RedisReply> {
+    const key = keyOf(command) ?? stringToText('');
+    let node = await this.#route(key);
+    let reply = await this.#sendTo(node, command, false);
+    if (failedWith(reply, 'connect-failed')) {
+      node = await this.#route(key);
+      reply = await this.#sendTo(node, command, false);
+    }
+    if (node instanceof Error) return reply;
+    return this.#cluster.followRedirections(
+      { node, reply },
+      (one) => (one.outcome === 'fail' ? parseRedirection(one.detail ?? '') : undefined),
+      (next, kind) => this.#sendTo(next, command, kind === 'ask'),
+    );
+  }
+
+  async pin(key: string): Promise<Pick<RedisSender, 'send'>> {
+    return pinRoute(await this.#route(stringToText(key)), this.#cluster);
+  }
+
+  async primaries(): Promise<readonly ServerConnection[]> {
+    const map = await this.#cluster.map(neverAborted()).catch(tolerated);
+    if (!(map instanceof Error) && map.primaries.length > 0) {
+      return this.#at(map.primaries.map(({ endpoint }) => endpoint));
+    }
+    throw new TargetError(`no node of ${this.#cluster.display} returned a slot map`, {
+      code: 'target-unreachable',
+      hint: 'see CLUSTER INFO and CLUSTER NODES on any node',
+      definite: true,
+    });
+  }
+
+  async servers(): Promise<readonly ServerConnection[]> {
+    return this.#at((await this.announced()).map(({ reachable }) => reachable));
+  }
+
+  announced(): Promise<readonly NatEntry[]> {
+    return this.#cluster.announced(neverAborted());
+  }
+
+  close(): void {
+    this.#cluster.close();
+  }
+
+  #at(endpoints: readonly Endpoint[]): readonly ServerConnection[] {
+    const nodes = new Set(endpoints.map((endpoint) => this.#cluster.at(endpoint)));
+    return [...nodes].map((node) => new ServerConnection(node));
+  }
+
+  #route(key: Text): Promise<Route> {
+    return this.#cluster.ownerOf(key, neverAborted()).catch(tolerated);
+  }
+
+  async #sendTo(route: Route, command: RedisCommand, asking: boolean): Promise<RedisReply> {
+    const pinned = await pinRoute(route, this.#cluster);
+    if (asking) {
+      const reply = await pinned.send('ASKING');
+      if (reply.outcome !== 'ok') return notSent(reply.detail ?? reply.code);
+    }
+    return pinned.send(...command);
+  }
+}
