@@ -27,7 +27,10 @@ async function goRound(seed: number, port: number) {
     return /name=(fencepost-run-\w+-A)/.exec(list)?.[1];
   });
   const target = parseTarget(`redis://127.0.0.1:${port}`);
-  const connection = serverConnection({ target, requestTimeoutMs: 1000, clientName }, target.endpoints[0]);
+  const connection = serverConnection(
+    { target, requestTimeoutMs: 1000, clientName },
+    target.endpoints[0],
+  );
   expect(await connection.open()).toBeUndefined();
   return connection;
 }

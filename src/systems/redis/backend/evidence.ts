@@ -1,6 +1,6 @@
 /**
  * Evidence about the owner that Redis can give: how long the key lay untouched, whether a client
- * connection matches the owner value, who sleeps on the channel. What the account may not ask stays
+ * connection matches the owner value, who sleeps on the channel. What the account may not query stays
  * unknown, with the permission that would answer it.
  */
 import { formatDuration } from '../../../domain/duration.ts';

@@ -17,9 +17,8 @@ interface FollowedServer {
 const maxKeys = 20_000;
 
 /**
- * Redis tells of keys only where its keyspace events are on; nobody switches them on here. They are a
- * hint to look at once and take the place of no look: they cover the names that are usual for locks,
- * for all keys of all clients would be too many, and the server may leave some out.
+ * Uses keyspace notifications if the server has them enabled. They trigger an immediate poll but
+ * never replace polling: they cover only the usual lock names, and the server may drop some.
  */
 export function followLocks(
   { context, conventions, connection }: FollowedServer,
@@ -40,7 +39,7 @@ export function followLocks(
       try {
         await connection.listen(patterns, { message, lost: on.lost }, signal);
       } catch (error) {
-        // Not allowed, or the server is away: the look that follows says so.
+        // The next poll reports the permission or connection error.
         if (!(error instanceof FencepostError) || signal.aborted) throw error;
       }
       return 'nothing';

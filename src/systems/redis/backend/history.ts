@@ -3,23 +3,19 @@
  * written by the scripts that granted and released. Of any other lock only the present holder is
  * known.
  */
-import {
-  fencedEntryFields,
-  fencedEntryTypes,
-  fencedFields,
-  fencedKeys,
-} from '../conventions/fenced-layout.ts';
+import { fencedEntryTypes, fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { known, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
-import { bytesToText, parseText, stringToText, type Text } from '../../../domain/text.ts';
+import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import { fencepostFenced } from '../conventions/fencepost-fenced.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import type { Sender } from '../client/connection.ts';
 import { findLock, type Found, type InspectContext } from './inspect.ts';
 import { keyBytes } from './release/release-command.ts';
-import { asArray, asBuffer } from '../client/replies.ts';
+import { asArray, toValue } from '../client/replies.ts';
 import { toSnapshot } from './snapshot.ts';
+import { parseStreamEntry, type StreamEntry } from './stream-entry.ts';
 
 const pageLength = 200;
 const streamSource = 'acquire stream';
@@ -58,14 +54,6 @@ function* presentHolders(context: InspectContext, found: Found): Generator<Fence
   }
 }
 
-interface Entry {
-  readonly id: string;
-  readonly type: string;
-  readonly owner: Text | undefined;
-  readonly fence: bigint | undefined;
-  readonly at: string | undefined;
-}
-
 /** Reads the stream in pages; holds back one grant until it is known how it ended. */
 class StreamReading {
   readonly #sender: Sender;
@@ -73,7 +61,7 @@ class StreamReading {
   readonly #stream: Buffer;
   readonly #name: Text;
   readonly #holding: bigint | undefined;
-  #first: Entry | undefined;
+  #first: StreamEntry | undefined;
 
   constructor(context: InspectContext, found: Found) {
     const { record } = found;
@@ -86,7 +74,7 @@ class StreamReading {
   }
 
   async *records(): AsyncGenerator<FenceRecord> {
-    let grant: Entry | undefined;
+    let grant: StreamEntry | undefined;
     for await (const entry of this.#entries()) {
       this.#first ??= entry;
       const isGrant = entry.type === fencedEntryTypes.grant;
@@ -107,13 +95,13 @@ class StreamReading {
     }
   }
 
-  async *#entries(): AsyncGenerator<Entry> {
+  async *#entries(): AsyncGenerator<StreamEntry> {
     for (let from = '-'; ;) {
       const reply = await this.#sender.send(
         ['XRANGE', this.#stream, from, '+', 'COUNT', pageLength],
         { signal: this.#signal },
       );
-      const entries = asArray(reply, 'XRANGE').map(parseEntry);
+      const entries = asArray(reply, 'XRANGE').map(toValue).map(parseStreamEntry);
       yield* entries;
       const last = entries.at(-1);
       if (last === undefined || entries.length < pageLength) return;
@@ -145,12 +133,12 @@ class StreamReading {
 /** The next grant or the record's absence shows that it ended, not how. */
 const vanished = { how: 'lease-ended-or-deleted' } as const;
 
-function endedBy({ type, at }: Entry): FenceRecord['ended'] {
+function endedBy({ type, at }: StreamEntry): FenceRecord['ended'] {
   const how = type === fencedEntryTypes.release ? 'released' : 'force-released';
   return at === undefined ? { how } : { how, at };
 }
 
-function toRecord(entry: Entry, ended: FenceRecord['ended']): FenceRecord {
+function toRecord(entry: StreamEntry, ended: FenceRecord['ended']): FenceRecord {
   const { fence, owner, at } = entry;
   return {
     fence:
@@ -162,30 +150,6 @@ function toRecord(entry: Entry, ended: FenceRecord['ended']): FenceRecord {
     ended,
     source: streamSource,
   };
-}
-
-function parseEntry(reply: unknown): Entry {
-  const [id, flat] = asArray(reply, 'XRANGE');
-  const fields = new Map<string, Text>();
-  const items = asArray(flat, 'XRANGE');
-  for (let index = 0; index + 1 < items.length; index += 2) {
-    const name = asBuffer(items[index], 'XRANGE').toString();
-    fields.set(name, bytesToText(asBuffer(items[index + 1], 'XRANGE')));
-  }
-  const fence = fields.get(fencedEntryFields.fence);
-  return {
-    id: asBuffer(id, 'XRANGE').toString(),
-    type: fields.get(fencedEntryFields.type) ?? '',
-    owner: fields.get(fencedEntryFields.owner),
-    fence: fence !== undefined && /^\d{1,19}$/.test(fence) ? BigInt(fence) : undefined,
-    at: isoTime(fields.get(fencedEntryFields.at)),
-  };
-}
-
-function isoTime(epochMs: string | undefined): string | undefined {
-  return epochMs !== undefined && /^\d{1,15}$/.test(epochMs)
-    ? new Date(Number(epochMs)).toISOString()
-    : undefined;
 }
 
 function pairsOf(reply: unknown): Map<string, string> {

@@ -1,6 +1,6 @@
 /**
  * Lists locks: walks the keyspace page by page, keeps what is a lock, and reads what belongs to it.
- * Memory does not grow with the number of keys; the next page is asked for while this one is read.
+ * Memory does not grow with the number of keys; the next page is requested while this one is read.
  *
  * SCAN may give a key twice when the server's hash table is resized meanwhile. The last names
  * listed are remembered, so a repetition over more than four thousand locks is shown twice.
@@ -222,7 +222,7 @@ class Chooser {
   }
 
   #judge(record: RedisRecord): Candidate | undefined {
-    // It went away between SCAN and the look at it.
+    // It went away between SCAN and the read of it.
     if (record.type === 'none') return undefined;
     const helper = ownerOfHelper(record.key, this.#conventions);
     if (helper !== undefined) {

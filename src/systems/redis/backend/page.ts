@@ -6,7 +6,7 @@ import { badReply } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
 import type { RedisRecord, RedisSibling, RedisType } from '../conventions/types.ts';
 
-/** What one look at the server gave. */
+/** What one read of the server gave. */
 export interface Page {
   /** `0` when the scan is over. */
   readonly cursor: string;
@@ -60,7 +60,7 @@ export function parsePage(reply: unknown): Page {
   };
 }
 
-/** Parts of one look, read from several nodes; the clock is the first one's. */
+/** Parts of one read, read from several nodes; the clock is the first one's. */
 export function joined(pages: readonly Page[]): Page {
   return {
     cursor: '0',
@@ -149,7 +149,7 @@ export function toRecord(
   const [total, ...rest] = list;
   const memberCount = asNumber(total, type);
   const members = type === 'zset' ? scored(rest) : plainMembers(rest);
-  // A set has no order: so that two looks at one set give the same.
+  // A set has no order: so that two reads of one set give the same.
   if (type === 'set') members.sort((a, b) => (a.member < b.member ? -1 : 1));
   return { system: 'redis', key, type, ttlMs, siblings, serverTimeMs, memberCount, members };
 }

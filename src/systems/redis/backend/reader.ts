@@ -7,7 +7,7 @@ import { textToBytes, type Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import {
   isRefusal,
-  isTornApart,
+  isSlotSplit,
   isUnknownCommand,
   tolerated,
   unreadable,
@@ -38,7 +38,7 @@ const nextMethod: Readonly<Record<Method, Method | undefined>> = {
   pipeline: undefined,
 };
 
-/** Remembers which way of reading this account may use. */
+/** Remembers which read method this account may use. */
 export class RecordReader {
   readonly #sender: Sender;
   #together: ((key: Text) => number) | undefined;
@@ -48,11 +48,6 @@ export class RecordReader {
   constructor(sender: Sender, together?: (key: Text) => number) {
     this.#sender = sender;
     this.#together = together;
-  }
-
-  /** The present way of reading, for people. */
-  get way(): string {
-    return this.#method === 'pipeline' ? 'pipelines' : `${this.#method} scripts`;
   }
 
   async page(request: PageRequest, how: RequestOptions): Promise<Page> {
@@ -116,7 +111,7 @@ export class RecordReader {
     try {
       return await this.#keysAtOnce(keys, how);
     } catch (error) {
-      if (!isTornApart(error)) throw error;
+      if (!isSlotSplit(error)) throw error;
       return joined(await Promise.all(keys.map((key) => this.#keysAtOnce([key], how))));
     }
   }

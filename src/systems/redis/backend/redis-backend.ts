@@ -27,7 +27,13 @@ import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './release/preflight.ts';
 import { noteOtherDatabases } from './databases.ts';
 import { slotOf } from '../client/hash-slot.ts';
-import { agreement, doubts, health, stillPrimary, type SentinelView } from '../client/sentinel-view.ts';
+import {
+  agreement,
+  doubts,
+  health,
+  stillPrimary,
+  type SentinelView,
+} from '../client/sentinel-view.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
 export function openRedisBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
@@ -187,6 +193,7 @@ function seenBySentinels(found: ServerInfo, view: SentinelView): Partial<ServerI
     server: { ...found.server, ...named(view, endpoint) },
     writable: found.writable.can ? stillPrimary(view, endpoint) : found.writable,
     // The server's own no first: it knows of a failover before the sentinels agree on one.
-    healthy: serverHealth.kind === 'known' && !serverHealth.value.can ? serverHealth : known(health(view)),
+    healthy:
+      serverHealth.kind === 'known' && !serverHealth.value.can ? serverHealth : known(health(view)),
   };
 }

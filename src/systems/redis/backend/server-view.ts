@@ -16,7 +16,7 @@ export interface ServerFacts {
   readonly runId: Known<string>;
   /** E.g. `7.0.15`. */
   readonly version: Known<string>;
-  /** `standalone`, `cluster` or `sentinel`; undefined where it is not told. */
+  /** `standalone`, `cluster` or `sentinel`; undefined where it is not reported. */
   readonly mode: string | undefined;
   /** Fields of INFO server and replication; empty when the account may not run INFO. */
   readonly info: ReadonlyMap<string, string>;

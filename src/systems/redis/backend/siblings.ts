@@ -13,7 +13,7 @@ import type {
   RedisSiblingRequest,
 } from '../conventions/types.ts';
 
-/** Keys or channels asked for at once. */
+/** Keys or channels requested at once. */
 const batch = 200;
 
 /** For one lock in full, questions are asked that are too dear for each row of a listing. */
@@ -21,7 +21,7 @@ export interface SiblingOptions extends RequestOptions {
   readonly inFull?: boolean;
 }
 
-/** A record that has still to be completed by what its convention asks for. */
+/** A record that has still to be completed by what its convention requests. */
 export interface Incomplete {
   readonly record: RedisRecord;
   readonly convention: RedisConvention;

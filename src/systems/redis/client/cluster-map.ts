@@ -1,13 +1,13 @@
 /**
- * Who serves which hash slots, as the nodes themselves tell it. The nodes may disagree for a while
- * after a failover; the one with the highest epoch has the latest news.
- * Protocol: CLUSTER SLOTS answers {first, last, {host, port, id, …}, {replica}, …} for each range.
+ * The slot map of a Redis Cluster. Nodes may disagree after a failover; the highest epoch wins.
+ * CLUSTER SLOTS returns {first, last, {host, port, id, …}, {replica}, …} for each range.
  */
 import type { Ability } from '../../../domain/lock/server-info.ts';
 import {
   displayEndpoint,
   reachableAt,
-  type Endpoint, type NatEntry,
+  type Endpoint,
+  type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -30,9 +30,9 @@ interface SlotRange {
 
 const slots = 16_384;
 
-/** What one node says of the whole cluster. */
+/** One node's view of the cluster. */
 export class ClusterMap {
-  /** Of the node that told it: grows with every failover and move of slots. */
+  /** The reporting node's epoch. It increases with each failover and slot migration. */
   readonly epoch: number;
   readonly health: Ability;
   /** Primaries that serve slots, then replicas; each once. */
@@ -50,7 +50,7 @@ export class ClusterMap {
     this.health = healthOf(info, ranges);
   }
 
-  /** @param told the endpoint that answered: an empty host in the reply means that one */
+  /** @param source the node that replied */
   static parse(
     target: Target,
     source: Endpoint,
@@ -100,14 +100,24 @@ export class ClusterMap {
 export const noHost = '?';
 
 /** Applies the target's NAT map to an address that the node at `source` announced. */
-export function resolveAddress(target: Target, { host, port }: Endpoint, source: Pick<Endpoint, 'host'>): NatEntry {
+export function resolveAddress(
+  target: Target,
+  { host, port }: Endpoint,
+  source: Pick<Endpoint, 'host'>,
+): NatEntry {
   const announced = { host: host === '' ? noHost : host, port };
   const mapped = reachableAt(target, announced);
-  const reachable = mapped.host === noHost ? reachableAt(target, { host: source.host, port }) : mapped;
+  const reachable =
+    mapped.host === noHost ? reachableAt(target, { host: source.host, port }) : mapped;
   return { announced, reachable };
 }
 
-function parseNode(target: Target, source: Endpoint, member: unknown, primary: boolean): ClusterNode {
+function parseNode(
+  target: Target,
+  source: Endpoint,
+  member: unknown,
+  primary: boolean,
+): ClusterNode {
   const [host, port, id] = asArray(member, 'CLUSTER SLOTS');
   const address = {
     host: host === null ? '' : asText(host, 'CLUSTER SLOTS'),
@@ -142,7 +152,7 @@ function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[
     : { can: true };
 }
 
-/** `127.0.0.1:7000 serves slot 5, 127.0.0.1:7001 says 127.0.0.1:7002 does`. */
+/** One message for each node whose map differs from the chosen one. */
 export function disagreements(
   chosen: ClusterMap,
   others: readonly { readonly source: Endpoint; readonly map: ClusterMap }[],
@@ -151,13 +161,11 @@ export function disagreements(
     const slot = differingSlot(chosen, map);
     if (slot === undefined) return [];
     const [here, there] = [chosen.ownerOf(slot), map.ownerOf(slot)].map(nameOf);
-    return [
-      `${displayEndpoint(source)} sees slot ${slot} at ${there}, the latest news is ${here}`,
-    ];
+    return [`${displayEndpoint(source)} sees slot ${slot} at ${there}, the latest news is ${here}`];
   });
 }
 
-/** The first slot that another node serves on the other map; undefined: all are served by the same. */
+/** The first slot whose owner differs between the maps, if any. */
 export function differingSlot(one: ClusterMap, other: ClusterMap): number | undefined {
   return [...one.boundaries, ...other.boundaries]
     .sort((a, b) => a - b)

@@ -1,7 +1,6 @@
 /**
- * Sends each command to the node that serves its key, and what has no key to one node, its home.
- * A read that is told to go elsewhere goes there: MOVED (the map is old) or ASK (this key has gone
- * ahead of its slot). A write is never sent a second time.
+ * Pipelines the backend's commands to the nodes that serve their keys. Commands without a key go to
+ * the home node. Reads follow MOVED and ASK. A write is never resent.
  */
 import type { Text } from '../../../domain/text.ts';
 import type { Cluster } from './cluster.ts';
@@ -27,7 +26,7 @@ export class ClusterSender implements Sender {
     this.#home = home;
   }
 
-  /** `host:port` of the node that has this key although another serves its slot, if a read met it. */
+  /** `host:port` of the importing node, if a read of this key was redirected with ASK. */
   aheadAt(key: Text): string | undefined {
     return this.#ahead.get(key);
   }
@@ -107,7 +106,7 @@ export class ClusterSender implements Sender {
     return (await this.#sendTo(node, commands, how)).at(-1);
   }
 
-  /** A node knows only the subscribers that are connected to it: all of them are asked. */
+  /** Sums the counts of all nodes, because each counts only its own subscribers. */
   async #countEverywhere(command: Command, own: unknown, how: RequestOptions): Promise<unknown> {
     const { nodes } = await this.#cluster.map(how.signal);
     const others = nodes.map(({ endpoint }) => this.#cluster.at(endpoint));
@@ -129,4 +128,3 @@ export class ClusterSender implements Sender {
 function isSubscriberCount([name, subcommand]: Command): boolean {
   return name === 'PUBSUB' && String(subcommand).endsWith('NUMSUB');
 }
-

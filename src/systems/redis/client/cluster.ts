@@ -1,4 +1,4 @@
-/** Connections to the nodes of one Redis Cluster, and the map that tells which of them to ask. */
+/** The connections to the nodes of a Redis Cluster, its cached slot map, and redirections. */
 import {
   FencepostError,
   PermissionError,
@@ -8,7 +8,8 @@ import {
 import {
   displayEndpoint,
   displayTarget,
-  type Endpoint, type NatEntry,
+  type Endpoint,
+  type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
 import type { Text } from '../../../domain/text.ts';
@@ -52,17 +53,17 @@ export class Cluster extends ConnectionPool {
     return this.#target.tls !== undefined;
   }
 
-  /** What the nodes disagree about, and which of them were silent, as of the last map. */
+  /** Warnings about nodes that disagreed or were unreachable when the map was fetched. */
   get doubts(): readonly string[] {
     return this.#doubts;
   }
 
-  /** Whether the nodes that were asked for the last map tell more than one. */
+  /** Whether the nodes returned different maps. */
   get disputed(): boolean {
     return this.#disputed;
   }
 
-  /** The present map; asked of all the target's hosts at once when there is none. */
+  /** The cached slot map. If there is none, all seed nodes are queried in parallel. */
   async map(signal: AbortSignal): Promise<ClusterMap> {
     this.#known ??= this.#fetchMap(signal).catch((error: unknown) => {
       this.#known = undefined;
@@ -73,8 +74,8 @@ export class Cluster extends ConnectionPool {
 
   /** Discards the cached slot map. */
   invalidate(): void {
- this.#known = undefined;
-}
+    this.#known = undefined;
+  }
 
   async refresh(signal: AbortSignal): Promise<ClusterMap> {
     this.invalidate();
@@ -126,10 +127,15 @@ export class Cluster extends ConnectionPool {
         parseNodeList(await this.at(seed).send(['CLUSTER', 'NODES'], { signal }).catch(tolerated))
           // The slot map takes precedence, because its addresses are meant for clients.
           .filter(({ id }) => !mapped.some((node) => node.id === id))
-          .map(({ host, port }) => resolveAddress(this.#target, { host: hostless ? noHost : host, port }, seed)),
+          .map(({ host, port }) =>
+            resolveAddress(this.#target, { host: hostless ? noHost : host, port }, seed),
+          ),
       ),
     );
-    const all = [...mapped.map(({ announced, endpoint }) => ({ announced, reachable: endpoint })), ...unmapped.flat()];
+    const all = [
+      ...mapped.map(({ announced, endpoint }) => ({ announced, reachable: endpoint })),
+      ...unmapped.flat(),
+    ];
     return [...new Map(all.map((one) => [displayEndpoint(one.announced), one])).values()];
   }
 

@@ -1,7 +1,6 @@
 /**
- * One connection to one Redis server, opened when first used and opened again after it broke.
- * Nothing is ever sent twice: ioredis's retries, offline queue across connections and re-sending
- * are off, and authentication, database and name are sent here, where a refusal can be told.
+ * The connection to one Redis server. No command is ever resent: ioredis retries, resending and its
+ * offline queue are disabled. This module performs the handshake so that it can report a refusal.
  */
 import { isIP } from 'node:net';
 import { Redis } from 'ioredis';
@@ -30,39 +29,39 @@ export interface ConnectionOptions {
 
 interface Connected {
   readonly client: Redis;
-  /** Why it ended, if it did. */
+  /** The first socket error, if any. */
   readonly cause: () => Error | undefined;
 }
 
-/** How one request may end besides by its reply: by the deadline or by the caller's signal. */
+/** A request ends with its reply, its timeout or the caller's signal. */
 export interface RequestOptions {
   readonly signal: AbortSignal;
-  /** `write`: an error may mean that it was done. Default `read`. */
+  /** A `write` that fails may still have been executed. Default: `read`. */
   readonly doing?: 'read' | 'write';
   readonly timeoutMs?: number;
 }
 
 /** Sends requests. Replies are as on the wire: strings are Buffers. */
 export interface Sender {
-  /** @throws {TargetError | PermissionError} as toFencepostError says */
+  /** @throws {TargetError | PermissionError} see `toFencepostError` */
   send(command: Command, how: RequestOptions): Promise<unknown>;
-  /** Sends all at once; for each, in order, its reply or a FencepostError. */
+  /** Pipelines the commands. Returns a reply or a FencepostError for each, in order. */
   sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]>;
 }
 
-/** One living connection: all its requests go to the same server process. */
+/** One socket. All of its requests go to the same server process. */
 export interface Session extends Sender {
-  /** Grows with every new connection of this backend. */
+  /** Increases with each reconnect. */
   readonly number: number;
   isOpen(): boolean;
 }
 
 export type SessionSource = Pick<RedisConnection, 'display' | 'endpoint' | 'session' | 'close'>;
 
-/** Finds out where the server is now. @throws {TargetError} when nobody knows */
+/** Discovers the server's current address. @throws {TargetError} if discovery fails */
 export type Locate = (signal: AbortSignal) => Promise<Endpoint>;
 
-/** Opens when first used, and again after it broke. Holds no more than one socket. */
+/** Connects on first use, and reconnects on the first request after a failure. */
 export class RedisConnection implements Sender {
   readonly display: string;
   readonly database: number;
@@ -77,8 +76,8 @@ export class RedisConnection implements Sender {
   #closed = false;
 
   /**
-   * @param locate asked for the server before every connect; default: the target's first endpoint
-   * @throws {UsageError} on a database that is no number, or an unreadable TLS file
+   * @param locate called before each connection attempt. Default: the target's first endpoint.
+   * @throws {UsageError} if the database is not a number or a TLS file is unreadable
    */
   constructor(target: Target, options: ConnectionOptions, locate?: Locate) {
     const [first] = target.endpoints;
@@ -87,12 +86,12 @@ export class RedisConnection implements Sender {
     this.#locate = locate ?? (() => Promise.resolve(first));
     this.#endpoint = first;
     this.display = displayTarget(target);
-    // Behind sentinels the path is the primary's name.
+    // The path of a Sentinel target is the primary's name.
     this.database = target.kind === 'redis-sentinel' ? 0 : parseDatabase(target);
     this.#tls = target.tls === undefined ? undefined : readTlsFiles(target.tls);
   }
 
-  /** `host:port` of the present connection, or of the last one. */
+  /** `host:port` of the current or most recent connection. */
   get endpoint(): string {
     return displayEndpoint(this.#endpoint);
   }
@@ -131,8 +130,8 @@ export class RedisConnection implements Sender {
   }
 
   /**
-   * Listens to channels on a connection of its own, until `signal` is aborted or it is lost.
-   * @throws {PermissionError} this account may not @throws {TargetError} as any request
+   * Subscribes on a separate socket, until `signal` is aborted or that socket is lost.
+   * @throws {PermissionError | TargetError} if the subscription fails
    */
   async listen(
     patterns: readonly string[],
@@ -173,7 +172,10 @@ export class RedisConnection implements Sender {
     return session;
   }
 
-  async #connect(signal: AbortSignal, timeoutMs = this.#options.connectTimeoutMs): Promise<Connected> {
+  async #connect(
+    signal: AbortSignal,
+    timeoutMs = this.#options.connectTimeoutMs,
+  ): Promise<Connected> {
     this.#endpoint = await this.#locate(signal);
     const { client, cause } = this.#client();
     const commands = handshake(this.#target, this.database, this.#options);
@@ -196,7 +198,7 @@ export class RedisConnection implements Sender {
     return { client, cause };
   }
 
-  /** None for an address: TLS knows names only. */
+  /** The TLS server name. Empty for an IP address, which SNI does not allow. */
   #serverName(): string {
     const { host } = this.#endpoint;
     return this.#target.tls?.serverName ?? (isIP(host) === 0 ? host : '');
@@ -208,7 +210,7 @@ export class RedisConnection implements Sender {
       host,
       port,
       ...(this.#tls === undefined ? {} : { tls: { ...this.#tls, servername: this.#serverName() } }),
-      // RESP2: every server speaks it, HELLO is not needed, and no reply here gains by RESP3.
+      // Every server supports RESP2, and no command here needs RESP3.
       protocol: 2,
       lazyConnect: true,
       retryStrategy: null,
@@ -221,7 +223,7 @@ export class RedisConnection implements Sender {
       connectTimeout: this.#options.connectTimeoutMs,
     });
     let first: Error | undefined;
-    // The reason of a failed connect comes by this event, not in the rejection.
+    // ioredis reports why a connection failed in this event, not in the rejection.
     client.on('error', (error) => {
       first ??= error;
     });
@@ -231,7 +233,7 @@ export class RedisConnection implements Sender {
   #bind(client: Redis, cause: () => Error | undefined): Session {
     const drop = (): void => {
       client.disconnect();
-      // Its socket closes a little later; until then ioredis still calls it ready.
+      // ioredis reports `ready` until the socket has closed.
       if (this.#current?.client === client) this.#current = undefined;
     };
     const run = async <T>(work: () => Promise<T>, how: RequestOptions): Promise<T> => {
@@ -247,7 +249,7 @@ export class RedisConnection implements Sender {
     this.#count += 1;
     return {
       number: this.#count,
-isOpen: () => this.#current?.client === client && this.isOpen,
+      isOpen: () => this.#current?.client === client && this.isOpen,
       send: ([name, ...args], how) => run(() => client.callBuffer(name, args), how),
       sendAll: async (commands, how) => {
         const answers = await run(() => pipeline(client, commands), how);
@@ -270,19 +272,23 @@ async function pipeline(client: Redis, commands: readonly Command[]): Promise<un
   for (const [name, ...args] of commands) batch.callBuffer(name, args);
   const answers = (await batch.exec()) ?? [];
   for (const [error] of answers) {
-    // A reply that says no concerns one command; a broken connection concerns them all.
+    // An error reply fails one command. A lost connection fails all of them.
     if (error !== null && error.name !== 'ReplyError') throw error;
   }
   return answers.map(([error, value]) => error ?? value);
 }
 
-/** AUTH and SELECT must succeed; the name, and leaving idle times alone (7.2), are best effort. */
-function handshake(target: Target, database: number, options: ConnectionOptions): readonly Command[] {
+/** AUTH and SELECT must succeed. SETNAME and NO-TOUCH (Redis 7.2) are optional. */
+function handshake(
+  target: Target,
+  database: number,
+  options: ConnectionOptions,
+): readonly Command[] {
   const commands: Command[] = [];
   const { username } = target;
   const password = target.password?.reveal();
   if (username !== undefined) {
-    // Without a password too: going on as the default user would act under another name.
+    // Authenticate even without a password, so that we never act as the default user instead.
     commands.push(['AUTH', username, password ?? '']);
   } else if (password !== undefined) commands.push(['AUTH', password]);
   commands.push(['CLIENT', 'SETNAME', options.clientName]);
@@ -301,11 +307,12 @@ function checkHandshake(
   commands: readonly Command[],
   answers: readonly unknown[],
   at: ErrorContext,
-{ asApplication = false }: ConnectionOptions): void {
+  { asApplication = false }: ConnectionOptions,
+): void {
   for (const [index, answer] of answers.entries()) {
     if (!(answer instanceof Error)) continue;
     const name = commands[index]?.[0];
-    // A password for a server that has none is no reason to stop.
+    // Ignore a password that the server does not require.
     if (
       name === 'AUTH' &&
       /without any password configured|no password is set/i.test(answer.message)
@@ -321,8 +328,8 @@ function checkHandshake(
 }
 
 /**
- * Runs `work` under a deadline and the caller's signal. After either the connection is dropped:
- * its replies would be out of step with our questions.
+ * Runs `work` until the timeout or the caller's signal. Either one drops the connection, because
+ * later requests would queue behind the unanswered one.
  */
 async function withDeadline<T>(
   work: () => Promise<T>,
@@ -340,7 +347,10 @@ async function withDeadline<T>(
   const cut = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
       // After SIGCONT the timer is overdue, but the reply may be in the socket. Read it first.
-lastTurn = setImmediate(() => { reject(requestTimeout(timeoutMs, at)); drop(); });
+      lastTurn = setImmediate(() => {
+        reject(requestTimeout(timeoutMs, at));
+        drop();
+      });
     }, timeoutMs);
     onAbort = () => {
       reject(new Interrupted());
@@ -352,7 +362,7 @@ lastTurn = setImmediate(() => { reject(requestTimeout(timeoutMs, at)); drop(); }
     return await Promise.race([work(), cut]);
   } finally {
     clearTimeout(timer);
-clearImmediate(lastTurn);
+    clearImmediate(lastTurn);
     if (onAbort !== undefined) signal?.removeEventListener('abort', onAbort);
   }
 }

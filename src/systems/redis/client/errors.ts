@@ -1,7 +1,4 @@
-/**
- * Every failure of a Redis server or connection as one sentence of our own. The single place that
- * reads ioredis errors; nothing else looks at their texts.
- */
+/** Converts Redis, ioredis and socket errors to FencepostErrors. */
 import {
   FencepostError,
   InternalError,
@@ -14,9 +11,9 @@ import type { Endpoint } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { permissionRemedy, refusedAction } from '../backend/missing-rights.ts';
 
-/** What was being done when the error came; decides what may be said about its effect. */
+/** The operation that failed, which determines whether the failure is definite. */
 export interface ErrorContext {
-  /** Target as it may be printed. */
+  /** The target without secrets. */
   readonly display: string;
   /** `connect`: nothing was sent yet. `read`: has no effect anyway. `write`: may have happened. */
   readonly doing: 'connect' | 'read' | 'write';
@@ -31,7 +28,7 @@ interface Rule {
     text: string,
     at: ErrorContext,
   ) => [new (m: string, d: ErrorDetails) => FencepostError, string, string, string];
-  /** The server answers this before it runs anything. */
+  /** The server returns this error before it executes anything. */
   readonly definite: boolean;
 }
 
@@ -258,7 +255,7 @@ function unreachableHint(code: string, at: ErrorContext): string {
     : 'is the server up, and does it speak clear text on this port? TLS wants rediss://';
 }
 
-/** A command that the deadline cut off: whether the server ran it is not known. */
+/** A request timed out. The server may have executed it. */
 export function requestTimeout(timeoutMs: number, at: ErrorContext): TargetError {
   return new TargetError(`${at.display} did not answer within ${timeoutMs} ms`, {
     code: at.doing === 'connect' ? 'target-unreachable' : 'request-timeout',
@@ -266,7 +263,7 @@ export function requestTimeout(timeoutMs: number, at: ErrorContext): TargetError
       at.doing === 'connect'
         ? unreachableHint('', at)
         : 'is the server up and not stopped or overloaded?',
-cause: new Error(`no reply within ${timeoutMs} ms`),
+    cause: new Error(`no reply within ${timeoutMs} ms`),
     definite: at.doing !== 'write',
   });
 }
@@ -280,7 +277,7 @@ export function unreadable(key: Text): PermissionError {
   });
 }
 
-/** An answer whose shape is not Redis's. */
+/** A reply with an unexpected structure. */
 export function badReply(what: string): TargetError {
   return new TargetError(`the server's answer to ${what} has an unexpected shape`, {
     code: 'bad-reply',
@@ -288,19 +285,19 @@ export function badReply(what: string): TargetError {
   });
 }
 
-/** Whether the account lacks a permission for what was asked. */
+/** Whether an ACL denied the request. */
 export function isRefusal(error: unknown): error is PermissionError {
   return error instanceof PermissionError && error.code === 'permission-denied';
 }
 
-/** Where a node of a cluster sends us for a key. */
+/** A MOVED or ASK reply. */
 export interface Redirection {
   readonly kind: 'moved' | 'ask';
-  /** As announced; an empty host is that of the node which answered. */
+  /** The announced address. An empty host means the host of the node that replied. */
   readonly to: Endpoint;
 }
 
-/** What `MOVED` and `ASK` say; undefined for anything else. */
+/** The redirection in a MOVED or ASK error. Undefined for anything else. */
 export function redirection(error: unknown): Redirection | undefined {
   return parseRedirection(serverMessage(error));
 }
@@ -312,12 +309,12 @@ export function parseRedirection(message: string): Redirection | undefined {
   return { kind: word === 'ASK' ? 'ask' : 'moved', to: { host, port: Number(port) } };
 }
 
-/** Whether some of a command's keys have gone ahead of their slot, so that no node has them all. */
-export function isTornApart(error: unknown): boolean {
+/** Whether a slot migration has left the command's keys on two nodes. */
+export function isSlotSplit(error: unknown): boolean {
   return serverMessage(error).startsWith('TRYAGAIN');
 }
 
-/** The server's own sentence behind an error of ours. */
+/** The original message behind one of our errors. */
 function serverMessage(error: unknown): string {
   return error instanceof TargetError && error.cause instanceof Error ? error.cause.message : '';
 }
@@ -368,7 +365,7 @@ function tlsSentence(error: Error, code: string): string {
   return known[code] ?? stringToText(error.message);
 }
 
-/** What stands before the @ may be a password without its colon. */
+/** Hides a user name given without a password, because it may be a misplaced password. */
 function loginOf({ display, hasPassword }: ErrorContext): string {
   return hasPassword ? display : display.replace(/\/\/[^/]*@/, '//');
 }
@@ -377,7 +374,7 @@ function quoted(text: string): string {
   return `"${stringToText(text)}"`;
 }
 
-/** The cause without its command: ioredis hangs the arguments on it, and AUTH's are a password. */
+/** Copies an error without the command that ioredis attaches, which may contain a password. */
 function bare(error: Error): Error {
   const copy = new Error(stringToText(error.message));
   copy.name = error.name;
@@ -385,8 +382,8 @@ function bare(error: Error): Error {
 }
 
 /**
- * A failure of one server among several that the others make up for.
- * @throws whatever is none: an interruption, a bug
+ * Returns a server or connection failure as a value.
+ * @throws an interruption or an unexpected error
  */
 export function tolerated(error: unknown): FencepostError {
   if (error instanceof FencepostError && !(error instanceof Interrupted)) return error;

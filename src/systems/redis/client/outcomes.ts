@@ -5,10 +5,25 @@
  * - Possibly executed: `unknown`, after a timeout, a lost connection or any other server error.
  */
 import type { Reply } from '../../../chaos/protocol/protocol.ts';
-import { PermissionError, TargetError, UsageError, type FencepostError } from '../../../domain/errors.ts';
-import { displayTarget, type Endpoint, type NatEntry, type Target } from '../../../domain/target.ts';
+import {
+  PermissionError,
+  TargetError,
+  UsageError,
+  type FencepostError,
+} from '../../../domain/errors.ts';
+import {
+  displayTarget,
+  type Endpoint,
+  type NatEntry,
+  type Target,
+} from '../../../domain/target.ts';
 import { serverTarget } from '../target.ts';
-import { RedisConnection, type ConnectionOptions, type Session, type SessionSource } from './connection.ts';
+import {
+  RedisConnection,
+  type ConnectionOptions,
+  type Session,
+  type SessionSource,
+} from './connection.ts';
 import { rootCause, tolerated } from './errors.ts';
 import { toValue, type RedisValue } from './replies.ts';
 
@@ -78,7 +93,10 @@ export function neverAborted(): AbortSignal {
   return new AbortController().signal;
 }
 
-export function connectionOptions({ requestTimeoutMs, clientName }: ClientOptions): ConnectionOptions {
+export function connectionOptions({
+  requestTimeoutMs,
+  clientName,
+}: ClientOptions): ConnectionOptions {
   return { requestTimeoutMs, connectTimeoutMs: requestTimeoutMs, clientName, asApplication: true };
 }
 
@@ -95,7 +113,9 @@ export function serverConnection(options: ClientOptions, endpoint: Endpoint): Se
       definite: true,
     });
   }
-  return new ServerConnection(new RedisConnection(serverTarget(target, endpoint), connectionOptions(options)));
+  return new ServerConnection(
+    new RedisConnection(serverTarget(target, endpoint), connectionOptions(options)),
+  );
 }
 
 /** The outcomes of requests to one server. It has no state of its own. */
@@ -148,12 +168,18 @@ export class ServerConnection implements TargetConnection {
   }
 }
 
-async function sendOn(session: Session | Error, [name, ...args]: RedisCommand): Promise<RedisReply> {
+async function sendOn(
+  session: Session | Error,
+  [name, ...args]: RedisCommand,
+): Promise<RedisReply> {
   if (session instanceof Error) return notSent(rootCause(session).message);
   if (!session.isOpen()) return notSent('the connection was lost before the command was sent');
   const encoded = args.map((arg) => (arg instanceof Uint8Array ? Buffer.from(arg) : arg));
   try {
-    const reply = await session.send([name, ...encoded], { signal: neverAborted(), doing: 'write' });
+    const reply = await session.send([name, ...encoded], {
+      signal: neverAborted(),
+      doing: 'write',
+    });
     return { outcome: 'ok', value: toValue(reply) };
   } catch (error) {
     return failureOutcome(tolerated(error));

@@ -16,7 +16,9 @@ export class ConnectionPool {
   /** The connection to one server, opened on first use. */
   at(endpoint: Endpoint): RedisConnection {
     const name = displayEndpoint(endpoint);
-    const connection = this.#connections.get(name) ?? new RedisConnection(serverTarget(this.#target, endpoint), this.#options);
+    const connection =
+      this.#connections.get(name) ??
+      new RedisConnection(serverTarget(this.#target, endpoint), this.#options);
     this.#connections.set(name, connection);
     return connection;
   }

@@ -1,4 +1,4 @@
-/** Reads the shapes of Redis replies: bytes, numbers and arrays, or a clear complaint. */
+/** Validates and decodes Redis replies. */
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import { badReply } from './errors.ts';
 

@@ -3,13 +3,30 @@
  * not sent, or if the server refused it with READONLY, MOVED or ASK. An unknown outcome is final.
  */
 import { TargetError, UsageError, type FencepostError } from '../../../domain/errors.ts';
-import { displayTarget, reachableAt, type Endpoint, type NatEntry, type Target } from '../../../domain/target.ts';
+import {
+  displayTarget,
+  reachableAt,
+  type Endpoint,
+  type NatEntry,
+  type Target,
+} from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { Cluster } from './cluster.ts';
 import type { RedisConnection } from './connection.ts';
 import { parseRedirection, tolerated } from './errors.ts';
 import { keyOf } from './hash-slot.ts';
-import { connectionOptions, neverAborted, notSent, serverConnection, ServerConnection, type ClientOptions, type RedisCommand, type RedisReply, type RedisSender, type TargetConnection } from './outcomes.ts';
+import {
+  connectionOptions,
+  neverAborted,
+  notSent,
+  serverConnection,
+  ServerConnection,
+  type ClientOptions,
+  type RedisCommand,
+  type RedisReply,
+  type RedisSender,
+  type TargetConnection,
+} from './outcomes.ts';
 import { ConnectionPool } from './pool.ts';
 import { Sentinel, Sentinels } from './sentinel.ts';
 
@@ -57,9 +74,13 @@ export function sentinelConnection(options: ClientOptions, endpoint: Endpoint): 
 type Route = RedisConnection | FencepostError;
 
 /** Outcome codes that suggest that the primary has changed. */
-const staleRoute = /^(?:connect-failed|connection-lost|timeout|READONLY|MOVED|CLUSTERDOWN|MASTERDOWN)$/;
+const staleRoute =
+  /^(?:connect-failed|connection-lost|timeout|READONLY|MOVED|CLUSTERDOWN|MASTERDOWN)$/;
 
-async function pinRoute(route: Route, cache: { invalidate(): void }): Promise<Pick<RedisSender, 'send'>> {
+async function pinRoute(
+  route: Route,
+  cache: { invalidate(): void },
+): Promise<Pick<RedisSender, 'send'>> {
   if (route instanceof Error) return { send: () => Promise.resolve(notSent(route.message)) };
   const pinned = await new ServerConnection(route).pin();
   return {
@@ -83,7 +104,11 @@ class SentinelRouter implements TargetConnection {
 
   constructor(options: ClientOptions) {
     this.#target = options.target;
-    this.#sentinels = new Sentinels(options.target, connectionOptions(options), options.target.path);
+    this.#sentinels = new Sentinels(
+      options.target,
+      connectionOptions(options),
+      options.target.path,
+    );
     this.#pool = new ConnectionPool(options.target, connectionOptions(options));
   }
 
@@ -93,14 +118,16 @@ class SentinelRouter implements TargetConnection {
   }
 
   async send(...command: RedisCommand): Promise<RedisReply> {
-    const attempt = async (): Promise<RedisReply> => (await pinRoute(await this.#route(), this)).send(...command);
+    const attempt = async (): Promise<RedisReply> =>
+      (await pinRoute(await this.#route(), this)).send(...command);
     const reply = await attempt();
     return failedWith(reply, 'connect-failed', 'READONLY') ? attempt() : reply;
   }
 
   async pin(): Promise<Pick<RedisSender, 'send'>> {
     const route = await this.#route();
-    const unreachable = !(route instanceof Error) && (await new ServerConnection(route).open()) !== undefined;
+    const unreachable =
+      !(route instanceof Error) && (await new ServerConnection(route).open()) !== undefined;
     return pinRoute(unreachable ? await this.#route() : route, this);
   }
 

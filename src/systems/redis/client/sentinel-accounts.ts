@@ -1,13 +1,13 @@
 /**
- * Who one is to a sentinel. Sentinels have users of their own: those that the target names; else the
- * account of the servers is tried, and then none.
+ * Credentials for sentinels, which have their own users. If the target specifies none, the data
+ * servers' account is tried first, then no authentication.
  */
 import { readFileSync } from 'node:fs';
 import { systemReason, UsageError } from '../../../domain/errors.ts';
 import { Secret, type Target } from '../../../domain/target.ts';
 import { sentinelParams } from '../target.ts';
 
-/** With what one signs on; both undefined: not at all. */
+/** Both fields are undefined for an unauthenticated connection. */
 export type Account = Pick<Target, 'username' | 'password'>;
 
 /**

@@ -3,28 +3,28 @@ import type { Ability } from '../../../domain/lock/server-info.ts';
 import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 
-/** What one sentinel says of the primary. */
+/** One sentinel's reply to SENTINEL MASTER. */
 export interface SentinelReport {
   /** `host:port` of the sentinel. */
   readonly sentinel: string;
-  /** As announced. */
+  /** The announced address. */
   readonly primary: Endpoint;
-  /** `host:port` of that primary, reached from here. */
+  /** `host:port` of the primary after NAT mapping. */
   readonly reached: string;
   readonly flags: readonly string[];
   readonly replicas: number;
-  /** Grows with every failover; the sentinel with the highest has the latest news. */
+  /** Increases with each failover, so the highest epoch is the most recent configuration. */
   readonly configEpoch: number;
-  /** Since this sentinel takes that server for the primary. */
+  /** How long this sentinel has seen that server as the primary. */
   readonly primaryForMs: number;
 }
 
 export interface SentinelView {
   readonly name: string;
-  /** Reached from here: what most sentinels name, and among equals those with the latest news. */
+  /** The address of the elected primary after NAT mapping. */
   readonly primary: Endpoint;
   readonly reports: readonly [SentinelReport, ...SentinelReport[]];
-  /** Sentences about sentinels that could not be asked. */
+  /** Error messages of the sentinels that could not be queried. */
   readonly silent: readonly string[];
 }
 
@@ -45,7 +45,7 @@ export function agreement({ name, reports, silent }: SentinelView): string {
   return `Sentinel ${stringToText(name)}, ${agreeing(reports).length} of ${total} agree`;
 }
 
-/** What speaks against trusting the primary that was chosen. */
+/** Warnings about sentinels that disagree or could not be queried. */
 export function doubts(view: SentinelView): readonly string[] {
   const { reports, silent } = view;
   const named = displayEndpoint(electedPrimary(reports));
@@ -59,7 +59,7 @@ export function doubts(view: SentinelView): readonly string[] {
   ];
 }
 
-/** For so long after a failover, locks that the old primary granted may be missing on the new one. */
+/** For this long after a failover, the new primary may lack locks that the old one granted. */
 const settledMs = 30_000;
 
 /** Whether the sentinels see a healthy primary. */
@@ -72,8 +72,8 @@ export function health(view: SentinelView): Ability {
       return { can: false, reason: `sentinel ${sentinel} says of the primary: ${bad.join(', ')}` };
     }
   }
-  // Each failover raises the epoch: at 0 there was none, however young the sentinel is. One that was
-  // started again counts from then: a failover is news to most of them.
+  // Epoch 0 means that there has been no failover. A restart also resets a sentinel's timer, so a
+  // majority must report a recent change.
   const recent = view.reports.filter(
     ({ configEpoch, primaryForMs }) => configEpoch > 0 && primaryForMs < settledMs,
   );
@@ -100,9 +100,9 @@ export function health(view: SentinelView): Ability {
 const replacing = 'failover_in_progress';
 
 /**
- * Whether the server at this address is the primary still. After a failover an open connection stays
- * with the old one for seconds, or for as long as that one is cut off; it takes writes, and they are
- * lost. The higher epoch is the later news, whoever is in the majority.
+ * Whether the server at this address is still the primary. After a failover, a connection can stay
+ * open to the old primary, which accepts writes that are then lost. A higher epoch overrides the
+ * majority.
  */
 export function stillPrimary({ primary, reports }: SentinelView, endpoint: string): Ability {
   const naming = reports.filter(({ reached }) => reached === endpoint);
@@ -132,4 +132,3 @@ function agreeing(reports: SentinelView['reports']): readonly SentinelReport[] {
   const named = displayEndpoint(electedPrimary(reports));
   return reports.filter(({ primary }) => displayEndpoint(primary) === named);
 }
-

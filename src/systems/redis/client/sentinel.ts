@@ -1,7 +1,6 @@
 /**
- * Asks the sentinels which server is the primary. All of them are asked, every time: one that was
- * cut off names a primary that is none any more.
- * Protocol: SENTINEL MASTER <name> answers a flat list of names and values.
+ * Discovers the primary through Sentinel. Every sentinel is queried each time, because a
+ * partitioned one reports a former primary.
  * https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
  */
 import { sentinelAccounts, hasSentinelAccount } from './sentinel-accounts.ts';
@@ -15,11 +14,18 @@ import {
   displayEndpoint,
   displayTarget,
   reachableAt,
-  type Endpoint, type NatEntry,
+  type Endpoint,
+  type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { RedisConnection, type Command, type ConnectionOptions, type Session, type SessionSource } from './connection.ts';
+import {
+  RedisConnection,
+  type Command,
+  type ConnectionOptions,
+  type Session,
+  type SessionSource,
+} from './connection.ts';
 import { badReply, rootCause, tolerated } from './errors.ts';
 import { fieldsOf, items, toValue } from './replies.ts';
 import { serverTarget } from '../target.ts';
@@ -37,15 +43,13 @@ export class Sentinels {
   constructor(target: Target, options: ConnectionOptions, name = primaryName(target)) {
     this.name = name;
     this.#target = target;
-    this.members = target.endpoints.map(
-      (endpoint) => new Sentinel(target, endpoint, options),
-    );
+    this.members = target.endpoints.map((endpoint) => new Sentinel(target, endpoint, options));
   }
 
   /**
-   * Asks all of them at once.
-   * @throws {UsageError} `unknown-primary` when they watch no primary of that name
-   * @throws {TargetError | PermissionError} when none could be asked
+   * Queries all sentinels in parallel.
+   * @throws {UsageError} `unknown-primary` if they monitor no primary of that name
+   * @throws {TargetError | PermissionError} if none could be queried
    */
   async view(signal: AbortSignal): Promise<SentinelView> {
     const answers = await Promise.all(
@@ -64,7 +68,7 @@ export class Sentinels {
     };
   }
 
-  /** Replies of every sentinel to the same commands, or why it gave none; in the order of the target. */
+  /** Sends the commands to every sentinel. Returns its replies or its error, in target order. */
   async each(
     commands: readonly Command[],
     signal: AbortSignal,
@@ -93,9 +97,13 @@ export class Sentinels {
     });
     if (first !== undefined) return electedPrimary([first, ...rest]);
     const [failure] = replies.every((reply) => reply instanceof Error) ? replies : [];
-    const [problem, hint] = failure === undefined
-      ? [`names a primary "${stringToText(this.name)}"`, urlHint]
-      : [`answers: ${rootCause(failure).message}`, 'check that the sentinels are running and reachable'];
+    const [problem, hint] =
+      failure === undefined
+        ? [`names a primary "${stringToText(this.name)}"`, urlHint]
+        : [
+            `answers: ${rootCause(failure).message}`,
+            'check that the sentinels are running and reachable',
+          ];
     const message = `no sentinel of ${displayTarget(this.#target)} ${problem}`;
     throw new TargetError(message, { code: 'target-unreachable', hint, definite: true });
   }
@@ -108,7 +116,10 @@ export class Sentinels {
     const primary = await this.primaryForClients(signal).catch(tolerated);
     const all = primary instanceof Error ? replicas : [primary, ...replicas];
     const distinct = new Map(all.map((one) => [displayEndpoint(one), one]));
-    return [...distinct.values()].map((announced) => ({ announced, reachable: reachableAt(this.#target, announced) }));
+    return [...distinct.values()].map((announced) => ({
+      announced,
+      reachable: reachableAt(this.#target, announced),
+    }));
   }
 
   async #queryAll(subcommand: string, signal: AbortSignal): Promise<readonly unknown[]> {
@@ -117,7 +128,7 @@ export class Sentinels {
   }
 
   #discoveryError(errors: readonly FencepostError[]): FencepostError {
-    // A clear no of one sentinel says more than the silence of the others.
+    // An explicit refusal is more informative than a connection failure.
     const clear = errors.find((one) => one instanceof UsageError || one instanceof PermissionError);
     if (clear !== undefined) return clear;
     return new TargetError(
@@ -135,7 +146,7 @@ export class Sentinels {
   }
 }
 
-/** One sentinel, by each account that it may know. */
+/** The connection to one sentinel. */
 export class Sentinel implements SessionSource {
   readonly display: string;
   readonly #target: Target;
@@ -147,7 +158,7 @@ export class Sentinel implements SessionSource {
     const sentinel: Target = { ...serverTarget(target, endpoint), path: '' };
     this.#target = target;
     this.#endpoint = endpoint;
-this.display = displayTarget(sentinel);
+    this.display = displayTarget(sentinel);
     this.#hasSentinelAccount = hasSentinelAccount(target);
     this.#connections = sentinelAccounts(target).map(
       (account) => new RedisConnection({ ...sentinel, ...account }, options),
@@ -191,7 +202,9 @@ this.display = displayTarget(sentinel);
   }
 
   #loginRefused(cause: PermissionError | undefined): PermissionError {
-    const account = this.#hasSentinelAccount ? 'the account given for it' : 'the account of the servers';
+    const account = this.#hasSentinelAccount
+      ? 'the account given for it'
+      : 'the account of the servers';
     return new PermissionError(`sentinel ${this.endpoint} does not let in ${account}`, {
       code: cause?.code ?? 'wrong-password',
       hint: 'sentinels have users of their own: add sentinel-user=NAME&sentinel-password-file=FILE to the URL',

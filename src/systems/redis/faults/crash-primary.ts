@@ -169,7 +169,9 @@ async function promotedOf(
 ): Promise<DataServer> {
   let promoted: DataServer | undefined;
   const found = async (): Promise<boolean> => {
-    const roles = await Promise.all(replicas.map(async ({ connection }) => (await factsOf(connection)).role));
+    const roles = await Promise.all(
+      replicas.map(async ({ connection }) => (await factsOf(connection)).role),
+    );
     promoted = replicas[roles.indexOf('master')];
     return promoted !== undefined && (await isNamed(promoted, context));
   };

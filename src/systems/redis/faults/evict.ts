@@ -19,7 +19,11 @@ import type { ServerConnection } from '../client/outcomes.ts';
 /** How memory is taken and given back; tests break it to see that the evidence notices. */
 export interface MemoryTaker {
   readonly take: (connection: ServerConnection, lock: string, policy: string) => Promise<void>;
-  readonly giveBack: (connection: ServerConnection, maxmemory: string, policy: string) => Promise<void>;
+  readonly giveBack: (
+    connection: ServerConnection,
+    maxmemory: string,
+    policy: string,
+  ) => Promise<void>;
 }
 
 const byConfig: MemoryTaker = {

@@ -23,7 +23,11 @@ import type { ServerConnection } from '../client/outcomes.ts';
 /** How memory is used up and given back; tests break it to see that the evidence notices. */
 export interface MemoryFiller {
   readonly fill: (connection: ServerConnection) => Promise<void>;
-  readonly giveBack: (connection: ServerConnection, maxmemory: string, policy: string) => Promise<void>;
+  readonly giveBack: (
+    connection: ServerConnection,
+    maxmemory: string,
+    policy: string,
+  ) => Promise<void>;
 }
 
 const byConfig: MemoryFiller = {
@@ -81,7 +85,8 @@ async function beginFill(
   };
   const keeps = async (): Promise<Evidence> => {
     const state = await observer.state(lock);
-    const grew = Number((await infoOf(connection))('evicted_keys')) - Number(before('evicted_keys'));
+    const grew =
+      Number((await infoOf(connection))('evicted_keys')) - Number(before('evicted_keys'));
     const held = state.kind === 'held' && state.owner === owner;
     const fact = `${held ? 'the lock is there' : 'the lock is gone'}, ${grew} keys evicted`;
     const proves = 'a full server keeps the locks that it has';

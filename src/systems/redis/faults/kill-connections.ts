@@ -87,7 +87,10 @@ function stillOpen(proxy: WorkerProxy, addresses: readonly string[]): boolean {
 }
 
 /** Those of `addresses` that the server lists as its clients. */
-async function known(connection: ServerConnection, addresses: readonly string[]): Promise<readonly string[]> {
+async function known(
+  connection: ServerConnection,
+  addresses: readonly string[],
+): Promise<readonly string[]> {
   const reply = await connection.send('CLIENT', 'LIST');
   const text = reply.outcome === 'ok' && typeof reply.value === 'string' ? reply.value : '';
   return addresses.filter((address) => text.includes(` addr=${address} `));

@@ -135,7 +135,9 @@ async function promoteByHand({ servers, primary, replicas, chosen }: Replicated)
 }
 
 async function findPrimary(replicas: readonly DataServer[]): Promise<DataServer | undefined> {
-  const roles = await Promise.all(replicas.map(async ({ connection }) => (await factsOf(connection)).role));
+  const roles = await Promise.all(
+    replicas.map(async ({ connection }) => (await factsOf(connection)).role),
+  );
   return replicas[roles.indexOf('master')];
 }
 

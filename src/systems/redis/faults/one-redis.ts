@@ -107,7 +107,10 @@ async function holdOn(
 }
 
 /** Whether the server has a key now; undefined: it does not answer. */
-export async function hasKey(connection: ServerConnection, key: string): Promise<boolean | undefined> {
+export async function hasKey(
+  connection: ServerConnection,
+  key: string,
+): Promise<boolean | undefined> {
   const reply = await connection.send('EXISTS', key);
   return reply.outcome === 'ok' ? reply.value === 1n : undefined;
 }

@@ -143,7 +143,10 @@ async function ownersOfSlot(
 /** One server of the target, past whatever names its primary, with the account of the target. */
 export function connectionTo(target: Target, endpoint: Endpoint): ServerConnection {
   const direct = { ...target, path: '' };
-  return serverConnection({ target: direct, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
+  return serverConnection(
+    { target: direct, requestTimeoutMs, clientName: 'fencepost-fault' },
+    endpoint,
+  );
 }
 
 /** Whether a server says that it follows the one that is reached at `endpoint`. */
@@ -236,8 +239,8 @@ export async function replicationIdAt(
   target: Target,
   endpoint: Endpoint,
 ): Promise<string | undefined> {
-  const link = linkTo(target, endpoint);
-  const { replicationId } = await factsOf(link);
-  link.close();
+  const connection = connectionTo(target, endpoint);
+  const { replicationId } = await factsOf(connection);
+  connection.close();
   return replicationId;
 }

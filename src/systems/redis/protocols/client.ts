@@ -24,16 +24,6 @@ export async function runScript(
   return { outcome: 'unknown', code: 'bad-reply', detail: 'the script answered without a word' };
 }
 
-/** A word other than `ok` is a refusal by the script itself: nothing was written. */
-export function refused(reply: ScriptReply & { readonly outcome: 'ok' }): Reply<never> {
-  const [who] = reply.rest;
-  return {
-    outcome: 'fail',
-    code: reply.word,
-    ...(typeof who === 'string' ? { detail: `held by ${who}` } : {}),
-  };
-}
-
 /** Milliseconds of a PTTL reply; 0 when the key has none or is gone. */
 export function ttlOf(value: RedisValue): number {
   return typeof value === 'bigint' && value > 0n ? Number(value) : 0;

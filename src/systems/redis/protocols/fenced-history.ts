@@ -1,16 +1,11 @@
 /** The stream of grants and releases that the fenced Redis protocols write: their ordered witness. */
-import {
-  fencedEntryFields,
-  fencedEntryTypes,
-  fencedHistoryLength,
-  fencedKeys,
-} from '../conventions/fenced-layout.ts';
+import { fencedEntryTypes, fencedHistoryLength, fencedKeys } from '../conventions/fenced-layout.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { stringToText } from '../../../domain/text.ts';
 import type { ObservedEnd, ObservedGrant } from '../../../chaos/protocol/protocol.ts';
 import { read, type LockTrack } from './observer.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisSender } from '../client/outcomes.ts';
+import { parseStreamEntry } from '../backend/stream-entry.ts';
 
 /** One entry of the stream. */
 export interface HistoryEntry {
@@ -39,7 +34,7 @@ export function grantsIn(entries: readonly HistoryEntry[]): readonly ObservedGra
     .map(({ owner, fence, order }) => ({ owner, fence, order }));
 }
 
-/** How the grant of `owner` ended: by the stream, and where that is silent by the looks at it. */
+/** How the grant of `owner` ended: by the stream, and where that is silent by the polls of it. */
 export function endIn(
   entries: readonly HistoryEntry[],
   owner: OwnerToken,
@@ -67,15 +62,8 @@ export function endIn(
 }
 
 function toEntry(value: RedisValue): readonly HistoryEntry[] {
-  const [id, pairs] = items(value);
-  if (typeof id !== 'string') return [];
-  const list = items(pairs);
-  const fields = new Map<RedisValue, RedisValue>();
-  for (let at = 0; at < list.length; at += 2) fields.set(list[at], list[at + 1]);
-  const get = (name: string): RedisValue => fields.get(stringToText(name));
-  const [type, owner] = [get(fencedEntryFields.type), get(fencedEntryFields.owner)];
-  if (typeof type !== 'string' || typeof owner !== 'string') return [];
-  const fence = toFence(get(fencedEntryFields.fence));
+  const { id, type, owner, fence } = parseStreamEntry(value);
+  if (type === '' || owner === undefined) return [];
   return [{ order: streamOrder(id), type, owner, fence }];
 }
 

@@ -22,8 +22,8 @@ function removeKey(keyOf: (lock: string) => string, field: string): Intervention
     const connection = await connectToTarget(context);
     try {
       const key = keyOf(lock);
-      const requested = connection.send('EVAL', removeIfOwned, 1, key, textToBytes(owner), field);
-      const [ttlMs, deleted, left] = items(await read(requested, `key ${key}`));
+      const request = connection.send('EVAL', removeIfOwned, 1, key, textToBytes(owner), field);
+      const [ttlMs, deleted, left] = items(await read(request, `key ${key}`));
       if (deleted === undefined) return undefined;
       return {
         fact: `DEL answered ${String(deleted)} with ${String(ttlMs)} ms left, EXISTS then ${String(left)}`,

@@ -1,12 +1,85 @@
 /**
- * What the Redis observers share: the server's clock, client addresses, clean-up, and the track of
- * looks at one lock from which the end of a grant is told.
+ * What the Redis observers share: server time, client addresses, cleanup, and the poll results that
+ * show how a grant ended.
  */
 import { InternalError, TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import type { Reply, ServerConnections, Surroundings } from '../../../chaos/protocol/protocol.ts';
+import type {
+  Reply,
+  ServerConnections,
+  Surroundings,
+  LockObserver,
+  ObservedEnd,
+  ObservedGrant,
+  ObservedState,
+} from '../../../chaos/protocol/protocol.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { TargetConnection, RedisSender } from '../client/outcomes.ts';
+
+type Connections = readonly [TargetConnection, ...TargetConnection[]];
+
+/** Base of the Redis observers. Redlock has one connection for each server; the others have one. */
+export abstract class RedisObserver<
+  Track extends Pick<LockTrack, 'owners' | 'end'>,
+> implements LockObserver {
+  protected readonly connections: Connections;
+  readonly #newTrack: () => Track;
+  readonly #tracks = new Map<string, Track>();
+
+  constructor(connections: Connections, newTrack: () => Track) {
+    this.connections = connections;
+    this.#newTrack = newTrack;
+  }
+
+  /** Polls the lock and adds the result to its track. */
+  abstract state(lock: string): Promise<ObservedState>;
+  abstract cleanUp(prefix: string): Promise<void>;
+
+  serverTimeMs(): Promise<number> {
+    return serverTime(this.connections[0]);
+  }
+
+  /** The grants that polls have shown. A grant that began and ended between two polls is missing. */
+  async grants(lock: string): Promise<readonly ObservedGrant[]> {
+    await this.state(lock);
+    const owners = this.track(lock).owners();
+    return owners.map((owner, index) => ({ owner, fence: undefined, order: BigInt(index) }));
+  }
+
+  /** Polls cannot distinguish a release from a deletion, so both are reported as `removed-early`. */
+  async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
+    await this.state(lock);
+    return { owner, order: undefined, ...this.track(lock).end(owner) };
+  }
+
+  async clientAddresses(): Promise<readonly string[] | undefined> {
+    const lists = (await this.connectionsOf()).map(({ addresses }) => addresses);
+    return lists.every((list) => list === undefined)
+      ? undefined
+      : lists.flatMap((list) => list ?? []);
+  }
+
+  async connectionsOf(clientName?: string): Promise<readonly ServerConnections[]> {
+    return (
+      await Promise.all(this.connections.map((one) => connectionsOf(one, clientName)))
+    ).flat();
+  }
+
+  surroundings(): Promise<Surroundings> {
+    return surroundingsOf(this.connections);
+  }
+
+  close(): Promise<void> {
+    for (const connection of this.connections) connection.close();
+    return Promise.resolve();
+  }
+
+  protected track(lock: string): Track {
+    const track = this.#tracks.get(lock) ?? this.#newTrack();
+    this.#tracks.set(lock, track);
+    return track;
+  }
+}
 
 /** The value of an observer's read. @throws {TargetError} `observation-failed` */
 export async function read(
@@ -29,15 +102,8 @@ export async function serverTime(connection: TargetConnection): Promise<number> 
   return Number(seconds) * 1000 + Math.floor(Number(micros) / 1000);
 }
 
-/** Addresses of all connections but our own; undefined when no server tells. */
-export async function clientAddresses(connection: TargetConnection): Promise<readonly string[] | undefined> {
-  const seen = await connectionsOf(connection, undefined);
-  const lists = seen.flatMap(({ addresses }) => (addresses === undefined ? [] : [addresses]));
-  return lists.length === 0 ? undefined : lists.flat();
-}
-
 /** Connections but our own, on every server of the connection; with `clientName`: those called so. */
-export async function connectionsOf(
+async function connectionsOf(
   connection: TargetConnection,
   clientName: string | undefined,
 ): Promise<readonly ServerConnections[]> {
@@ -72,9 +138,11 @@ async function clientsOf(
 const notOthers = /^(?:sentinel-|fencepost)/;
 
 /** Connections on every server, and keys on every one that has some, in all databases. */
-export async function surroundingsOf(connections: readonly TargetConnection[]): Promise<Surroundings> {
+async function surroundingsOf(connections: readonly TargetConnection[]): Promise<Surroundings> {
   const servers = (await Promise.all(connections.map((connection) => connection.servers()))).flat();
-  const primaries = (await Promise.all(connections.map((connection) => connection.primaries()))).flat();
+  const primaries = (
+    await Promise.all(connections.map((connection) => connection.primaries()))
+  ).flat();
   const clients = await Promise.all(servers.map(othersOn));
   const keys = await Promise.all(primaries.map(keysOn));
   const count = sum(clients);
@@ -108,17 +176,21 @@ async function keysOn(server: Pick<RedisSender, 'send'>): Promise<number | undef
 }
 
 const pageSize = 500;
-const shortestPrefix = 8;
+const minPrefixLength = 8;
 
 /** Unlinks every key that begins with `keyPrefix`, page by page, on each server that holds keys. */
-export async function unlinkByPrefix(connection: TargetConnection, keyPrefix: string): Promise<void> {
-  if (keyPrefix.length < shortestPrefix) {
+export async function unlinkByPrefix(
+  connection: TargetConnection,
+  keyPrefix: string,
+): Promise<void> {
+  if (keyPrefix.length < minPrefixLength) {
     throw new InternalError(`refusing to clean up under the short prefix "${keyPrefix}"`, {
       code: 'short-prefix',
     });
   }
   const pattern = `${keyPrefix.replace(/[\\*?[\]]/g, '\\$&')}*`;
-  for (const primary of await connection.primaries()) await unlinkMatching(connection, primary, pattern);
+  for (const primary of await connection.primaries())
+    await unlinkMatching(connection, primary, pattern);
 }
 
 async function unlinkMatching(
@@ -140,7 +212,7 @@ async function unlinkMatching(
   } while (cursor !== '0');
 }
 
-/** One look at a lock record; times in ms by the server's clock. */
+/** One poll of a lock record; times in ms by the server's clock. */
 export interface Poll {
   readonly atMs: number;
   readonly owner: OwnerToken | undefined;
@@ -153,9 +225,9 @@ export interface Poll {
 interface Seen {
   first: Poll;
   last: Poll;
-  /** The time left was seen to run down: between two looks, or below the lease in the record. */
+  /** The time left was seen to run down: between two polls, or below the lease in the record. */
   fell: boolean;
-  /** First look that no longer showed this owner. */
+  /** First poll that no longer showed this owner. */
   goneAtMs: number | undefined;
 }
 
@@ -163,7 +235,7 @@ function hasFallen(poll: Poll, fromMs: number | undefined): boolean {
   return poll.ttlMs !== undefined && poll.ttlMs < (fromMs ?? -Infinity);
 }
 
-/** Remembers what the looks at one lock showed of each owner. */
+/** Remembers what the polls of one lock showed of each owner. */
 export class LockTrack {
   readonly #seen = new Map<OwnerToken, Seen>();
 
@@ -188,7 +260,7 @@ export class LockTrack {
     return [...this.#seen.keys()];
   }
 
-  /** How the looks say the hold of `owner` ended, deletions by a release left aside. */
+  /** How the polls say the hold of `owner` ended, deletions by a release left aside. */
   end(owner: OwnerToken): {
     readonly cause: 'expired' | 'removed-early' | 'unknown';
     readonly witness: string;

@@ -2,7 +2,12 @@
 import { TargetError, UsageError } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { runScript, type ScriptReply } from './client.ts';
-import { serverConnection, type ClientOptions, type RedisArgument, type ServerConnection } from '../client/outcomes.ts';
+import {
+  serverConnection,
+  type ClientOptions,
+  type RedisArgument,
+  type ServerConnection,
+} from '../client/outcomes.ts';
 
 /** A server that is slow must not use up the lease while the others have answered. */
 const deadlineShare = 3;
@@ -26,7 +31,9 @@ export class RedlockNodes {
     keys: readonly string[],
     args: readonly RedisArgument[],
   ): Promise<readonly ScriptReply[]> {
-    return Promise.all(this.connections.map((connection) => runScript(connection, script, keys, args)));
+    return Promise.all(
+      this.connections.map((connection) => runScript(connection, script, keys, args)),
+    );
   }
 
   close(): void {
@@ -58,11 +65,12 @@ export async function openRedlockNodes(options: ClientOptions): Promise<RedlockN
     ...rest.map((endpoint) => serverConnection(each, endpoint)),
   ]);
   // No lease is running yet, so the first connection gets the full timeout.
-  const failures = (await Promise.all(nodes.connections.map((connection) => connection.open(requestTimeoutMs)))).flatMap(
-    (failure) => failure ?? [],
-  );
+  const failures = (
+    await Promise.all(nodes.connections.map((connection) => connection.open(requestTimeoutMs)))
+  ).flatMap((failure) => failure ?? []);
   const [failure] = failures;
-  if (failure === undefined || nodes.connections.length - failures.length >= nodes.majority) return nodes;
+  if (failure === undefined || nodes.connections.length - failures.length >= nodes.majority)
+    return nodes;
   nodes.close();
   if (failures.length === 1) throw failure;
   throw new TargetError(

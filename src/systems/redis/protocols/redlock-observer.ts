@@ -12,18 +12,10 @@ import type {
   ObservedEnd,
   ObservedGrant,
   ObservedState,
-  ServerConnections,
   ProtocolContext,
-  Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
 import { endIn, grantsIn, readHistory } from './fenced-history.ts';
-import {
-  clientAddresses,
-  connectionsOf,
-  serverTime,
-  surroundingsOf,
-  unlinkByPrefix,
-} from './observer.ts';
+import { serverTime, unlinkByPrefix, RedisObserver } from './observer.ts';
 import { observe } from './string-scripts.ts';
 import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
 import { RedlockTrack } from './redlock-track.ts';
@@ -47,25 +39,28 @@ interface Part {
   readonly ttlMs: number;
 }
 
-class RedlockObserver implements LockObserver {
-  protected readonly nodes: RedlockNodes;
-  readonly #tracks = new Map<string, RedlockTrack>();
+class RedlockObserver extends RedisObserver<RedlockTrack> {
+  readonly #majority: number;
 
-  constructor(nodes: RedlockNodes) {
-    this.nodes = nodes;
+  constructor({ connections, majority }: RedlockNodes) {
+    super(connections, () => new RedlockTrack(connections.length, majority));
+    this.#majority = majority;
   }
 
-  async serverTimeMs(): Promise<number> {
-    for (const connection of this.nodes.connections) {
+  override async serverTimeMs(): Promise<number> {
+    for (const connection of this.connections) {
       const time = await serverTime(connection).catch(asTargetError);
       if (typeof time === 'number') return time;
     }
-    throw unreadable('the time', 0, this.nodes.connections.length);
+    throw unreadable('the time', 0, this.connections.length);
   }
 
   async state(lock: string): Promise<ObservedState> {
-    const { connections, majority } = this.nodes;
-    const replies = await Promise.all(connections.map((connection) => connection.send('EVAL', observe, 1, lock)));
+    const { connections } = this;
+    const majority = this.#majority;
+    const replies = await Promise.all(
+      connections.map((connection) => connection.send('EVAL', observe, 1, lock)),
+    );
     const parts = replies.flatMap((reply, server) =>
       reply.outcome === 'ok' ? [toPart(items(reply.value), server)] : [],
     );
@@ -90,52 +85,12 @@ class RedlockObserver implements LockObserver {
     return Promise.resolve(undefined);
   }
 
-  /** Only grants that a look showed: one that came and went between two is missing. */
-  async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    await this.state(lock);
-    return this.track(lock)
-      .owners()
-      .map((owner, index) => ({ owner, fence: undefined, order: BigInt(index) }));
-  }
-
-  /** A release leaves no trace here, so it reads as `removed-early`. */
-  async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
-    await this.state(lock);
-    return { owner, order: undefined, ...this.track(lock).end(owner) };
-  }
-
-  async clientAddresses(): Promise<readonly string[] | undefined> {
-    const lists = await Promise.all(this.nodes.connections.map((connection) => clientAddresses(connection)));
-    return lists.every((list) => list === undefined) ? undefined : lists.flatMap((l) => l ?? []);
-  }
-
-  async connectionsOf(clientName: string): Promise<readonly ServerConnections[]> {
-    const { connections } = this.nodes;
-    return (await Promise.all(connections.map((connection) => connectionsOf(connection, clientName)))).flat();
-  }
-
-  surroundings(): Promise<Surroundings> {
-    return surroundingsOf(this.nodes.connections);
-  }
-
   async cleanUp(prefix: string): Promise<void> {
     const [before = ''] = fencedKeys('|').lock.split('|');
-    for (const connection of this.nodes.connections) {
+    for (const connection of this.connections) {
       await unlinkByPrefix(connection, prefix);
       await unlinkByPrefix(connection, `${before}${prefix}`);
     }
-  }
-
-  close(): Promise<void> {
-    this.nodes.close();
-    return Promise.resolve();
-  }
-
-  protected track(lock: string): RedlockTrack {
-    const { connections, majority } = this.nodes;
-    const track = this.#tracks.get(lock) ?? new RedlockTrack(connections.length, majority);
-    this.#tracks.set(lock, track);
-    return track;
   }
 }
 
@@ -152,7 +107,7 @@ class FencedRedlockObserver extends RedlockObserver {
   }
 
   override async grants(lock: string): Promise<readonly ObservedGrant[]> {
-    const grants = grantsIn(await readHistory(this.nodes.connections[0], lock));
+    const grants = grantsIn(await readHistory(this.connections[0], lock));
     for (const { owner, fence } of grants) {
       if (fence !== undefined) this.#fences.set(owner, fence);
     }
@@ -161,7 +116,7 @@ class FencedRedlockObserver extends RedlockObserver {
 
   override async end(lock: string, owner: OwnerToken): Promise<ObservedEnd> {
     await this.state(lock);
-    return endIn(await readHistory(this.nodes.connections[0], lock), owner, this.track(lock));
+    return endIn(await readHistory(this.connections[0], lock), owner, this.track(lock));
   }
 }
 

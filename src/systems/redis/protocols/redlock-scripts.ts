@@ -23,14 +23,14 @@ redis.call('XADD', ${stream}, 'MAXLEN', '~', '${fencedHistoryLength}', '*', '${e
   '${entry.at}', t[1] * 1000 + math.floor(t[2] / 1000))`;
 
 /** How far back an owner's own number is looked for. */
-const lookBack = 100;
+const maxEntriesSearched = 100;
 
 /** `takeFence` is Lua that sets `fence` to the number of this grant, as a string. */
 const fenceWith = (takeFence: string): string => `-- fencepost:fence
 -- KEYS: fence counter, history stream. ARGV: owner [, fence]. Returns {'ok', fence}: a new number,
 -- or the one that this owner got for the hold it has not released.
 local fence = redis.call('GET', KEYS[1])
-for _, found in ipairs(redis.call('XREVRANGE', KEYS[2], '+', '-', 'COUNT', ${lookBack})) do
+for _, found in ipairs(redis.call('XREVRANGE', KEYS[2], '+', '-', 'COUNT', ${maxEntriesSearched})) do
   local fields = {}
   for at = 1, #found[2], 2 do fields[found[2][at]] = found[2][at + 1] end
   if fields['${entry.owner}'] == ARGV[1] then
@@ -49,7 +49,7 @@ export const sameFence = fenceWith(
   `redis.call('SETNX', KEYS[1], '1'); fence = redis.call('GET', KEYS[1])`,
 );
 
-/** Broken: the number was taken by \`takeFence\`, before the first server was asked for the lock. */
+/** Broken: the number was taken by \`takeFence\`, before the first server was requested the lock. */
 export const givenFence = fenceWith(`fence = ARGV[2]`);
 
 export const takeFence = `-- fencepost:fence

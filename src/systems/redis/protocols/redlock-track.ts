@@ -1,5 +1,5 @@
 /**
- * How a Redlock hold ended, told server by server: each has a clock of its own and is read at an
+ * How a Redlock hold ended, reported server by server: each has a clock of its own and is read at an
  * instant of its own, so a deadline seen on one says nothing about the moment on another.
  */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
@@ -15,17 +15,17 @@ export class RedlockTrack {
     this.#majority = majority;
   }
 
-  /** One look at one server, by that server's clock. */
+  /** One poll of one server, by that server's clock. */
   add(server: number, poll: Poll): void {
     this.#servers[server]?.add(poll);
   }
 
-  /** A look found this owner on a majority. */
+  /** A poll found this owner on a majority. */
   held(owner: OwnerToken): void {
     this.#holders.add(owner);
   }
 
-  /** Owners that a look found on a majority, in the order in which they were first found there. */
+  /** Owners that a poll found on a majority, in the order in which they were first found there. */
   owners(): readonly OwnerToken[] {
     return [...this.#holders];
   }

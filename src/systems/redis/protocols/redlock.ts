@@ -27,6 +27,7 @@ import { openRedlockNodes, type RedlockNodes } from './redlock-nodes.ts';
 import { observeRedlock } from './redlock-observer.ts';
 import * as scripts from './redlock-scripts.ts';
 import { redisDefiniteCodes } from '../client/outcomes.ts';
+import { renewScript } from './script-client.ts';
 
 const common = {
   family: 'redis',
@@ -186,13 +187,18 @@ class RedlockClient implements LockClient {
     if (this.#mutation === 'fence-does-not-grow') script = scripts.sameFence;
     if (given !== undefined) script = scripts.givenFence;
     const args = given === undefined ? [owner] : [owner, given];
-    const reply = await runScript(this.#nodes.connections[0], script, [keys.fence, keys.history], args);
+    const reply = await runScript(
+      this.#nodes.connections[0],
+      script,
+      [keys.fence, keys.history],
+      args,
+    );
     return reply.outcome === 'ok' && reply.word === 'ok' ? toFence(reply.rest[0]) : undefined;
   }
 
   /**
    * Takes back what was granted, on every server, also where the acquire failed or timed out. What
-   * was asked for without an answer, and not found by the clean-up, may still arrive.
+   * was requested without an answer, and not found by the clean-up, may still arrive.
    */
   async #giveUp(
     { lock, owner }: AcquireRequest,
@@ -232,20 +238,17 @@ class RedlockClient implements LockClient {
     grant: Grant,
     leaseMs: number,
   ): Promise<Reply<{ grantedTtlMs: number }>> {
-    let script = record.renew;
-    if (this.#mutation === 'renew-without-owner-check') script = record.renewAnyone;
-    if (this.#mutation === 'renew-drops-ttl') script = record.renewDroppingTtl;
-    if (this.#mutation === 'renew-re-creates') script = record.renewReCreating;
+    const script = renewScript(record, this.#mutation);
     const args = [textToBytes(grant.owner), leaseMs];
     const count = countOf(await this.#nodes.script(script, [lock], args));
     if (count.ok >= this.#nodes.majority) {
-      // The variant without a TTL believes what it asked for, as its real counterparts do.
+      // The variant without a TTL believes what it requested, as its real counterparts do.
       const ttlMs = script === record.renewDroppingTtl ? leaseMs : count.ttlMs;
       return { outcome: 'ok', grantedTtlMs: Math.max(0, Math.floor(ttlMs - driftMs(ttlMs))) };
     }
     const total = this.#nodes.connections.length;
-    for (const tell of this.#listeners) {
-      tell(lock, `the renewal reached ${count.ok} of ${total} servers`);
+    for (const notify of this.#listeners) {
+      notify(lock, `the renewal reached ${count.ok} of ${total} servers`);
     }
     return this.#tooFew(count);
   }

@@ -14,14 +14,14 @@ import type {
   Reply,
 } from '../../../chaos/protocol/protocol.ts';
 import { runScript } from './client.ts';
-import { fencedClient, redisFenced } from './fenced.ts';
-import { redisSetNx, setNxClient } from './set-nx.ts';
+import { FencedClient, redisFenced } from './fenced.ts';
+import { redisSetNx, SetNxClient } from './set-nx.ts';
 import type { TargetConnection, RedisSender } from '../client/outcomes.ts';
 import { connectToTarget } from '../client/routing.ts';
 
 /** Replicas that must confirm. */
 const confirmations = 1;
-const longestWaitMs = 500;
+const maxWaitMs = 500;
 
 const tooFewReplicas = 'too-few-replicas';
 const tooFewAndUnknown = 'too-few-replicas-release-unknown';
@@ -30,7 +30,7 @@ const tooFewForRenewal = 'too-few-replicas-renewed';
 /** The lock under the `WAIT`: how it is taken, and how its record is written again. */
 interface Base {
   readonly protocol: LockProtocol;
-  readonly client: (connection: RedisSender, context: ProtocolContext) => LockClient;
+  readonly Client: new (connection: RedisSender, context: ProtocolContext) => LockClient;
   readonly record: (lock: string) => string;
   /** Lua that reads the owner of KEYS[1]. */
   readonly readOwner: string;
@@ -38,14 +38,14 @@ interface Base {
 
 export const redisWait = waiting('redis-wait', {
   protocol: redisSetNx,
-  client: setNxClient,
+  Client: SetNxClient,
   record: (lock) => lock,
   readOwner: `redis.call('GET', KEYS[1])`,
 });
 
 export const redisWaitFenced = waiting('redis-wait-fenced', {
   protocol: redisFenced,
-  client: fencedClient,
+  Client: FencedClient,
   record: (lock) => fencedKeys(lock).lock,
   readOwner: `redis.call('HGET', KEYS[1], '${fencedFields.owner}')`,
 });
@@ -85,8 +85,8 @@ class WaitingClient implements LockClient {
     this.#connection = connection;
     this.#context = context;
     this.#base = base;
-    this.#plain = base.client(connection, context);
-    this.#waitMs = Math.min(longestWaitMs, Math.floor(context.requestTimeoutMs / 2));
+    this.#plain = new base.Client(connection, context);
+    this.#waitMs = Math.min(maxWaitMs, Math.floor(context.requestTimeoutMs / 2));
   }
 
   acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
@@ -104,7 +104,7 @@ class WaitingClient implements LockClient {
     // WAIT counts what was written on its own connection: a new one has replicated all of nothing.
     const connection = await this.#connection.pin(this.#base.record(lock));
     const pinned = { send: connection.send, close: () => undefined };
-    const reply = await take(this.#base.client(pinned, this.#context));
+    const reply = await take(new this.#base.Client(pinned, this.#context));
     if (reply.outcome !== 'ok') return reply;
     const replicas = await this.#replicas(connection, lock, reply.grant);
     if (replicas >= confirmations) return reply;
@@ -153,7 +153,7 @@ class WaitingClient implements LockClient {
   ): Promise<Reply<{ grantedTtlMs: number }>> {
     const connection = await this.#connection.pin(this.#base.record(lock));
     const pinned = { send: connection.send, close: () => undefined };
-    const reply = await this.#base.client(pinned, this.#context).renew(lock, grant, leaseMs);
+    const reply = await new this.#base.Client(pinned, this.#context).renew(lock, grant, leaseMs);
     if (reply.outcome !== 'ok') return reply;
     const replicas = await this.#confirmations(connection);
     if (replicas >= confirmations) return reply;
@@ -164,7 +164,7 @@ class WaitingClient implements LockClient {
     return this.#plain.release(lock, grant);
   }
 
-  /** Redis tells nobody that a key expired: a failing renewal is how a holder finds out. */
+  /** Redis does not notify the holder of an expiry. The holder finds out when a renewal fails. */
   onLost(): void {
     return;
   }

@@ -1,4 +1,4 @@
-/** Carries a cleaning out: asks for the role, sends one script once, and says what happened. */
+/** Carries a cleaning out: requests the role, sends one script once, and says what happened. */
 import { FencepostError, Interrupted } from '../../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../../domain/known.ts';
 import type { LockDetail } from '../../../../domain/lock/lock.ts';

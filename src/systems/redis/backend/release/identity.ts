@@ -49,7 +49,7 @@ export interface GrantSource {
 }
 
 /**
- * The grant, and the token `r1.` with 32 bits of its SHA-256. Both are made when first asked for:
+ * The grant, and the token `r1.` with 32 bits of its SHA-256. Both are made when first requested:
  * most rows of a long listing are never released. (A getter on each snapshot would do as well, but
  * gives each its own hidden class, which costs more than everything else in a listing.)
  */

@@ -157,7 +157,7 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
   };
 }
 
-/** Where another library may have written it, its waiters would not be told. */
+/** Where another library may have written it, its waiters would not be notified. */
 function rivalWarnings(
   conventions: RedisConventions,
   { recognition }: LockSnapshot,

@@ -1,5 +1,5 @@
 /**
- * Carries a release out: looks again, asks for the role on the same connection, sends one script
+ * Carries a release out: rereads the lock, requests the role on the same connection, sends one script
  * once, and says what happened. A lost reply is never answered by sending it again.
  */
 import { fencedEntryTypes } from '../../conventions/fenced-layout.ts';
@@ -242,7 +242,7 @@ function parseFence(text: string): bigint | undefined {
   return /^\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
-/** An error of the write: surely without effect, or to be settled by a look. */
+/** An error of the write: surely without effect, or to be settled by a read. */
 async function afterError(
   context: ReleaseContext,
   stored: StoredRecord,

@@ -4,13 +4,13 @@
  *
  * KEYS: 1 lock; then those that ARGV names by their numbers.
  * ARGV: number of the counter that gets one back for each entry, or '' for none
- *   channel, message; number of the list whose head is told on 'channel:head', or ''
+ *   channel, message; number of the list whose head is notified on 'channel:head', or ''
  *   then five for each entry: number of the sorted set of times; number of its list, or '';
  *   'head' (the next of that list), 'absent' (not in that list) or ''; member; time in epoch ms
  *
- * Nobody is told while the lock is held; of a counter its new value is told in any case.
+ * Nobody is notified while the lock is held; of a counter its new value is published in any case.
  * Returns {'changed', member, what}, {'refused', reason, entries removed before},
- * or {'cleaned', entries removed, clients told, remark}.
+ * or {'cleaned', entries removed, clients notified, remark}.
  */
 export const cleanScript = `
 local counter, channel, message, line = ARGV[1], ARGV[2], ARGV[3], ARGV[4]

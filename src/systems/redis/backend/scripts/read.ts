@@ -1,6 +1,6 @@
 /**
  * Read-only scripts: one page of the keyspace, or named keys, each key with its type, time to live
- * and content in one atomic look. Large collections are only sampled; see ../large-records.ts.
+ * and content in one atomic read. Large collections are only sampled; see ../large-records.ts.
  */
 
 /** Longest string and most fields, members or bytes of a hash that are fetched. */

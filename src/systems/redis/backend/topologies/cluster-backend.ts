@@ -115,7 +115,7 @@ class ClusterBackend implements Backend {
     tally: ListTally,
     signal: AbortSignal,
   ): AsyncGenerator<readonly LockSnapshot[]> {
-    // Anew for each listing: a scan is never told that the slots have gone elsewhere.
+    // Anew for each listing: a scan is never notified that the slots have gone elsewhere.
     const map = await this.#cluster.refresh(signal);
     const { disputed } = this.#cluster;
     if (!map.health.can) tally.holes.push(map.health.reason);

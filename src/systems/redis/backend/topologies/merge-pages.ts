@@ -1,7 +1,7 @@
 /** Several streams of pages as one: whichever has a page next. */
 
 /**
- * Each stream is one page ahead at most. A stream that fails is told to `onFailure`, which may
+ * Each stream is one page ahead at most. A stream that fails is reported to `onFailure`, which may
  * throw to end them all; the others go on.
  */
 export async function* mergePages<T>(

@@ -1,7 +1,7 @@
 /**
  * Releases one grant on every server of a Redlock, each by its own compare-and-delete: there is no
  * step that covers them all. It is released when a majority is known to lack it; what could not be
- * done or proven is told server by server.
+ * done or proven is reported server by server.
  */
 import { FencepostError } from '../../../../domain/errors.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';

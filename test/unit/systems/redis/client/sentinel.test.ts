@@ -1,6 +1,11 @@
 /** What is made of the words of several sentinels, which hear of a failover one after the other. */
 import { describe, expect, test } from 'vitest';
-import { health, stillPrimary, type SentinelView, type SentinelReport } from '../../../../../src/systems/redis/client/sentinel-view.ts';
+import {
+  health,
+  stillPrimary,
+  type SentinelView,
+  type SentinelReport,
+} from '../../../../../src/systems/redis/client/sentinel-view.ts';
 
 const old = { host: '10.0.0.1', port: 6379 };
 const next = { host: '10.0.0.2', port: 6379 };
