@@ -32,7 +32,7 @@ export interface LockSample {
   readonly read: number;
   /** Of those, how many are no locks, and belong to none. */
   readonly others: number;
-  /** Names of some records that are named like locks, and are in no known layout. */
+  /** Names of some records that are named like locks, and are in no known convention. */
   readonly alike: readonly Text[];
   /** Whether there is nothing beyond the sample. */
   readonly complete: boolean;
@@ -50,9 +50,9 @@ export interface AuditFacts<S extends TargetFacts = TargetFacts> {
 export interface Limits {
   /** Lease that the locks are taken with: a pause of a tenth of it is too long. */
   readonly leaseMs: number;
-  /** Who said so: `--lease`, a profile by its file; undefined: nobody, it is the usual one. */
+  /** The source of `leaseMs`: `--lease` or a profile's path. Undefined for the default. */
   readonly leaseFrom?: string;
-  /** Thresholds that the profile moves. */
+  /** Thresholds that the profile overrides. */
   readonly overrides?: ReadonlyMap<Threshold, number>;
   /** What the profile declares of the locks; none where there is no profile. */
   readonly groups?: readonly LockGroup[];
@@ -60,12 +60,12 @@ export interface Limits {
   readonly suggestedFence?: string | undefined;
 }
 
-/** Where to say how long the leases are, or who said so. */
+/** Names the source of the lease length, or explains how to set it. */
 export function leaseSource({ leaseFrom }: Limits): string {
   return leaseFrom ?? 'the usual one; --lease or `lease:` of a profile tells yours';
 }
 
-/** A threshold as the profile wants it, else its default. */
+/** The profile's value of a threshold, or its default. */
 export function limit({ overrides }: Limits, threshold: Threshold): number {
   return overrides?.get(threshold) ?? threshold.value;
 }

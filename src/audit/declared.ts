@@ -1,4 +1,4 @@
-/** Checks of what no server tells: whether the resources refuse a paused owner, as the profile declares. */
+/** Checks that the profile declares a fencing token and a resource that verifies it. */
 import type { Judgement } from '../domain/audit/audit-report.ts';
 import { valueOf } from '../domain/known.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';

@@ -8,7 +8,7 @@ export function groupOf(name: Text, groups: readonly LockGroup[]): LockGroup | u
   return groups.find(({ names }) => globMatcher(names, 'exact')(name));
 }
 
-/** A token of the resource's own database leaves no trace on the lock server: the profile tells of it. */
+/** Whether the profile declares a database-issued token, which the lock server cannot show. */
 export function isFencedElsewhere(name: Text, groups: readonly LockGroup[]): boolean {
   return groupOf(name, groups)?.fenceSource === 'sql-column';
 }

@@ -16,7 +16,7 @@ export const partOnly = {
   evidence: [],
 } as const;
 
-/** Nothing was asked of locks, as there are none. */
+/** The result of a lock check when there are no locks. */
 export const noLocks = notApplicable('there is no lock at this moment');
 
 /** What is said where a sample has nothing to judge: it must be whole for that. */

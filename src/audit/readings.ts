@@ -5,7 +5,7 @@
 import type { AuditEvidence, Judgement } from '../domain/audit/audit-report.ts';
 import { mapKnown, unknown, type Known } from '../domain/known.ts';
 
-/** One fact as text, and what was asked for it. */
+/** One fact as text, and the command that read it. */
 export interface Reading {
   readonly command: string;
   readonly answer: Known<string>;
@@ -18,7 +18,7 @@ export interface Decision {
   readonly wanted: string;
 }
 
-/** The first that is known: managed servers hide CONFIG, and INFO tells some of the same. */
+/** The first that is known: managed servers hide CONFIG, and INFO reports some of the same. */
 export function either(first: Reading, second: Reading): Reading {
   return first.answer.kind === 'unknown' && second.answer.kind !== 'unknown' ? second : first;
 }
@@ -42,7 +42,7 @@ export function whole(one: Reading): Reading {
 
 /**
  * Decides once every reading is known; otherwise unknown, with the reason of each that is not. What was
- * read with holes can show a fault, but not that there is none.
+ * read with gaps can show a fault, but not that there is none.
  */
 export function judgeBy(
   readings: readonly Reading[],
@@ -103,7 +103,7 @@ export function judgeEach(
   );
 }
 
-/** What is found wrong in several answers taken together, and how it is told that nothing is. */
+/** Describes a problem across several readings, or the absence of one. */
 export interface Together {
   readonly fault: (values: readonly string[]) => string | undefined;
   readonly sound: (values: readonly string[]) => string;

@@ -1,4 +1,4 @@
-/** Reads the facts once, has every chosen check judge them, and says what follows. */
+/** Reads the facts once, runs the selected checks and determines the verdict. */
 import type { Backend, ListTally } from '../locks/backend.ts';
 import {
   countsFrom,
@@ -18,7 +18,7 @@ import { waive } from './waive.ts';
 import { weigh } from './weigh.ts';
 import type { AuditSuite } from './suite.ts';
 
-/** Locks that are looked at, and how long keys are read to find them: an audit stays cheap. */
+/** Limits on the size and duration of the lock sample, which keep an audit cheap. */
 const sampledLocks = 1000;
 const sampleMs = 5000;
 
@@ -33,11 +33,11 @@ export interface AuditPlan {
   readonly application?: Text;
 }
 
-/** Written while an audit goes on, for somebody who waits. */
+/** Updated during an audit, for the progress line. */
 export interface AuditProgress {
   /** Keys or nodes read for the sample of locks. */
   tally?: ListTally;
-  /** Locks of the sample, once it is whole: the servers are asked then. */
+  /** The size of the sample. It is set before the server facts are read. */
   locks?: number;
 }
 

@@ -1,4 +1,4 @@
-/** Waivers over results: what somebody answers for is waived, what has expired fails again. */
+/** Applies waivers to results. An expired waiver has no effect. */
 import type { AuditResult } from '../domain/audit/audit-report.ts';
 import { isPast } from '../domain/day.ts';
 import { globMatcher } from '../domain/glob.ts';

@@ -67,7 +67,7 @@ function worstGroup(
     );
 }
 
-/** Whose purpose nothing tells; undefined when all is declared. */
+/** The locks that have no declared purpose. */
 interface Undeclared {
   readonly whose: string;
   /** One of them, where there are any. */

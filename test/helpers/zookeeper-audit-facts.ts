@@ -31,7 +31,7 @@ const texts = (values: Readonly<Record<string, string>>): Known<ReadonlyMap<stri
   known(new Map(Object.entries(values).map(([name, value]) => [name, stringToText(value)])));
 
 export interface MemberChanges extends Partial<
-  Pick<ZooKeeperMemberFacts, 'trouble' | 'outstanding' | 'tells' | 'role'>
+  Pick<ZooKeeperMemberFacts, 'trouble' | 'outstanding' | 'interfaces' | 'role'>
 > {
   readonly numbers?: Readonly<Record<string, number>>;
   readonly conf?: Readonly<Record<string, string>>;
@@ -49,7 +49,7 @@ export function zkMember(number: 1 | 2 | 3, changes: MemberChanges = {}): ZooKee
     settings: texts({ ...soundSettings, ...conf }),
     properties: texts(set),
     outstanding: known(0),
-    tells: ['AdminServer'],
+    interfaces: ['AdminServer'],
     ...rest,
   };
 }

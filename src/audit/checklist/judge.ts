@@ -13,11 +13,11 @@ import {
   coverageResult,
   provenByCustomWorker,
   scenarioResult,
-  type KeptEvidence,
+  type SavedEvidence,
 } from './sources.ts';
 
 /** Pure: the same checklist, evidence and time give the same report. */
-export function judgeChecklist(checklist: Checklist, evidence: KeptEvidence): ChecklistReport {
+export function judgeChecklist(checklist: Checklist, evidence: SavedEvidence): ChecklistReport {
   const results = points.map((point, at) =>
     judgePoint(point, at + 1, checklist.points.get(point.id), evidence),
   );
@@ -36,7 +36,7 @@ function judgePoint(
   point: Point,
   number: number,
   given: PointSources | undefined,
-  evidence: KeptEvidence,
+  evidence: SavedEvidence,
 ): PointResult {
   const { id, question } = point;
   const sources = given === undefined ? [] : sourcesOf(point, given, evidence);
@@ -54,7 +54,7 @@ function judgePoint(
 function sourcesOf(
   point: Point,
   given: PointSources,
-  evidence: KeptEvidence,
+  evidence: SavedEvidence,
 ): readonly SourceResult[] {
   const coverage = point.id === 'fault-tests' ? coverageResult(given, evidence) : undefined;
   const { answer } = given;
@@ -71,7 +71,7 @@ function sourcesOf(
 function answerMissing(
   { person, id, codeInvariants }: Point,
   given: PointSources,
-  evidence: KeptEvidence,
+  evidence: SavedEvidence,
 ): readonly SourceResult[] {
   const sign = `sign an answer under points.${id}.answer`;
   if (person !== undefined)
@@ -85,7 +85,7 @@ function answerMissing(
   return [{ source: 'your code', state: 'missing', text, next }];
 }
 
-/** One no fails. A person may answer what a machine was asked and could not tell, and nothing else. */
+/** Any contradiction fails the point. A signed answer can replace only an unknown result. */
 function join(sources: readonly SourceResult[], answeredByPerson: boolean): PointResult['state'] {
   const has = (...states: readonly SourceResult['state'][]): boolean =>
     sources.some(({ state }) => states.includes(state));

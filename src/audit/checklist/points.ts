@@ -97,7 +97,7 @@ export const points: readonly Point[] = [
   },
 ];
 
-/** What a lock is asked to do, what doing it twice costs, and what does it better. */
+/** Common uses of a lock, the cost of a duplicate execution, and the safer mechanism. */
 export const decisionSeeds: readonly DecisionSeed[] = [
   {
     problem: 'the same request must create one record',

@@ -1,8 +1,8 @@
-/** What each source of a point says: checks of kept audits, verdicts of kept runs, and people. */
+/** What each source of a point says: checks of saved audits, verdicts of saved runs, and people. */
 import { severities } from '../../domain/audit/audit-report.ts';
 import type {
   Answer,
-  KeptAudit,
+  SavedAudit,
   PointSources,
   SourceResult,
 } from '../../domain/audit/checklist.ts';
@@ -15,20 +15,20 @@ export interface SavedRun extends RunReport {
   readonly customWorkerScenarios: readonly string[];
 }
 
-/** All that was kept, and the present. */
-export interface KeptEvidence {
-  readonly audits: readonly KeptAudit[];
+/** The saved audits and runs, and the current time. */
+export interface SavedEvidence {
+  readonly audits: readonly SavedAudit[];
   readonly runs: readonly SavedRun[];
   readonly nowMs: number;
 }
 
-/** The newest word of each target on one check. */
+/** The latest result of one check for each target. */
 export function checkResults(
   id: string,
   { maxAgeMs }: PointSources,
-  { audits, nowMs }: KeptEvidence,
+  { audits, nowMs }: SavedEvidence,
 ): readonly SourceResult[] {
-  const newest = new Map<string, KeptAudit>();
+  const newest = new Map<string, SavedAudit>();
   for (const audit of [...audits].sort((a, b) => a.at.localeCompare(b.at))) {
     if (audit.checks.some((check) => check.id === id)) newest.set(audit.target, audit);
   }
@@ -39,7 +39,7 @@ export function checkResults(
   return [...newest.values()].map((audit) => checkResult(id, audit, maxAgeMs, nowMs));
 }
 
-function checkResult(id: string, audit: KeptAudit, maxAgeMs: number, nowMs: number): SourceResult {
+function checkResult(id: string, audit: SavedAudit, maxAgeMs: number, nowMs: number): SourceResult {
   const source = `check ${id} on ${audit.target}`;
   const check = audit.checks.find((one) => one.id === id);
   if (check === undefined) return { source, state: 'missing', text: 'not in this audit' };
@@ -65,7 +65,7 @@ function checkResult(id: string, audit: KeptAudit, maxAgeMs: number, nowMs: numb
 export function scenarioResult(
   named: string,
   { maxAgeMs }: PointSources,
-  { runs, nowMs }: KeptEvidence,
+  { runs, nowMs }: SavedEvidence,
 ): SourceResult {
   const source = `scenario ${named}`;
   const [name = '', column] = named.split('@');
@@ -92,7 +92,7 @@ export function scenarioResult(
 export function provenByCustomWorker(
   invariants: readonly string[],
   { scenarios }: PointSources,
-  { runs }: KeptEvidence,
+  { runs }: SavedEvidence,
 ): boolean {
   return passedCustomCells(scenarios, runs).some((cell) =>
     invariants.every((invariant) => held(cell, invariant)),
@@ -142,7 +142,7 @@ const coverage: Readonly<Record<string, (cell: CellReport) => boolean>> = {
 /** Which of pause, expiry, takeover, resumption and failover the named runs have put to the test. */
 export function coverageResult(
   { scenarios }: PointSources,
-  { runs }: KeptEvidence,
+  { runs }: SavedEvidence,
 ): SourceResult | undefined {
   if (scenarios.length === 0) return undefined;
   const cells = passedCustomCells(scenarios, runs);

@@ -1,5 +1,5 @@
 /**
- * The form of `fencepost.checklist.yaml`. Text in, checklist out, or one error that tells everything
+ * The form of `fencepost.checklist.yaml`. Text in, checklist out, or one error that reports everything
  * wrong with its line and column.
  */
 import { z } from 'zod';

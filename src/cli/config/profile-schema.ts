@@ -1,6 +1,6 @@
 /**
  * The form of a profile: what the locks are for, and moved thresholds. Text in, profile out, or one
- * error that tells everything wrong with its line and column.
+ * error that reports everything wrong with its line and column.
  */
 import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';

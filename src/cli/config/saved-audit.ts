@@ -1,7 +1,7 @@
-/** Audits that were kept as JSON (`fencepost audit -o json`), read again for the checklist. */
+/** Audits that were saved as JSON (`fencepost audit -o json`), read again for the checklist. */
 import { z } from 'zod';
 import { severities } from '../../domain/audit/audit-report.ts';
-import type { KeptAudit } from '../../domain/audit/checklist.ts';
+import type { SavedAudit } from '../../domain/audit/checklist.ts';
 import { systemReason, UsageError } from '../../domain/errors.ts';
 import { readText, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 
@@ -31,7 +31,7 @@ const fileShape = z.union([
 ]);
 
 /** The audits of one file. @throws {UsageError} `audit-file`: it cannot be read, or is no audit */
-export async function readKeptAudits(file: string): Promise<readonly KeptAudit[]> {
+export async function readSavedAudits(file: string): Promise<readonly SavedAudit[]> {
   const text = await readText(file, writtenByPrograms).catch((cause: unknown) => {
     throw wrong(`cannot read the audit "${file}": ${systemReason(cause)}`, cause);
   });

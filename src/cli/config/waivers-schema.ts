@@ -1,5 +1,5 @@
 /**
- * The form of a waiver file. Text in, waivers out, or one error that tells everything wrong with its
+ * The form of a waiver file. Text in, waivers out, or one error that reports everything wrong with its
  * line and column.
  */
 import { z } from 'zod';
@@ -17,7 +17,7 @@ import {
 const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'nothing was asked' };
 
 /** What is excused for longer is no exception, but how things are. */
-const longestDays = 180;
+const maxDays = 180;
 
 const waiverShape = z.strictObject({
   id: z.string().min(1),
@@ -67,9 +67,9 @@ function wrongExpiry(expires: string, nowMs: number): Omit<Problem, 'path'> | un
     return { message: `"${expires}" is no day`, hint: 'write it as 2027-01-31' };
   }
   const days = daysUntil(expires, nowMs);
-  if (days <= longestDays) return undefined;
+  if (days <= maxDays) return undefined;
   return {
     message: `"${expires}" is ${days} days from now`,
-    hint: `a waiver lasts ${longestDays} days at most: mend it, or look at it again by then`,
+    hint: `a waiver lasts ${maxDays} days at most: mend it, or look at it again by then`,
   };
 }

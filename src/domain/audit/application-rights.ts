@@ -26,7 +26,7 @@ export interface LockTrial {
   readonly denied: readonly DeniedStep[];
 }
 
-/** Locks of other applications say nothing of this one; where it has none, all are told. */
+/** Ignores the locks of other applications, unless this application has none. */
 export function onOwnLocks(
   trials: readonly LockTrial[],
 ): Pick<ApplicationRights, 'locks' | 'denied'> {

@@ -12,7 +12,7 @@ export type Severity = (typeof severities)[number];
  */
 export type Weights = Partial<Readonly<Record<Purpose | 'undeclared', Severity>>>;
 
-/** One fact a judgement stands on: what was asked, and what the server answered. */
+/** A command and the server's reply, as evidence for a result. */
 export interface AuditEvidence {
   readonly command: string;
   readonly value: string;
@@ -29,7 +29,7 @@ export type Judgement =
     }
   | {
       readonly state: 'unknown';
-      /** What was refused or is not told. */
+      /** Why the check could not be evaluated. */
       readonly reason: string;
       /** The permission or the question that would answer it. */
       readonly remedy: string;

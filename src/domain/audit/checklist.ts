@@ -44,8 +44,8 @@ export interface Checklist {
   readonly points: ReadonlyMap<PointId, PointSources>;
 }
 
-/** What the checklist takes from an audit that was kept as JSON. */
-export interface KeptAudit {
+/** What the checklist takes from an audit that was saved as JSON. */
+export interface SavedAudit {
   readonly target: string;
   readonly at: string;
   readonly failOn: Severity;
@@ -62,7 +62,7 @@ export interface KeptAudit {
  * - `ok`: says yes, and is young enough
  * - `contradicted`: says no
  * - `below-threshold`: a check failed below its audit's `--fail-on`; it does not block the point
- * - `unknown`: was asked, and could not tell; a person may answer in its place
+ * - `unknown`: could not be evaluated; a person may answer in its place
  * - `missing`, `stale`: not there, or too old
  * - `idle`: does not apply
  */

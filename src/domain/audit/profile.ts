@@ -1,4 +1,4 @@
-/** What a team tells an audit of its locks: what they are for, where their fences come from, and limits. */
+/** A profile declares the purpose and fence source of locks, and overrides audit thresholds. */
 
 /** What a lock is for decides how bad it is when two hold it at once. */
 export const purposes = ['efficiency', 'correctness', 'leadership', 'long-task'] as const;

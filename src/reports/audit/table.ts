@@ -24,8 +24,8 @@ export interface AuditTableOptions {
   readonly verbose?: boolean;
 }
 
-/** So many cells a finding needs beside the titles; with fewer it follows its own title. */
-const leastFinding = 48;
+/** The minimum width of a finding next to the title column. */
+const minFindingWidth = 48;
 
 /** The target, and which server of it answered where it does not name that itself. */
 function whose({ target, server }: AuditReport): string {
@@ -38,7 +38,7 @@ export function renderAudit(report: AuditReport, options: AuditTableOptions): re
   const results = sorted(report.results);
   const indent = Math.max(0, ...results.map((result) => displayWidth(headOf(result))));
   const titles = Math.max(0, ...results.map(({ title }) => displayWidth(title)));
-  const beside = columns === undefined || columns - indent - titles - 2 >= leastFinding;
+  const beside = columns === undefined || columns - indent - titles - 2 >= minFindingWidth;
   const layout = { indent, titles: beside ? titles : undefined, columns, paint };
   const findings = withoutRepeats(results);
   return [
@@ -87,7 +87,7 @@ function withoutRepeats(results: readonly AuditResult[]): readonly string[] {
   const said = new Map<string, string>();
   return results.map((result) => {
     const { judgement, id } = result;
-    if (judgement.state !== 'unknown' || judgement.remedy.length < leastFinding) {
+    if (judgement.state !== 'unknown' || judgement.remedy.length < minFindingWidth) {
       return findingText(result);
     }
     const before = said.get(judgement.remedy);

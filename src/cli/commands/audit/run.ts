@@ -39,10 +39,10 @@ export interface AuditOptions extends TargetOptions {
 }
 
 /** What pauses are measured against where nobody says how long the leases are. */
-const usualLeaseMs = 10_000;
+const defaultLeaseMs = 10_000;
 
 /**
- * Tells one check in full.
+ * Describes one check in full.
  * @throws {UsageError} `unknown-check`
  */
 export async function explain(id: string, io: Io): Promise<ExitCode> {
@@ -89,7 +89,7 @@ interface Audited {
   readonly reports: readonly AuditReport[];
   /** Whether more than one target was named. */
   readonly several: boolean;
-  /** Exit code of a target that could not be audited; it was told on stderr. */
+  /** Exit code of a target that could not be audited; it was reported on stderr. */
   readonly failure: ExitCode | undefined;
 }
 
@@ -132,7 +132,7 @@ function leaseLimit(
   profile: Profile | undefined,
 ): Pick<Limits, 'leaseMs' | 'leaseFrom'> {
   if (lease !== undefined) return { leaseMs: lease, leaseFrom: '--lease' };
-  if (profile?.leaseMs === undefined) return { leaseMs: usualLeaseMs };
+  if (profile?.leaseMs === undefined) return { leaseMs: defaultLeaseMs };
   return { leaseMs: profile.leaseMs, leaseFrom: profile.file };
 }
 

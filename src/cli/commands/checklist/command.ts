@@ -8,7 +8,7 @@ import type { ChecklistOptions } from './run.ts';
 import type { RegisterCommand } from '../command.ts';
 import { systems } from '../../../systems/registry.ts';
 
-const usualFile = 'fencepost.checklist.yaml';
+const defaultFile = 'fencepost.checklist.yaml';
 
 const details = `
 Examples:
@@ -33,7 +33,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .command('checklist')
     .summary('join audits, runs and signed answers into the pre-release checklist')
     .description('Judge the twelve points of the pre-release checklist by what was kept.')
-    .argument('[file]', 'the checklist', usualFile)
+    .argument('[file]', 'the checklist', defaultFile)
     .option(
       '--audit <file>',
       'an audit, as -o json wrote it; may be given several times',
@@ -50,7 +50,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .command('init')
     .summary('write a checklist to begin with')
     .description('Write a commented checklist, with what the target shows.')
-    .argument('[file]', 'where to', usualFile)
+    .argument('[file]', 'where to', defaultFile)
     .option('--service <name>', 'the service whose locks it is about')
     .option('--who <name>', 'who signs the answers')
     .option('--expires <day>', 'last day on which the answers count')

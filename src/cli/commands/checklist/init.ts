@@ -1,4 +1,4 @@
-/** The work of `checklist init`: asks, looks at the target where one is named, and writes the file. */
+/** `checklist init`: prompts for answers, reads the target if there is one, and writes the file. */
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { draftChecklist, seenOf } from '../../../audit/checklist/draft.ts';
@@ -152,7 +152,7 @@ function checkValue(value: string | undefined, { flag, fault }: Question): void 
   throw new UsageError(`${flag}: ${wrong}`, { code: 'bad-value', definite: true });
 }
 
-/** The value of a flag, which was checked; without one it is asked for until it is. */
+/** Returns the flag's value, or prompts until the answer is valid. */
 async function given(value: string | undefined, question: Question, io: Io): Promise<string> {
   const { flag, text, fault } = question;
   if (value !== undefined) return value.trim();

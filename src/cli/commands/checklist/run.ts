@@ -2,7 +2,7 @@
 import { judgeChecklist } from '../../../audit/checklist/judge.ts';
 import { combineChecks } from '../../../audit/registry.ts';
 import { parseChecklist } from '../../config/checklist-schema.ts';
-import { readKeptAudits } from '../../config/saved-audit.ts';
+import { readSavedAudits } from '../../config/saved-audit.ts';
 import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import {
@@ -36,7 +36,7 @@ export async function checklist(
   const nowMs = Date.now();
   const allChecks = combineChecks(await auditSuites());
   const given = parseChecklist(await readChecklist(file), file, allChecks, nowMs);
-  const audits = (await Promise.all((options.audit ?? []).map(readKeptAudits))).flat();
+  const audits = (await Promise.all((options.audit ?? []).map(readSavedAudits))).flat();
   const runs = readSavedRuns(options.runs);
   const report = judgeChecklist(given, { audits, runs, nowMs });
   await io.out(`${(await rendered(report, options.output, io)).trimEnd()}\n`);

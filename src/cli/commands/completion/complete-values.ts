@@ -44,7 +44,7 @@ const sources: Readonly<Record<Exclude<Wanted, 'lock'>, Source>> = {
   lab: async (_words, io) => (await ownLabs(io)).map(({ id }) => id),
   target: async (_words, io) =>
     (await ownLabs(io))
-      .filter(({ spec }) => spec.system !== 'postgres')
+      .filter(({ spec }) => targetKinds().includes(spec.system))
       .map(({ target }) => target),
   column: async () => {
     const chaos = await chaosSystems();

@@ -1,6 +1,6 @@
 /**
- * What an audit reads of an etcd cluster: the word of every member that the target names, its metrics,
- * and what the cluster tells of its leases and users. What was refused is unknown.
+ * What an audit reads of an etcd cluster: the status of every member that the target names, its metrics,
+ * and what the cluster reports about its leases and users. What was refused is unknown.
  */
 import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
@@ -30,7 +30,7 @@ export interface EtcdMemberFacts {
   readonly status: Known<EtcdStatus>;
   /** Samples of /metrics by name with labels: `etcd_server_has_leader`. */
   readonly metrics: Known<ReadonlyMap<string, number>>;
-  /** Ids of the leases that this member knows, in hex: of several members two looks, else one. */
+  /** This member's lease ids in hex, for each poll. A single member is polled only once. */
   readonly leases: Known<readonly (readonly string[])[]>;
 }
 

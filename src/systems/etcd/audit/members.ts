@@ -160,7 +160,7 @@ export const leaseLists: EtcdCheck = {
   },
 };
 
-/** Ids that some member had in both looks and some other in neither: leases come and go meanwhile. */
+/** Ids that some member had in both polls and some other in neither: leases come and go meanwhile. */
 function ghosts(members: readonly (readonly (readonly string[])[])[]): readonly string[] {
   const lasting = members.map((polls) => polls.map((poll) => new Set(poll)));
   const all = new Set(members.flat(2));

@@ -15,9 +15,9 @@ import { orUnknown, readAlarms, readMembers } from '../backend/probe.ts';
 import type { FactRequest } from '../../../audit/suite.ts';
 import type { EtcdBackend } from '../backend/etcd-backend.ts';
 
-/** Leases whose keys are asked for. */
+/** The maximum number of leases whose keys are read. */
 const maxLeases = 100;
-/** Between two looks at the lease lists, which follow the leader with a delay. */
+/** The interval between two polls of the lease lists, which lag behind the leader. */
 const secondPollMs = 500;
 
 /** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
@@ -129,25 +129,25 @@ async function readLeaseKeys(
   const ids = [
     ...new Set(locks.flatMap(({ lease }) => (lease.kind === 'ttl' ? (lease.id ?? []) : []))),
   ];
-  const requested = ids.slice(0, maxLeases);
+  const sampled = ids.slice(0, maxLeases);
   const states = await readLeases(
     connection,
-    requested.map((id) => BigInt(`0x${id}`)),
+    sampled.map((id) => BigInt(`0x${id}`)),
     { keys: true, signal },
   );
   const keys = new Map<Text, readonly Text[]>();
-  let untold = 0;
-  for (const id of requested) {
+  let unreported = 0;
+  for (const id of sampled) {
     const state = states.get(BigInt(`0x${id}`));
     if (state?.kind === 'living' && state.keys !== undefined) keys.set(id, state.keys);
     // One that has ended meanwhile has no keys any more.
-    else if (state?.kind !== 'gone') untold += 1;
+    else if (state?.kind !== 'gone') unreported += 1;
   }
-  const holes = untold + ids.length - requested.length;
-  if (holes === 0) return known(keys);
+  const gaps = unreported + ids.length - sampled.length;
+  if (gaps === 0) return known(keys);
   return partial(
     keys,
-    `the keys of ${holes} of ${ids.length} leases were not read`,
+    `the keys of ${gaps} of ${ids.length} leases were not read`,
     'an account that may read every key is told those of every lease',
   );
 }

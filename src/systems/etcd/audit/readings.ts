@@ -36,7 +36,7 @@ function reported(
   return text === undefined ? unknown(`/metrics has no ${name}`) : known(text);
 }
 
-/** Unknown while the cluster has members that the target does not name: nobody asked them. */
+/** Unknown while the cluster has members that the target does not name: they were not queried. */
 export function everyMember({ peers, members }: EtcdFacts): readonly Reading[] {
   const command = 'member list';
   if (peers.kind === 'unknown') return [{ command, answer: peers }];

@@ -28,7 +28,7 @@ export type AuditedSetting = (typeof auditedSettings)[number];
 export interface SlowCommand {
   readonly name: Text;
   readonly tookMs: number;
-  /** Entries that were looked at. */
+  /** Entries that were read. */
   readonly among: number;
 }
 
@@ -47,7 +47,7 @@ export interface RedisClock {
 /** A lock with little time left, watched for a while. */
 export interface ShortLock {
   readonly name: Text;
-  /** Most that was left at any look. */
+  /** The highest TTL in any poll. */
   readonly maxMs: number;
   /** Whether its time went up meanwhile: it was renewed or taken again, to no more than that. */
   readonly renewed: boolean;

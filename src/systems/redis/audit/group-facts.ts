@@ -12,7 +12,7 @@ export interface RedisNode {
 }
 
 /** What one sentinel says of the primary. */
-export interface SentinelWord {
+export interface SentinelStatus {
   /** `host:port`, as announced. */
   readonly primary: Text;
   readonly quorum: number;
@@ -28,7 +28,10 @@ export interface SentinelFacts extends TargetFacts {
   readonly kind: 'redis-sentinel';
   /** The primary. */
   readonly nodes: readonly RedisNode[];
-  readonly sentinels: readonly { readonly sentinel: string; readonly word: Known<SentinelWord> }[];
+  readonly sentinels: readonly {
+    readonly sentinel: string;
+    readonly word: Known<SentinelStatus>;
+  }[];
 }
 
 /** One line of CLUSTER NODES. */
@@ -37,7 +40,7 @@ export interface ClusterLine {
   readonly flags: readonly string[];
   /** Id of its primary; undefined of a primary. */
   readonly replicaOf: string | undefined;
-  /** Slots on their way to or from another node, as `[93->-ID]`. Told by the node itself only. */
+  /** Slots on their way to or from another node, as `[93->-ID]`. Reported by the node itself only. */
   readonly moving: readonly string[];
 }
 

@@ -13,10 +13,10 @@ export function answered<T>(
   if (isRefusal(reply)) {
     return unknown(`${command} was refused (NOPERM)`, `needs ${permission}`);
   }
-  const request = `ask whoever runs this server for the answer to ${command}`;
-  if (isUnknownCommand(reply)) return unknown(`${command} is not offered by this server`, request);
+  const remedy = `ask whoever runs this server for the answer to ${command}`;
+  if (isUnknownCommand(reply)) return unknown(`${command} is not offered by this server`, remedy);
   if ('code' in reply && reply.code === 'server-error') {
-    return unknown(`${command}: ${reply.message}`, request);
+    return unknown(`${command}: ${reply.message}`, remedy);
   }
   throw reply;
 }

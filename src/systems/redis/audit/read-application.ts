@@ -1,4 +1,4 @@
-/** What an application's account may do with its locks, asked of the server's own ACL: nothing is run. */
+/** Reads an application's permissions on its locks with ACL DRYRUN, which executes nothing. */
 import type { ApplicationRights, DeniedStep } from '../../../domain/audit/application-rights.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -14,7 +14,7 @@ const maxLocks = 20;
 type Step = DeniedStep['step'];
 type StepCommand = readonly [step: Step, command: Command];
 
-/** The account that is asked about, and the locks that it is tried on. */
+/** The account to check, and the locks to check it on. */
 interface Application {
   readonly user: Text;
   readonly locks: readonly LockSnapshot[];
@@ -111,7 +111,7 @@ function wordsOf([name, ...rest]: Command): Text {
 /** Of what belongs to a lock, so many keys are tried. */
 const maxHelpers = 5;
 
-/** The commands of the library, by its layout: hashes are Redisson's, the rest is SET and a script. */
+/** The commands of the library, by its convention: hashes are Redisson's, the rest is SET and a script. */
 function stepsOf(key: Buffer, { recognition, helpers }: LockSnapshot): readonly StepCommand[] {
   const beside = helpers
     .slice(0, maxHelpers)

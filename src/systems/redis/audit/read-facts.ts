@@ -14,7 +14,7 @@ import { readFenceKeys, readUsers } from './read-rights.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
 import { asArray, asBuffer, asNumber, asText, parsePairs } from '../client/replies.ts';
 
-/** Newest entries of the slow log that are looked at: what the server keeps by default. */
+/** Newest entries of the slow log that are read: what the server keeps by default. */
 const slowlogEntries = 128;
 
 /** @throws {TargetError} unreachable, or no Redis; a refused command only leaves its fact unknown */
@@ -95,7 +95,7 @@ function slowestOf(reply: unknown, what: string): SlowCommand | 'none' {
   return slowest;
 }
 
-/** `flags` of ACL GETUSER: `on` and `nopass` together mean that nobody is asked anything. */
+/** `flags` of ACL GETUSER: `on` and `nopass` together mean that no password is required. */
 function isOpen(reply: unknown, what: string): boolean {
   const fields = asArray(reply, what);
   const at = fields.findIndex((field) => Buffer.isBuffer(field) && field.toString() === 'flags');
@@ -103,7 +103,7 @@ function isOpen(reply: unknown, what: string): boolean {
   return ['on', 'nopass'].every((wanted) => flags.some((flag) => flag === wanted));
 }
 
-/** Asks the server's own ACL, which runs nothing. */
+/** Queries the server's own ACL, which runs nothing. */
 async function mayWrite(
   connection: RedisConnection,
   account: Known<Text>,

@@ -7,7 +7,7 @@ import type {
   RedisNode,
   RedlockFacts,
   SentinelFacts,
-  SentinelWord,
+  SentinelStatus,
   TopologyFacts,
 } from './group-facts.ts';
 import { FencepostError } from '../../../domain/errors.ts';
@@ -59,7 +59,7 @@ async function readNode(
   }
 }
 
-/** @throws {TargetError} no sentinel can be asked */
+/** @throws {TargetError} no sentinel is reachable */
 async function readSentinelFacts(
   sentinels: Sentinels,
   primary: RedisConnection,
@@ -70,11 +70,11 @@ async function readSentinelFacts(
   const at = new Date().toISOString();
   await primary.session(signal);
   const node = await readNode(primary, encrypted, sampled);
-  const requested: Command[] = [
+  const commands: Command[] = [
     ['SENTINEL', 'MASTER', sentinels.name],
     ['SENTINEL', 'CKQUORUM', sentinels.name],
   ];
-  const reported = await sentinels.each(requested, signal);
+  const reported = await sentinels.each(commands, signal);
   return {
     kind: 'redis-sentinel',
     server: primary.endpoint,
@@ -90,7 +90,7 @@ async function readSentinelFacts(
   };
 }
 
-function wordOf([primary, quorum]: readonly unknown[]): Known<SentinelWord> {
+function wordOf([primary, quorum]: readonly unknown[]): Known<SentinelStatus> {
   return answered(primary, 'SENTINEL MASTER', '+sentinel|master', (reply, what) => {
     const flat = asArray(reply, what).map((one) => asBuffer(one, what).toString());
     const field = (name: string): string => flat[flat.indexOf(name) + 1] ?? '';
@@ -176,7 +176,7 @@ async function readRedlockFacts(
 ): Promise<RedlockFacts> {
   const at = new Date().toISOString();
   const nodes = await Promise.all(
-    // What is left of a lock on each server is told by its snapshot, which joins them.
+    // What is left of a lock on each server is reported by its snapshot, which joins them.
     members.map(({ connection }) => readNode(connection, encrypted, { ...sampled, locks: [] })),
   );
   return { kind: 'redlock', server: serversOf(nodes), at, nodes };

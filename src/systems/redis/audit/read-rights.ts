@@ -1,4 +1,4 @@
-/** The keys that count fences, and what the users of a server may do, asked of its own ACL. */
+/** Reads the fencing counters and the permissions of the server's users. */
 import { known, partial, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { FenceKey, UserRights } from './facts.ts';
@@ -8,7 +8,7 @@ import type { Command, RedisConnection } from '../client/connection.ts';
 import { asArray, asNumber, asText } from '../client/replies.ts';
 
 const maxFences = 100;
-/** How the layouts with a counter name it: Redisson's token, and fencepost's own. */
+/** How the conventions with a counter name it: Redisson's token, and fencepost's own. */
 const fenceName = /^redisson_lock_token:|\}:fence$/;
 
 /** What is left of each counter beside a sampled lock. */
@@ -20,23 +20,23 @@ export async function readFenceKeys(
   const all = locks.flatMap(({ fence, helpers }) =>
     fence.kind === 'token' ? helpers.filter((key) => fenceName.test(key)) : [],
   );
-  const requested = all.slice(0, maxFences);
-  if (requested.length === 0) return known([]);
+  const sampled = all.slice(0, maxFences);
+  if (sampled.length === 0) return known([]);
   const replies = await connection.sendAll(
-    requested.map((key): Command => ['PTTL', bytesOf(key)]),
+    sampled.map((key): Command => ['PTTL', bytesOf(key)]),
     { signal },
   );
   const keys: FenceKey[] = [];
   for (const [index, reply] of replies.entries()) {
     const ttl = answered(reply, 'PTTL', '+pttl', asNumber);
     if (ttl.kind === 'unknown') return ttl;
-    const key = requested[index];
+    const key = sampled[index];
     if (key !== undefined && ttl.value !== -2) {
       keys.push({ key, ttlMs: ttl.value < 0 ? undefined : ttl.value });
     }
   }
-  return all.length > requested.length
-    ? partial(keys, `of ${all.length} counters ${requested.length} were looked at`)
+  return all.length > sampled.length
+    ? partial(keys, `of ${all.length} counters ${sampled.length} were looked at`)
     : known(keys);
 }
 
@@ -49,7 +49,7 @@ const dangerous = [
 ] as const;
 const maxUsers = 50;
 
-/** Runs nothing: ACL DRYRUN tells what a user may. */
+/** Runs nothing: ACL DRYRUN reports what a user may. */
 export async function readUsers(
   connection: RedisConnection,
   account: Known<Text>,

@@ -1,6 +1,6 @@
 /** Checks of the sentinels that decide over failovers. */
 import { formatDuration } from '../../../domain/duration.ts';
-import type { SentinelFacts, SentinelWord, SentinelCheck } from './group-facts.ts';
+import type { SentinelFacts, SentinelStatus, SentinelCheck } from './group-facts.ts';
 import { isFencedElsewhere } from '../../../audit/lock-group.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {
@@ -15,7 +15,7 @@ import { lostLock } from './durability.ts';
 function words(
   { sentinels }: SentinelFacts,
   command: string,
-  of: (word: SentinelWord) => string,
+  of: (word: SentinelStatus) => string,
 ): readonly Reading[] {
   return sentinels.map(({ sentinel, word }) => reading(`${command} of ${sentinel}`, word, of));
 }

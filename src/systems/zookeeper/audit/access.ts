@@ -39,13 +39,13 @@ export const operatorAccess: ZooKeeperCheck = {
   why: 'without either nobody sees sessions, clients and watches at night; open to all, they tell everybody',
   fix: 'AdminServer on an address of the operators (admin.serverAddress), and 4lw.commands.whitelist=srvr,mntr,conf,cons,wchp behind a filter',
   judge: ({ server }) => {
-    const routes = server.members.map(({ member, tells }) =>
-      reading(`monitor and mntr of ${member}`, known(tells), (open) =>
+    const readings = server.members.map(({ member, interfaces }) =>
+      reading(`monitor and mntr of ${member}`, known(interfaces), (open) =>
         open.length === 0 ? `${member} tells nothing` : open.join(' and '),
       ),
     );
     return judgeEach(
-      routes,
+      readings,
       (text) => {
         if (text.endsWith('tells nothing')) return text;
         return !server.local && text.includes(' and ') ? `${text} answer whoever asks` : undefined;

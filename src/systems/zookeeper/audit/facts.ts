@@ -1,6 +1,6 @@
 /**
- * What an audit reads of a ZooKeeper ensemble: the word of every member that the target names, and what
- * the tree tells of the sampled locks. What was refused or is switched off is unknown.
+ * What an audit reads of a ZooKeeper ensemble: the status of every member that the target names, and what
+ * the tree reports about the sampled locks. What was refused or is switched off is unknown.
  */
 import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
@@ -17,12 +17,12 @@ export interface ZooKeeperMemberFacts {
   readonly monitor: Known<ReadonlyMap<string, number>>;
   /** Lines of `conf` by name: `tickTime`, `secureClientPort`. */
   readonly settings: Known<ReadonlyMap<string, Text>>;
-  /** System properties `zookeeper.*`, without that: `forceSync`. Only the AdminServer tells them. */
+  /** System properties `zookeeper.*`, without that: `forceSync`. Only the AdminServer reports them. */
   readonly properties: Known<ReadonlyMap<string, Text>>;
-  /** Of the requests that waited when asked: the fewest of two looks half a second apart. */
+  /** The number of outstanding requests: the lower of two polls, half a second apart. */
   readonly outstanding: Known<number>;
-  /** By which of its two ways the member tells of itself. */
-  readonly tells: readonly ('AdminServer' | 'four-letter words')[];
+  /** The monitoring interfaces that answered. */
+  readonly interfaces: readonly ('AdminServer' | 'four-letter words')[];
 }
 
 /** A session that holds or contends for a sampled lock. */
@@ -43,12 +43,12 @@ export interface LockParent {
 export interface LockFolder {
   readonly path: Text;
   readonly children: number;
-  /** How many of them were looked at (none where there are few), and how many of those are empty. */
+  /** How many of them were read (none where there are few), and how many of those are empty. */
   readonly sampled: number;
   readonly empty: number;
 }
 
-/** A queue with waiters; `stranded` are those that watched nothing in both of two looks. */
+/** A queue with waiters; `stranded` are those that watched nothing in both of two polls. */
 export interface LockQueue {
   readonly lock: Text;
   readonly stranded: readonly string[];
@@ -63,7 +63,7 @@ export interface ZooKeeperFacts extends CommonFacts {
   /** Members that vote, as the configuration lists them; empty for a server that stands alone. */
   readonly voters: Known<readonly string[]>;
   readonly members: readonly ZooKeeperMemberFacts[];
-  /** Number of client connections by `ADDRESS at MEMBER`, of the members that told. */
+  /** Number of client connections by `ADDRESS at MEMBER`, of the members that reported. */
   readonly connections: Known<ReadonlyMap<string, number>>;
   readonly sessions: Known<readonly LockSession[]>;
   readonly queues: Known<readonly LockQueue[]>;

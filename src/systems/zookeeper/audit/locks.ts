@@ -62,21 +62,21 @@ export const emptyParents: ZooKeeperCheck = {
   fix: 'let parents be container nodes (Curator does), and remove the empty ones in a quiet hour',
   thresholds: [maxEmpty],
   judge: ({ server, locks }, limits) => {
-    const mostEmpty = limit(limits, maxEmpty);
+    const allowedEmpty = limit(limits, maxEmpty);
     if (server.folders.kind !== 'unknown' && server.folders.value.length === 0) {
       return nothingSeen(locks, noLocks);
     }
     const folders = reading('children', server.folders, (all) => all.map(folderWords).join('; '));
     const worst = Math.max(0, ...(valueOf(server.folders) ?? []).map(emptyOf));
     return judgeBy([folders], ([found = '']) => ({
-      ok: worst <= mostEmpty,
+      ok: worst <= allowedEmpty,
       found,
-      wanted: `at most ${mostEmpty} empty`,
+      wanted: `at most ${allowedEmpty} empty`,
     }));
   },
 };
 
-/** How many children are empty, by those that were looked at. */
+/** How many children are empty, by those that were read. */
 function emptyOf({ children, sampled, empty }: LockFolder): number {
   return Math.round((children * empty) / Math.max(1, sampled));
 }

@@ -29,18 +29,18 @@ export function applicationRights(
   if (parents.kind === 'unknown') return parents;
   const trials = parents.value.map((parent) => tryParent(parent, user));
   const rights = { user, ...onOwnLocks(trials), harm: harmOf(parents.value) };
-  const untold = parents.value.find(({ acl }) =>
+  const unreported = parents.value.find(({ acl }) =>
     lacking(acl, user).some(({ reported }) => !reported),
   );
-  if (untold === undefined) return { ...parents, value: rights };
+  if (unreported === undefined) return { ...parents, value: rights };
   return partial(
     rights,
-    `the ACL of ${untold.path} names clients by their address or another scheme`,
-    `look whether ${user} is among them: \`getAcl ${untold.path}\` in zkCli`,
+    `the ACL of ${unreported.path} names clients by their address or another scheme`,
+    `look whether ${user} is among them: \`getAcl ${unreported.path}\` in zkCli`,
   );
 }
 
-/** The needs that no entry of this user meets; one that may name it in another way tells nothing. */
+/** The required permissions that no entry grants. Entries that may be aliases are inconclusive. */
 function lacking(acl: readonly AclEntry[], user: Text) {
   const own = bitsOf(acl, (id) => isUser(id, user));
   const perhaps = bitsOf(acl, ({ scheme }) => !ofUsers.includes(scheme));
@@ -60,7 +60,7 @@ function tryParent({ path, acl }: ParentAcl, user: Text): LockTrial {
   return { own: (own & (permissions.create | permissions.delete)) !== 0, denied };
 }
 
-/** The user of a digest is told by its name: its password is not known here. */
+/** Matches a digest by user name only, because the password is unknown. */
 function isUser(one: AclEntry['id'], user: Text): boolean {
   const { scheme, id } = one;
   if (scheme === 'digest') return stringToText(id.slice(0, id.lastIndexOf(':'))) === user;

@@ -19,7 +19,7 @@ import type { FactRequest } from '../../../audit/suite.ts';
 import type { ZooKeeperBackend } from '../backend/zookeeper-backend.ts';
 import { sleep } from '../../../domain/waiting.ts';
 
-/** More requests than this that wait make a second look worth while. */
+/** A member with more outstanding requests than this is polled again. */
 const manyOutstanding = 10;
 const secondPollMs = 500;
 
@@ -83,7 +83,7 @@ async function readMember(
     settings: await readSettings(requested),
     properties: await readProperties(requested),
     outstanding: await outstandingOf(requested, monitor, signal),
-    tells: [
+    interfaces: [
       ...(admin.kind === 'unknown' ? [] : (['AdminServer'] as const)),
       ...(word.kind === 'unknown' ? [] : (['four-letter words'] as const)),
     ],
@@ -111,7 +111,7 @@ async function outstandingOf(
     : known(Math.min(first, later));
 }
 
-/** Of the dynamic configuration, which below a chroot only the AdminServer tells. */
+/** Of the dynamic configuration, which below a chroot only the AdminServer reports. */
 async function readVoters(
   session: Session,
   target: Target,
@@ -146,10 +146,10 @@ async function mayWrite(
   const writes = permissions.create | permissions.delete | permissions.write;
   if (judged.some((acl) => acl !== undefined && (bitsOf(acl, mine) & writes) !== 0))
     return known(true);
-  const untold = judged.some(
+  const unreported = judged.some(
     (acl) => acl?.some(({ id }) => id.scheme !== 'world' && id.scheme !== 'digest') ?? true,
   );
-  return untold
+  return unreported
     ? unknown(
         'an ACL names clients by their address or another scheme',
         'look at getAcl of the lock parents',

@@ -15,13 +15,13 @@ import { childPath, parentOf, rawPath } from '../backend/records.ts';
 import { toSnapshot, type Connections } from '../backend/snapshot.ts';
 import { withWatches } from '../backend/watching.ts';
 
-/** ACLs are alike in most trees: a hundred of them tell enough. */
+/** ACLs are similar in most trees, so a sample is enough. */
 const maxParents = 100;
 const maxQueues = 20;
 /** Below this nobody counts empty nodes. */
 const manyChildren = 1000;
 const sampledChildren = 100;
-/** A contender sets its watch a moment after it has come: two looks, so far apart. */
+/** The interval between two polls. A new contender needs a moment to set its watch. */
 const secondPollMs = 500;
 
 export interface ParentAcl {
@@ -35,7 +35,7 @@ function parentPath({ ref, identity }: LockSnapshot): string {
   return identity === undefined ? own : (parentOf(readIdentity(identity).path) ?? own);
 }
 
-/** No ACL guards the reading of ACLs before 3.8; later a refused one leaves a hole. */
+/** No ACL guards the reading of ACLs before 3.8; later a refused one leaves a gap. */
 export async function readParents(
   session: Session,
   locks: readonly LockSnapshot[],
@@ -51,11 +51,11 @@ export async function readParents(
       else if (!isNodeError(error, zooKeeperCodes.noNode)) throw error;
     }
   }
-  const holes = refused + Math.max(0, paths.length - maxParents);
-  if (holes === 0) return known(found);
+  const gaps = refused + Math.max(0, paths.length - maxParents);
+  if (gaps === 0) return known(found);
   return partial(
     found,
-    `the ACLs of ${holes} of ${paths.length} lock parents were not read`,
+    `the ACLs of ${gaps} of ${paths.length} lock parents were not read`,
     'an account with the permission READ or ADMIN on them is told',
   );
 }
@@ -70,17 +70,17 @@ export async function readFolders(
   for (const path of [...above].slice(0, maxParents)) {
     const stat = await session.exists(path);
     if (stat === undefined) continue;
-    const looked = stat.numChildren < manyChildren ? [] : await someChildren(session, path);
-    const empty = looked.filter(
+    const children = stat.numChildren < manyChildren ? [] : await someChildren(session, path);
+    const empty = children.filter(
       (child) => child?.numChildren === 0 && child.ephemeralOwner === 0n,
     ).length;
-    const sampled = looked.length;
+    const sampled = children.length;
     folders.push({ path: stringToText(path), children: stat.numChildren, sampled, empty });
   }
   return known(folders);
 }
 
-/** Some of them, evenly spread. A folder whose names may not be read is told by its number alone. */
+/** An evenly spread sample of the children. Empty if they may not be listed. */
 async function someChildren(
   session: Session,
   path: string,
@@ -96,7 +96,7 @@ async function someChildren(
   }
 }
 
-/** Sessions of the holders, with what the members tell of them. */
+/** Sessions of the holders, with what the members report about them. */
 export function sessionsOf(
   locks: readonly LockSnapshot[],
   connections: Connections,
@@ -109,11 +109,11 @@ export function sessionsOf(
     const timeoutMs = connections.value.get(BigInt(id))?.timeoutMs;
     return timeoutMs === undefined ? [] : [{ id, timeoutMs }];
   });
-  const untold = ids.size - sessions.length;
-  if (untold === 0) return { ...connections, value: sessions };
+  const unreported = ids.size - sessions.length;
+  if (unreported === 0) return { ...connections, value: sessions };
   return partial(
     sessions,
-    `${untold} of ${ids.size} sessions that hold locks have no connection: they are between two, or running out`,
+    `${unreported} of ${ids.size} sessions that hold locks have no connection: they are between two, or running out`,
     'audit again in a minute',
   );
 }
@@ -131,10 +131,10 @@ export async function readQueues(
       (waiters.kind === 'exact' && waiters.list.length > 0),
   );
   if (queues.length === 0) return known([]);
-  const requested = queues.slice(0, maxQueues);
-  const seen = await pollTwice(context, requested, connections, signal);
-  if (seen.kind !== 'known' || queues.length === requested.length) return seen;
-  const reason = `of ${queues.length} queues ${requested.length} were looked at`;
+  const selected = queues.slice(0, maxQueues);
+  const seen = await pollTwice(context, selected, connections, signal);
+  if (seen.kind !== 'known' || queues.length === selected.length) return seen;
+  const reason = `of ${queues.length} queues ${selected.length} were looked at`;
   return partial(seen.value, reason, '`fencepost show` looks at one');
 }
 

@@ -45,7 +45,7 @@ function lineOf<T>(
   return value === undefined ? unknown(`${source} has no ${name}`) : known(value);
 }
 
-/** Unknown while the ensemble has voters that the target does not name: nobody asked them. */
+/** Unknown while the ensemble has voters that the target does not name: they were not queried. */
 export function everyVoter({ voters, members }: ZooKeeperFacts): readonly Reading[] {
   const command = '/zookeeper/config';
   if (voters.kind === 'unknown') return [{ command, answer: voters }];

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { judgeChecklist } from '../../../../src/audit/checklist/judge.ts';
-import type { KeptEvidence, SavedRun } from '../../../../src/audit/checklist/sources.ts';
+import type { SavedEvidence, SavedRun } from '../../../../src/audit/checklist/sources.ts';
 import type {
   Answer,
-  KeptAudit,
+  SavedAudit,
   PointId,
   PointResult,
   PointSources,
@@ -23,7 +23,7 @@ const answer: Answer = {
   satisfied: true,
 };
 
-function audit(state: KeptAudit['checks'][number]['state'], daysAgo = 1, more = {}): KeptAudit {
+function audit(state: SavedAudit['checks'][number]['state'], daysAgo = 1, more = {}): SavedAudit {
   const check = { id: 'R04', severity: 'high', state, text: 'as found', ...more } as const;
   return { target: 'redis://h:1', at: at(daysAgo), failOn: 'med', checks: [check] };
 }
@@ -61,7 +61,7 @@ function run(outcome: RunOutcome, daysAgo = 1, main?: CellReport['main']): Saved
 function point(
   id: PointId,
   given: Partial<PointSources>,
-  evidence: Partial<KeptEvidence> = {},
+  evidence: Partial<SavedEvidence> = {},
 ): PointResult {
   const sources = { checks: [], scenarios: [], maxAgeMs: 7 * dayMs, answer: undefined, ...given };
   const checklist = { file: 'c.yaml', service: 'orders', points: new Map([[id, sources]]) };
@@ -107,7 +107,7 @@ describe('a point', () => {
   });
 
   test('is open when its evidence is too old, though a failure counts however old it is', () => {
-    const old = (of: KeptAudit) => states(point('isolation', check, { audits: [of] }));
+    const old = (of: SavedAudit) => states(point('isolation', check, { audits: [of] }));
     expect(old(audit('pass', 8))).toEqual(['unanswered', 'stale']);
     expect(old(audit('fail', 8))).toEqual(['failed', 'contradicted']);
     const late = point('fence-source', scenario, { runs: [run('passed', 8)] });

@@ -8,7 +8,7 @@ import type {
   ClusterNodeFacts,
   RedisGroupFacts,
   RedisNode,
-  SentinelWord,
+  SentinelStatus,
 } from '../../../../../src/systems/redis/audit/group-facts.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';
 import {
@@ -38,7 +38,7 @@ const heard: Pick<RedisGroupFacts, 'server' | 'at'> = {
   at: '2026-12-01T10:00:00.000Z',
 };
 
-const soundWord: SentinelWord = {
+const soundWord: SentinelStatus = {
   primary: stringToText('10.0.0.1:6379'),
   quorum: 2,
   others: 2,
@@ -47,7 +47,7 @@ const soundWord: SentinelWord = {
 };
 
 function sentinels(
-  changes: Partial<SentinelWord> = {},
+  changes: Partial<SentinelStatus> = {},
   locks: Known<LockSample> = lockSample([lock('a', 9000)]),
 ): AuditFacts<RedisGroupFacts> {
   const words = [soundWord, { ...soundWord, ...changes }, soundWord];

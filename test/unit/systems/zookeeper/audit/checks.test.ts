@@ -107,11 +107,16 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     zooKeeperFacts({}, lockSample([contended('lock-0000000007', 'lock-0000000007')])),
     'an empty node',
   ],
-  ['Z11', 'a member that tells nothing', withMember({ tells: [] }), '10.0.0.2:2181 tells nothing'],
+  [
+    'Z11',
+    'a member that tells nothing',
+    withMember({ interfaces: [] }),
+    '10.0.0.2:2181 tells nothing',
+  ],
   [
     'Z11',
     'a member that tells everybody',
-    withMember({ tells: ['AdminServer', 'four-letter words'] }),
+    withMember({ interfaces: ['AdminServer', 'four-letter words'] }),
     'answer whoever asks',
   ],
   [
