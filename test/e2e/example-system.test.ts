@@ -103,11 +103,11 @@ test('checklist init lists its check', () => {
 });
 
 test('an unsupported ability is reported with its reason', async () => {
-  await expect(loadFeature(files.lab, 'start a lab')).rejects.toMatchObject({
+  await expect(loadFeature(files.chaos, 'run scenarios')).rejects.toMatchObject({
     code: 'target-not-supported',
   });
   expect(fencepost('watch', '--for', '100ms').stderr).toContain('the folder is not watched');
-  const { status, stderr } = fencepost('clean', 'order:1');
-  expect(status).toBe(5);
-  expect(stderr).toContain('a lock file stores only a name and a token');
+  const { status, stderr } = fencepost('run', 'paused-holder-resumes', '--dry-run');
+  expect(status).toBe(2);
+  expect(stderr).toContain('lock files have no server');
 });

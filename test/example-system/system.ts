@@ -12,4 +12,7 @@ export const files: LockSystem<FileBackend> = {
   audit: { load: async () => (await import('./audit.ts')).suite },
   conventions: { unsupported: 'lock files have only one format' },
   lab: noServer,
+  wire: noServer,
+  chaos: noServer,
+  app: noServer,
 };
