@@ -3,7 +3,8 @@
  * queue with its trailing slash.
  * @see https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto
  */
-import { MessageReader } from './client/protobuf.ts';
+import type { ITxnRequest } from 'etcd3';
+import { decodeFrame } from './client/messages.ts';
 import { bytesToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {
@@ -23,7 +24,6 @@ const readMethods = ['Range', 'LeaseTimeToLive', 'Leader'];
 const waitingMethods = ['Lock', 'Campaign'];
 const keyMethods = ['Range', 'Put', 'DeleteRange', 'Unlock', 'Leader', ...waitingMethods];
 const dataMethods = [...keyMethods, ...readMethods, 'Txn', 'LeaseRevoke', 'Resign', 'Proclaim'];
-const grpcHeaderBytes = 5;
 
 function requestOf(method: string, keys: readonly string[]): WireRequest {
   if (!dataMethods.includes(method)) return { text: method, effect: 'control' };
@@ -48,10 +48,7 @@ export class EtcdCodec implements WireCodec {
 
   fromClient(bytes: Buffer): readonly ClientFrame[] {
     if (bytes[0] !== 0) throw new Error('it uses gRPC compression');
-    const message = new MessageReader(bytes.subarray(grpcHeaderBytes));
-    const readKeys = this.#method === 'Txn' ? transactionKeys : firstKey;
-    const hasKeys = this.#method === 'Txn' || keyMethods.includes(this.#method);
-    const request = requestOf(this.#method, hasKeys ? readKeys(message) : []);
+    const request = requestOf(this.#method, requestKeys(this.#method, bytes));
     this.#pending.push(request);
     return [{ bytes, request }];
   }
@@ -62,44 +59,32 @@ export class EtcdCodec implements WireCodec {
   }
 
   #reply(bytes: Buffer): WireReply {
-    const integer = (field: number): bigint => {
-      const message = new MessageReader(bytes.subarray(grpcHeaderBytes));
-      return readFields(message, [field], () => [message.int64()])[0] ?? 0n;
-    };
-    if (this.#method === 'Txn' && integer(2) === 0n) {
+    if (this.#method === 'Txn' && decodeFrame('TxnResponse', bytes).succeeded !== true) {
       return { text: 'comparison failed', status: 'rejected' };
     }
     if (this.#method !== 'LeaseGrant') return { text: 'ok', status: 'accepted' };
-    const session = { id: integer(2), timeoutMs: Number(integer(3)) * 1000 };
+    const { ID = 0, TTL = 0 } = decodeFrame('LeaseGrantResponse', bytes);
+    const session = { id: BigInt(ID), timeoutMs: Number(TTL) * 1000 };
     return { text: 'ok', status: 'accepted', session };
   }
 }
 
-function readFields<T>(
-  message: MessageReader,
-  wanted: readonly number[],
-  read: (field: number) => readonly T[],
-): readonly T[] {
-  const values: T[] = [];
-  for (let field = message.next(); field > 0; field = message.next()) {
-    if (wanted.includes(field)) values.push(...read(field));
-    else message.skip();
-  }
-  return values;
+function requestKeys(method: string, frame: Buffer): readonly string[] {
+  if (method === 'Txn') return transactionKeys(decodeFrame('TxnRequest', frame));
+  return keyMethods.includes(method) ? keyOf(decodeFrame('KeyedRequest', frame)) : [];
 }
 
-function firstKey(message: MessageReader): readonly string[] {
-  return readFields(message, [1], () => [message.text()]);
+function keyOf(request: { key?: Buffer } | undefined): readonly string[] {
+  return request?.key === undefined ? [] : [bytesToText(request.key)];
 }
 
 /** The keys of the success and failure branches. */
-function transactionKeys(message: MessageReader): readonly string[] {
-  const nestedTransaction = 4;
-  const operationKeys = (): readonly string[] =>
-    readFields(message, [1, 2, 3, nestedTransaction], (field) =>
-      message.message(field === nestedTransaction ? transactionKeys : firstKey),
-    );
-  return readFields(message, [2, 3], () => message.message(operationKeys));
+function transactionKeys({ success = [], failure = [] }: ITxnRequest): readonly string[] {
+  return [...success, ...failure].flatMap((operation) =>
+    operation.request_txn === undefined
+      ? keyOf(operation.request_range ?? operation.request_put ?? operation.request_delete_range)
+      : transactionKeys(operation.request_txn),
+  );
 }
 
 /** A request to the JSON gateway, such as `POST /v3/kv/txn`. Keys are in base64. */

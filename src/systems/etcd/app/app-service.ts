@@ -5,13 +5,15 @@ import {
   type LockStore,
   type LockConnection,
 } from '../../../chaos/app/services.ts';
-import { leaseCall, rangeCall, type StoredKey } from '../client/reads.ts';
+import { leaseCall, rangeCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';
-import { dropLease, openEtcdConnection, prefixEnd, transact } from '../protocols/client.ts';
+import { dropLease, openEtcdConnection, transact } from '../protocols/client.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import { recordOf } from '../wire.ts';
+import { prefixRange } from '../client/key-range.ts';
+import type { EtcdKey } from '../conventions/types.ts';
 
 /** Cleanup also runs after an interruption, so only the timeout ends a call. */
 const uninterrupted = { signal: new AbortController().signal };
@@ -71,11 +73,7 @@ class EtcdLockStore implements LockStore {
       const entry = { id: `${createRevision}:${key}`, waiting: entries.length > 0 };
       if (lease === 0n) entries.push({ ...entry, expiry: 'never' });
       else {
-        const { ttlS } = await this.#connection.request(
-          leaseCall,
-          { id: lease, keys: false },
-          uninterrupted,
-        );
+        const { ttlS } = await this.#connection.read(leaseCall(lease), uninterrupted);
         entries.push({ ...entry, expiry: 'server', sessionId: lease, ttlMs: ttlS * 1000 });
       }
     }
@@ -97,15 +95,10 @@ class EtcdLockStore implements LockStore {
     }
   }
 
-  async #range(key: string, isPrefix: boolean): Promise<readonly StoredKey[]> {
+  async #range(key: string, isPrefix: boolean): Promise<readonly EtcdKey[]> {
     if (key === '') return [];
-    const from = Buffer.from(textToBytes(key));
-    const range = {
-      from,
-      end: isPrefix ? prefixEnd(from) : undefined,
-      limit: maxKeys,
-      revision: undefined,
-    };
-    return (await this.#connection.request(rangeCall, range, uninterrupted)).keys;
+    const from = textToBytes(key);
+    const range = isPrefix ? prefixRange(from) : { from, end: undefined };
+    return (await this.#connection.read(rangeCall(range, maxKeys), uninterrupted)).keys;
   }
 }

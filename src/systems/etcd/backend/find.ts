@@ -2,7 +2,7 @@
 import { FencepostError, UsageError } from '../../../domain/errors.ts';
 import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
-import { statusCall, type Answer } from '../client/reads.ts';
+import { statusCall, type ReplyHeader } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { isOnOwnLease, queueOf } from '../conventions/queue.ts';
 import { prefixRange } from '../client/key-range.ts';
@@ -13,7 +13,7 @@ import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 /** A record and the layout it is read in; `recognised` undefined: nobody's lock. */
-export interface Found extends Answer {
+export interface Found extends ReplyHeader {
   readonly record: EtcdRecord;
   readonly recognised: Recognised | undefined;
   readonly notes: readonly LockNote[];
@@ -61,7 +61,7 @@ interface Places {
 type Chosen = Pick<Found, 'record' | 'recognised'>;
 
 interface Seen {
-  readonly answer: Answer;
+  readonly answer: ReplyHeader;
   readonly key: EtcdKey | undefined;
   readonly queue: readonly EtcdKey[];
   /** The place that this account may not read, if there is one. */
@@ -100,8 +100,11 @@ async function orRefusal<T>(work: Promise<T>): Promise<T | FencepostError> {
   }
 }
 
-async function answerBesides(connection: EtcdConnection, signal: AbortSignal): Promise<Answer> {
-  return (await connection.request(statusCall, undefined, { signal })).answer;
+async function answerBesides(
+  connection: EtcdConnection,
+  signal: AbortSignal,
+): Promise<ReplyHeader> {
+  return (await connection.read(statusCall, { signal })).answer;
 }
 
 /** The keys that stand in the queue `name`. Other keys may lie under the same prefix. */

@@ -41,8 +41,7 @@ async function open(
   range: KeyRange,
   signal: AbortSignal,
 ): Promise<Watch | undefined> {
-  const request = { ...range, limit: 1, revision: undefined };
-  const { answer } = await connection.request(rangeCall, request, { signal });
+  const { answer } = await connection.read(rangeCall(range, 1), { signal });
   const startRevision = answer.revision + 1n;
   const watch = await openWatch(connection, { ...range, startRevision, previous: false }, signal);
   try {

@@ -8,19 +8,18 @@ import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
-import { openWatch, readUntil, type KeyEvent } from '../client/watch.ts';
+import { replayEvents } from '../client/watch.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import { findLock } from './find.ts';
 import { readLeases } from './leases.ts';
-import type { toKey } from './range.ts';
 import { keyRange, prefixRange, type KeyRange } from '../client/key-range.ts';
 import { readKey, readRange } from './range.ts';
 import { explainRefusal } from './refusal.ts';
 import { Replay, type PastHold } from './replay.ts';
 import type { EtcdContext } from './context.ts';
-import type { EtcdConvention } from '../conventions/types.ts';
+import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
 /** Holds whose leases are asked for together. */
 const batchSize = 64;
@@ -72,9 +71,8 @@ class HistoryReader {
     this.complete = known('since revision 1 (never compacted)');
     let start = 1n;
     for (;;) {
-      const compacted = await this.#follow(range, start, present, (events) => {
-        replay.apply(events);
-      });
+      const request = { ...range, first: start, last: present };
+      const compacted = await replayEvents(this.#connection, request, replay, this.#signal);
       if (compacted === undefined) return replay;
       // The state at the compacted revision itself can still be read; the events up to it cannot.
       const base = await this.#base(range, compacted);
@@ -93,25 +91,8 @@ class HistoryReader {
     }
   }
 
-  /** @returns the compact revision when the events from `start` on are not all there any more */
-  async #follow(
-    range: KeyRange,
-    start: bigint,
-    present: bigint,
-    onEvents: (events: readonly KeyEvent[]) => void,
-  ): Promise<bigint | undefined> {
-    if (start > present) return undefined;
-    const request = { ...range, startRevision: start, previous: false };
-    const watch = await openWatch(this.#connection, request, this.#signal);
-    try {
-      return await readUntil(watch, present, onEvents);
-    } finally {
-      watch.close();
-    }
-  }
-
   /** Undefined: compacted again, before it could be read. */
-  async #base(range: KeyRange, revision: bigint): Promise<ReturnType<typeof toKey>[] | undefined> {
+  async #base(range: KeyRange, revision: bigint): Promise<EtcdKey[] | undefined> {
     try {
       const keys = [];
       const how = { signal: this.#signal, revision };

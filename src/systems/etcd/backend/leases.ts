@@ -33,8 +33,7 @@ export async function readLease(
   how: { readonly keys: boolean; readonly signal: AbortSignal },
 ): Promise<LeaseState> {
   try {
-    const request = { id: lease, keys: how.keys };
-    const { answer, ttlS, grantedTtlS, keys } = await connection.request(leaseCall, request, how);
+    const { answer, ttlS, grantedTtlS, keys } = await connection.read(leaseCall(lease, how), how);
     const { raftTerm } = answer;
     // A lease past its end that is not yet revoked answers with a TTL of 0 or less.
     if (ttlS < 0) return { kind: 'gone', raftTerm };

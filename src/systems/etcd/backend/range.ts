@@ -2,16 +2,15 @@
  * Reads ranges of keys in pages, all at one revision. Pages are short, and shorter while their
  * answers are large, so neither a hundred thousand keys nor large values fill the memory.
  */
-import type { IKeyValue } from 'etcd3';
 import { FencepostError } from '../../../domain/errors.ts';
-import { bytesToText, textToBytes, type Text } from '../../../domain/text.ts';
-import { longestValue, rangeCall, type Answer, type RangeReply } from '../client/reads.ts';
+import { textToBytes, type Text } from '../../../domain/text.ts';
+import { rangeCall, type ReplyHeader, type RangeReply } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { keyRange, type KeyRange } from '../client/key-range.ts';
 import { RangeSteps, type StepAnswer } from './range-steps.ts';
 import type { EtcdKey } from '../conventions/types.ts';
 
-export interface RangePage extends Answer {
+export interface RangePage extends ReplyHeader {
   readonly keys: readonly EtcdKey[];
 }
 
@@ -66,7 +65,7 @@ async function readPage(
   signal: AbortSignal,
 ): Promise<RangeReply | 'too-big'> {
   try {
-    return await connection.request(rangeCall, { ...range, revision, limit }, { signal });
+    return await connection.read(rangeCall(range, limit, revision), { signal });
   } catch (error) {
     const tooBig = error instanceof FencepostError && error.code === 'reply-too-big';
     if (tooBig && limit > 1) return 'too-big';
@@ -89,21 +88,9 @@ export async function readKey(
   connection: EtcdConnection,
   key: Text,
   signal: AbortSignal,
-): Promise<Answer & { readonly key: EtcdKey | undefined }> {
+): Promise<ReplyHeader & { readonly key: EtcdKey | undefined }> {
   for await (const page of readRange(connection, keyRange(key), { signal })) {
     return { ...page, key: page.keys[0] };
   }
   throw new Error('a range answers with one page at least');
-}
-
-/** A key as a watch or a transaction tells it. */
-export function toKey(kv: IKeyValue): EtcdKey {
-  return {
-    key: bytesToText(kv.key),
-    value: bytesToText(kv.value.subarray(0, longestValue)),
-    createRevision: BigInt(kv.create_revision),
-    modRevision: BigInt(kv.mod_revision),
-    version: BigInt(kv.version),
-    lease: BigInt(kv.lease),
-  };
 }

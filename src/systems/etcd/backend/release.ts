@@ -15,7 +15,8 @@ import { endSession } from './end-session.ts';
 import { planFloor, type FloorStep } from './fence-floor.ts';
 import { isGrant, readIdentity, type StoredGrant } from './identity.ts';
 import { impossible } from './preview.ts';
-import { readKey, toKey } from './range.ts';
+import { toKey } from '../client/reads.ts';
+import { readKey } from './range.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdKey } from '../conventions/types.ts';
 

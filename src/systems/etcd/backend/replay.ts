@@ -6,7 +6,7 @@ import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import type { KeyEvent } from '../client/watch.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import { inQueueOrder, queueOf } from '../conventions/queue.ts';
-import { toKey } from './range.ts';
+import { toKey } from '../client/reads.ts';
 import { recognise, type EtcdConventions } from './recognise.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 

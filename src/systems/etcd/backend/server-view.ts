@@ -12,7 +12,7 @@ export async function readContext(
   signal: AbortSignal,
 ): Promise<SnapshotContext> {
   try {
-    const { answer, leader } = await connection.request(statusCall, undefined, { signal });
+    const { answer, leader } = await connection.read(statusCall, { signal });
     const { clusterId, memberId } = answer;
     return {
       clusterId,
@@ -33,8 +33,7 @@ export async function readContext(
 
 /** The answer to anything carries the cluster id. */
 async function clusterIdBesides(connection: EtcdConnection, signal: AbortSignal): Promise<string> {
-  return (await connection.request(leaseCall, { id: 1n, keys: false }, { signal })).answer
-    .clusterId;
+  return (await connection.read(leaseCall(1n), { signal })).answer.clusterId;
 }
 
 function view(connection: EtcdConnection, role: Known<string>): ServerView {

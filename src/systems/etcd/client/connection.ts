@@ -4,7 +4,6 @@
  * is never sent again. Each call has a deadline.
  */
 import { setMaxListeners } from 'node:events';
-import type { CallOptions } from '@grpc/grpc-js';
 import {
   FencepostError,
   Interrupted,
@@ -14,18 +13,14 @@ import {
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { clientCommonName } from '../../../platform/tls-files.ts';
-import { statusCall, type MemberStatus, type UnaryCall } from './reads.ts';
+import { statusCall, type MemberStatus } from './reads.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
-import { callOptions, Member, readCredentials, type CallSetup, type EtcdApi } from './member.ts';
+import { callOptions, Member, readCredentials, type Call } from './member.ts';
 
 export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
 }
-
-/** One call: what to send on which member. */
-export type Call<T> = (api: EtcdApi, options: CallOptions) => Promise<T>;
-type Send<T> = (member: Member, setup: CallSetup) => Promise<T>;
 
 export interface CallHow {
   readonly signal: AbortSignal;
@@ -74,20 +69,11 @@ export class EtcdConnection {
   }
 
   /** Sends a call without effect; on another member, or with a new token, when that may help. */
-  read<T>(call: Call<T>, how: CallHow): Promise<T> {
-    return this.#read(byApi(call), how);
-  }
-
-  /** As `read`, for the calls of a listing. */
-  request<Q, A>(call: UnaryCall<Q, A>, request: Q, how: CallHow): Promise<A> {
-    return this.#read((member, setup) => member.request(call, request, setup), how);
-  }
-
-  async #read<T>(send: Send<T>, how: CallHow): Promise<T> {
+  async read<T>(call: Call<T>, how: CallHow): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
       const member = await this.#connected(how.signal);
       try {
-        return await this.#send(member, send, how, 'read');
+        return await this.#send(member, call, how, 'read');
       } catch (error) {
         const last = attempt > this.#members.length;
         if (!(error instanceof FencepostError) || last || !this.#mayHelp(error, member))
@@ -105,7 +91,7 @@ export class EtcdConnection {
     for (let signedInAnew = false; ; signedInAnew = true) {
       const member = await this.#connected(how.signal);
       try {
-        return await this.#send(member, byApi(call), how, 'write');
+        return await this.#send(member, call, how, 'write');
       } catch (error) {
         if (!(error instanceof FencepostError)) throw error;
         this.#mayHelp(error, member);
@@ -119,22 +105,19 @@ export class EtcdConnection {
     const member = await this.#connected(how.signal);
     const token = await this.#signedIn(member, how.signal);
     const { signal, requireLeader = true } = how;
-    return open(
-      await member.api(),
-      callOptions({ token, requireLeader, signal, timeoutMs: undefined }),
-    );
+    return open(member.api(), callOptions({ token, requireLeader, signal, timeoutMs: undefined }));
   }
 
   /** Asks every member for its status, each with the deadline of connecting. Never fails as a whole. */
   async queryAll(signal: AbortSignal): Promise<readonly MemberAnswer[]> {
-    return Promise.all(this.#members.map((member) => this.#request(member, signal)));
+    return Promise.all(this.#members.map((member) => this.#queryStatus(member, signal)));
   }
 
   /** Sends a call without effect to every member, in the order of the target. Never fails as a whole. */
   async each<T>(call: Call<T>, how: CallHow): Promise<readonly (T | FencepostError)[]> {
     return Promise.all(
       this.#members.map((member) =>
-        this.#send(member, byApi(call), how, 'read').catch((error: unknown) => {
+        this.#send(member, call, how, 'read').catch((error: unknown) => {
           if (error instanceof FencepostError && !how.signal.aborted) return error;
           throw error;
         }),
@@ -178,11 +161,11 @@ export class EtcdConnection {
 
   /** The first member that answers and sees a leader; the others are not waited for. */
   async #choose(): Promise<Member> {
-    const requested = this.#members.map(async (member) => ({
+    const queries = this.#members.map(async (member) => ({
       member,
-      answer: await this.#request(member, unabortable),
+      answer: await this.#queryStatus(member, unabortable),
     }));
-    const good = requested.map(async (one) => {
+    const good = queries.map(async (one) => {
       const { member, answer } = await one;
       if (!seesLeader(answer)) throw answer.error ?? noLeader(this.display, member.name);
       return member;
@@ -194,16 +177,16 @@ export class EtcdConnection {
       // None will do: each one's reason is in its answer.
       throw unusable(
         this.display,
-        await Promise.all(requested.map(async (one) => (await one).answer)),
+        await Promise.all(queries.map(async (one) => (await one).answer)),
       );
     }
   }
 
-  async #request(member: Member, signal: AbortSignal): Promise<MemberAnswer> {
+  async #queryStatus(member: Member, signal: AbortSignal): Promise<MemberAnswer> {
     const timeoutMs = this.#options.connectTimeoutMs;
     const setup = { token: undefined, requireLeader: false, signal, timeoutMs };
     try {
-      const status = await member.request(statusCall, undefined, setup);
+      const status = await statusCall(member.api(), callOptions(setup));
       return { member: member.name, status, error: undefined };
     } catch (cause) {
       const error = toFencepostError(cause, this.#context(member.name, 'connect', timeoutMs));
@@ -213,13 +196,13 @@ export class EtcdConnection {
     }
   }
 
-  async #send<T>(member: Member, send: Send<T>, how: CallHow, doing: 'read' | 'write'): Promise<T> {
+  async #send<T>(member: Member, call: Call<T>, how: CallHow, doing: 'read' | 'write'): Promise<T> {
     const token = await this.#signedIn(member, how.signal);
     const { signal, requireLeader = true } = how;
     if (signal.aborted) throw new Interrupted();
     const timeoutMs = how.timeoutMs ?? this.#options.requestTimeoutMs;
     try {
-      return await send(member, { token, requireLeader, signal, timeoutMs });
+      return await call(member.api(), callOptions({ token, requireLeader, signal, timeoutMs }));
     } catch (cause) {
       throw toFencepostError(cause, this.#context(member.name, doing, timeoutMs));
     }
@@ -245,7 +228,7 @@ export class EtcdConnection {
     const setup = { token: undefined, requireLeader: true, signal: unabortable, timeoutMs };
     try {
       const request = { name, password: password ?? '' };
-      return (await (await member.api()).auth.authenticate(request, callOptions(setup))).token;
+      return (await member.api().auth.authenticate(request, callOptions(setup))).token;
     } catch (cause) {
       // Users are not switched on: a name and a password are no reason to stop.
       if (cause instanceof Error && cause.message.includes('authentication is not enabled')) {
@@ -261,10 +244,6 @@ export class EtcdConnection {
   #context(member: string, doing: ErrorContext['doing'], timeoutMs: number): ErrorContext {
     return { display: this.display, member, doing, username: this.#target.username, timeoutMs };
   }
-}
-
-function byApi<T>(call: Call<T>): Send<T> {
-  return async (member, setup) => call(await member.api(), callOptions(setup));
 }
 
 /** Signing in and choosing a member are shared by callers: one of them may not end it for all. */

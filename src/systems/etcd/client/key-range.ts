@@ -29,6 +29,11 @@ export function prefixRange(prefix: Uint8Array): KeyRange {
   return { from: prefix, end: Uint8Array.of(0) };
 }
 
+/** The range as fields of an etcd request. */
+export function rangeFields({ from, end }: KeyRange): { key: Buffer; range_end?: Buffer } {
+  return { key: Buffer.from(from), ...(end === undefined ? {} : { range_end: Buffer.from(end) }) };
+}
+
 /** The first key after the range; undefined: it goes to the last key. */
 function endOf({ from, end }: KeyRange): Uint8Array | undefined {
   if (end === undefined) return Buffer.concat([from, Buffer.of(0)]);

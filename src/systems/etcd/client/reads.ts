@@ -1,21 +1,12 @@
-/**
- * The three calls that a listing is made of, without etcd3: that takes longer to load than most
- * listings take, and makes a dozen objects of each key.
- * @see https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto
- */
-import { stringToText, type Text } from '../../../domain/text.ts';
-import { writeMessage, type MessageReader } from './protobuf.ts';
+/** Status, range and lease requests, with etcd3's replies converted to `Text` and `bigint`. */
+import type { IKeyValue, IResponseHeader } from 'etcd3';
+import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import type { EtcdKey } from '../conventions/types.ts';
+import { rangeFields, type KeyRange } from './key-range.ts';
+import type { Call } from './member.ts';
 
-/** A call with one request and one reply. */
-export interface UnaryCall<Request, Reply> {
-  /** `/package.Service/Method` */
-  readonly path: string;
-  write(request: Request): Buffer;
-  read(reply: MessageReader): Reply;
-}
-
-/** Which cluster answered, and at which point of its history. */
-export interface Answer {
+/** The cluster and member that replied, and the revision of the reply. */
+export interface ReplyHeader {
   /** Hex, as etcdctl prints it. */
   readonly clusterId: string;
   readonly memberId: string;
@@ -23,147 +14,95 @@ export interface Answer {
   readonly raftTerm: bigint;
 }
 
-const noText = stringToText('');
-const noAnswer: Answer = { clusterId: '0', memberId: '0', revision: 0n, raftTerm: 0n };
-
-function readHeader(message: MessageReader): Answer {
-  let { clusterId, memberId, revision, raftTerm } = noAnswer;
-  for (let field = message.next(); field > 0; field = message.next()) {
-    if (field === 1) clusterId = message.uint64().toString(16);
-    else if (field === 2) memberId = message.uint64().toString(16);
-    else if (field === 3) revision = message.int64();
-    else if (field === 4) raftTerm = message.uint64();
-    else message.skip();
-  }
-  return { clusterId, memberId, revision, raftTerm };
+function toHeader(header: IResponseHeader | null): ReplyHeader {
+  return {
+    clusterId: BigInt(header?.cluster_id ?? 0).toString(16),
+    memberId: BigInt(header?.member_id ?? 0).toString(16),
+    revision: BigInt(header?.revision ?? 0),
+    raftTerm: BigInt(header?.raft_term ?? 0),
+  };
 }
 
-/** What a member says of itself. */
 export interface MemberStatus {
-  readonly answer: Answer;
+  readonly answer: ReplyHeader;
   readonly version: Text;
-  /** Hex; undefined: it sees none. */
+  /** Hex. Undefined if the member has no leader. */
   readonly leader: string | undefined;
   readonly dbSizeBytes: number;
   readonly raftIndex: bigint;
   readonly raftAppliedIndex: bigint;
 }
 
-export const statusCall: UnaryCall<undefined, MemberStatus> = {
-  path: '/etcdserverpb.Maintenance/Status',
-  write: () => writeMessage({}),
-  read(message) {
-    let [answer, version, leader, dbSizeBytes] = [noAnswer, noText, 0n, 0];
-    let [raftIndex, raftAppliedIndex] = [0n, 0n];
-    for (let field = message.next(); field > 0; field = message.next()) {
-      if (field === 1) answer = message.message(readHeader);
-      else if (field === 2) version = message.text();
-      else if (field === 3) dbSizeBytes = message.number();
-      else if (field === 4) leader = message.uint64();
-      else if (field === 5) raftIndex = message.uint64();
-      else if (field === 7) raftAppliedIndex = message.uint64();
-      else message.skip();
-    }
-    return {
-      ...{ answer, version, dbSizeBytes, raftIndex, raftAppliedIndex },
-      leader: leader === 0n ? undefined : leader.toString(16),
-    };
-  },
+export const statusCall: Call<MemberStatus> = async (api, options) => {
+  const reply = await api.maintenance.status(options);
+  return {
+    answer: toHeader(reply.header),
+    version: stringToText(reply.version),
+    leader: reply.leader === '0' ? undefined : BigInt(reply.leader).toString(16),
+    dbSizeBytes: Number(reply.dbSize),
+    raftIndex: BigInt(reply.raftIndex),
+    raftAppliedIndex: BigInt(reply.raftAppliedIndex),
+  };
 };
 
-export interface RangeRequest {
-  readonly from: Uint8Array;
-  /** Undefined: one key. */
-  readonly end: Uint8Array | undefined;
-  readonly limit: number;
-  /** Undefined: the present. */
-  readonly revision: bigint | undefined;
-}
-
-export interface StoredKey {
-  readonly key: Text;
-  /** Its first `longestValue` bytes. */
-  readonly value: Text;
-  readonly createRevision: bigint;
-  readonly modRevision: bigint;
-  readonly version: bigint;
-  /** 0 when the key hangs on no lease. */
-  readonly lease: bigint;
-}
-
 export interface RangeReply {
-  readonly answer: Answer;
-  readonly keys: readonly StoredKey[];
+  readonly answer: ReplyHeader;
+  readonly keys: readonly EtcdKey[];
   /** Whether the range has more keys than `limit`. */
   readonly more: boolean;
-  /** Keys in the whole range. */
+  /** Number of keys in the whole range. */
   readonly count: number;
-  /** Of the whole reply, with what of long values is not kept. */
+  /** Size of the keys and values before truncation. */
   readonly sizeBytes: number;
 }
 
-/** No lock writes more; of a longer value only the beginning is kept. */
-export const longestValue = 1024;
+/** Revision 0 is the current revision. */
+export function rangeCall(range: KeyRange, limit: number, revision = 0n): Call<RangeReply> {
+  return async (api, options) => {
+    const request = { ...rangeFields(range), limit, revision: String(revision) };
+    const { header, kvs, more, count } = await api.kv.range(request, options);
+    const sizeBytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+    return {
+      answer: toHeader(header),
+      keys: kvs.map(toKey),
+      more,
+      count: Number(count),
+      sizeBytes,
+    };
+  };
+}
 
-export const rangeCall: UnaryCall<RangeRequest, RangeReply> = {
-  path: '/etcdserverpb.KV/Range',
-  write: ({ from, end, limit, revision }) =>
-    writeMessage({ 1: from, 2: end, 3: limit, 4: revision }),
-  read(message) {
-    let [answer, more, count] = [noAnswer, false, 0];
-    const keys: StoredKey[] = [];
-    for (let field = message.next(); field > 0; field = message.next()) {
-      if (field === 1) answer = message.message(readHeader);
-      else if (field === 2) keys.push(message.message(readKey));
-      else if (field === 3) more = message.number() === 1;
-      else if (field === 4) count = message.number();
-      else message.skip();
-    }
-    return { answer, keys, more, count, sizeBytes: message.sizeBytes };
-  },
-};
+/** Longer values are truncated. No lock writes more. */
+const maxValueBytes = 1024;
 
-function readKey(message: MessageReader): StoredKey {
-  let key = noText;
-  let value = noText;
-  let createRevision = 0n;
-  let modRevision = 0n;
-  let version = 0n;
-  let lease = 0n;
-  for (let field = message.next(); field > 0; field = message.next()) {
-    if (field === 1) key = message.text();
-    else if (field === 2) createRevision = message.int64();
-    else if (field === 3) modRevision = message.int64();
-    else if (field === 4) version = message.int64();
-    else if (field === 5) value = message.text(longestValue);
-    else if (field === 6) lease = message.int64();
-    else message.skip();
-  }
-  return { key, value, createRevision, modRevision, version, lease };
+export function toKey(kv: IKeyValue): EtcdKey {
+  return {
+    key: bytesToText(kv.key),
+    value: bytesToText(kv.value.subarray(0, maxValueBytes)),
+    createRevision: BigInt(kv.create_revision),
+    modRevision: BigInt(kv.mod_revision),
+    version: BigInt(kv.version),
+    lease: BigInt(kv.lease),
+  };
 }
 
 export interface LeaseReply {
-  readonly answer: Answer;
-  /** Seconds, rounded down; below 0: there is no such lease. */
+  readonly answer: ReplyHeader;
+  /** Rounded down. Negative if the lease does not exist. */
   readonly ttlS: number;
   readonly grantedTtlS: number;
-  /** Keys that end with it, where they were asked for. */
+  /** The attached keys, if requested. */
   readonly keys: readonly Text[];
 }
 
-export const leaseCall: UnaryCall<{ readonly id: bigint; readonly keys: boolean }, LeaseReply> = {
-  path: '/etcdserverpb.Lease/LeaseTimeToLive',
-  write: ({ id, keys }) => writeMessage({ 1: id, 2: keys }),
-  read(message) {
-    let [answer, ttlS, grantedTtlS] = [noAnswer, 0, 0];
-    const keys: Text[] = [];
-    for (let field = message.next(); field > 0; field = message.next()) {
-      if (field === 1) answer = message.message(readHeader);
-      else if (field === 3) ttlS = Number(message.int64());
-      else if (field === 4) grantedTtlS = Number(message.int64());
-      else if (field === 5) keys.push(message.text());
-      else message.skip();
-    }
-    return { answer, ttlS, grantedTtlS, keys };
-  },
-};
+export function leaseCall(id: bigint, { keys } = { keys: false }): Call<LeaseReply> {
+  return async (api, options) => {
+    const reply = await api.leaseClient.leaseTimeToLive({ ID: String(id), keys }, options);
+    return {
+      answer: toHeader(reply.header),
+      ttlS: Number(reply.TTL),
+      grantedTtlS: Number(reply.grantedTTL),
+      keys: reply.keys.map(bytesToText),
+    };
+  };
+}

@@ -7,12 +7,10 @@ import { type FencepostError, Interrupted, TargetError } from '../../../domain/e
 import { stringToText } from '../../../domain/text.ts';
 import { Wakeable } from '../../../domain/waiting.ts';
 import type { EtcdConnection } from './connection.ts';
+import { rangeFields, type KeyRange } from './key-range.ts';
 
-export interface WatchRequest {
-  readonly from: Uint8Array;
-  /** Undefined: one key. */
-  readonly end: Uint8Array | undefined;
-  /** First revision that is told. */
+export interface WatchRequest extends KeyRange {
+  /** The first revision to report. */
   readonly startRevision: bigint;
   /** Tell what a key was before it changed. */
   readonly previous: boolean;
@@ -94,8 +92,7 @@ class OpenWatch implements Watch {
       this.#fail(new TargetError(`${connection.display} ended the watch`, { code: 'target-lost' }));
     });
     const create: IWatchCreateRequest = {
-      key: Buffer.from(request.from),
-      ...(request.end === undefined ? {} : { range_end: Buffer.from(request.end) }),
+      ...rangeFields(request),
       start_revision: String(request.startRevision),
       prev_kv: request.previous,
     };
@@ -195,4 +192,26 @@ export async function readUntil(
     else silences += 1;
   }
   return undefined;
+}
+
+/**
+ * Replays the events of a range from revision `first` to at least revision `last`.
+ * @returns the compact revision, if compaction removed some of the events
+ */
+export async function replayEvents(
+  connection: EtcdConnection,
+  { first, last, ...range }: KeyRange & { readonly first: bigint; readonly last: bigint },
+  consumer: { apply(events: readonly KeyEvent[]): void },
+  signal: AbortSignal,
+): Promise<bigint | undefined> {
+  if (first > last) return undefined;
+  const request = { ...range, startRevision: first, previous: false };
+  const watch = await openWatch(connection, request, signal);
+  try {
+    return await readUntil(watch, last, (events) => {
+      consumer.apply(events);
+    });
+  } finally {
+    watch.close();
+  }
 }

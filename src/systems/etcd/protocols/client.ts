@@ -3,12 +3,22 @@
  * renewal, the watch that tells a holder of its loss, and telling lock requests apart on the wire.
  */
 import { setMaxListeners } from 'node:events';
-import type { ILeaseKeepAliveResponse, IRequestOp, ITxnRequest, ITxnResponse } from 'etcd3';
-import { FencepostError, Interrupted } from '../../../domain/errors.ts';
+import type {
+  ILeaseKeepAliveResponse,
+  IRangeRequest,
+  IRequestOp,
+  ITxnRequest,
+  ITxnResponse,
+} from 'etcd3';
+import { FencepostError, Interrupted, TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import { definiteCodes } from '../client/errors.ts';
-import { EtcdConnection, type Call } from '../client/connection.ts';
+import { EtcdConnection } from '../client/connection.ts';
+import { prefixRange, rangeFields, type KeyRange } from '../client/key-range.ts';
+import type { Call } from '../client/member.ts';
+import { decodeFrame } from '../client/messages.ts';
+import { leaseCall, statusCall } from '../client/reads.ts';
 import { openWatch, type Watch } from '../client/watch.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type {
@@ -34,7 +44,7 @@ export async function openEtcdConnection(
   const { target, requestTimeoutMs } = context;
   const connection = new EtcdConnection(target, { connectTimeoutMs: 2000, requestTimeoutMs });
   try {
-    await connection.read((api, options) => api.maintenance.status(options), { signal: never });
+    await connection.read(statusCall, { signal: never });
     return connection;
   } catch (error) {
     connection.close();
@@ -42,7 +52,8 @@ export async function openEtcdConnection(
   }
 }
 
-const never = new AbortController().signal;
+/** Only their timeout ends the calls of lock clients and observers. */
+export const never = new AbortController().signal;
 // Every call of every client listens to it.
 setMaxListeners(0, never);
 
@@ -115,13 +126,23 @@ export async function timeLeft(
   connection: EtcdConnection,
   lease: bigint,
 ): Promise<Reply<{ readonly ttlMs: number | undefined }>> {
-  const request = { ID: String(lease), keys: false };
-  const sent = await sendOnce(connection, (api, options) =>
-    api.leaseClient.leaseTimeToLive(request, options),
-  );
+  const sent = await sendOnce(connection, leaseCall(lease));
   if (sent.outcome !== 'ok') return sent;
-  const ttlMs = Number(sent.value.TTL) * 1000;
+  const ttlMs = sent.value.ttlS * 1000;
   return { outcome: 'ok', ttlMs: ttlMs < 0 ? undefined : ttlMs };
+}
+
+/** As `timeLeft`, for observers. @throws {TargetError} `observation-failed` */
+export async function observeTtlMs(
+  connection: EtcdConnection,
+  lease: bigint,
+): Promise<number | undefined> {
+  const reply = await timeLeft(connection, lease);
+  if (reply.outcome === 'ok') return reply.ttlMs;
+  throw new TargetError(`lease ${hex(lease)} could not be read: ${reply.detail ?? reply.code}`, {
+    code: 'observation-failed',
+    definite: true,
+  });
 }
 
 interface KeepAliveStream {
@@ -301,9 +322,6 @@ export async function untilDeleted(
   }
 }
 
-/** What a request operation of a transaction does, by its field number. */
-const operations = { 1: 'confirm', 2: 'acquire', 3: 'release' } as const;
-
 /** A transaction is what its first success operation is: reads confirm, puts acquire, deletions release. */
 export const etcdWire: WireFormat = {
   framing: 'grpc',
@@ -319,46 +337,31 @@ const otherActions: ReadonlyMap<string, 'renew' | 'release'> = new Map([
   ['/etcdserverpb.KV/DeleteRange', 'release'],
 ]);
 
-/** Finds field 2 (success) of a TxnRequest behind the five bytes of gRPC, and its first field. */
-function transactionAction(frame: Uint8Array): (typeof operations)[1 | 2 | 3] | undefined {
-  let at = 5;
-  while (at < frame.length) {
-    const tag = varint(frame, at);
-    const length = varint(frame, tag.next);
-    if (tag.value === ((2 << 3) | 2)) {
-      const inner = varint(frame, length.next).value >> 3;
-      return inner === 1 || inner === 2 || inner === 3 ? operations[inner] : undefined;
-    }
-    at = length.next + length.value;
+function transactionAction(frame: Uint8Array): 'confirm' | 'acquire' | 'release' | undefined {
+  try {
+    const [first = {}] = decodeFrame('TxnRequest', frame).success ?? [];
+    if (first.request_range !== undefined) return 'confirm';
+    if (first.request_put !== undefined) return 'acquire';
+    return first.request_delete_range === undefined ? undefined : 'release';
+  } catch {
+    // A custom worker may send a compressed or malformed message. It is forwarded unclassified.
+    return undefined;
   }
-  return undefined;
 }
 
-function varint(
-  bytes: Uint8Array,
-  start: number,
-): { readonly value: number; readonly next: number } {
-  let value = 0;
-  for (let at = start, shift = 0; at < bytes.length; at += 1, shift += 7) {
-    const byte = bytes[at] ?? 0;
-    value += (byte & 0x7f) * 2 ** shift;
-    if (byte < 0x80) return { value, next: at + 1 };
-  }
-  return { value, next: bytes.length };
+/** `queue`: keys under `lock/`, of which the oldest holds the lock. `key`: the key `lock` itself. */
+export type EtcdLayout = 'queue' | 'key';
+
+export function lockRange(layout: EtcdLayout, lock: string): KeyRange {
+  return layout === 'key'
+    ? { from: nameBytes(lock), end: undefined }
+    : prefixRange(nameBytes(`${lock}/`));
 }
 
-/** A read as an operation of a transaction: the key created first under `prefix`. */
-export function firstCreated(prefix: string): IRequestOp {
-  const from = nameBytes(prefix);
-  return {
-    request_range: {
-      key: from,
-      range_end: prefixEnd(from),
-      sort_target: 'Create',
-      sort_order: 'Ascend',
-      limit: 1,
-    },
-  };
+/** Requests the oldest key of a lock, which is the holder's. */
+export function holderRequest(layout: EtcdLayout, lock: string): IRangeRequest {
+  const range = rangeFields(lockRange(layout, lock));
+  return { ...range, sort_target: 'Create', sort_order: 'Ascend', limit: 1 };
 }
 
 /** Key that records who released a lock last: a deletion alone does not tell whose it was. */
@@ -369,18 +372,6 @@ export function releaseKey(lock: string): Buffer {
 /** What a release does besides deleting the owner's key: the same transaction records it. */
 export function recordRelease(lock: string, owner: OwnerToken): IRequestOp {
   return { request_put: { key: releaseKey(lock), value: bytesOf(owner) } };
-}
-
-/** The end of the range of all keys under a prefix that ends with `/`. */
-export function prefixEnd(prefix: Buffer): Buffer {
-  const end = Buffer.from(prefix);
-  end[end.length - 1] = (end.at(-1) ?? 0) + 1;
-  return end;
-}
-
-/** Lease id in a contender's key, `lock/<hex>`. */
-export function leaseOf(record: string): bigint {
-  return BigInt(`0x${record.slice(record.lastIndexOf('/') + 1)}`);
 }
 
 export function hex(lease: bigint): string {

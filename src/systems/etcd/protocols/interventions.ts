@@ -1,16 +1,16 @@
 /** What an operator can do to an etcd lock past its holder: delete its key, or revoke its lease. */
-import { TargetError } from '../../../domain/errors.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import {
   bytesOf,
   dropLease,
   hex,
-  nameBytes,
+  lockRange,
+  never,
+  observeTtlMs,
   openEtcdConnection,
-  prefixEnd,
-  timeLeft,
+  type EtcdLayout,
 } from './client.ts';
-import type { EtcdLayout } from './observer.ts';
+import { rangeFields } from '../client/key-range.ts';
 import type {
   Intervention,
   InterventionName,
@@ -23,8 +23,6 @@ interface Held {
 }
 
 type Act = (connection: EtcdConnection, held: Held) => Promise<ServerShown>;
-
-const never = new AbortController().signal;
 
 /** Both, for a layout. */
 export function etcdInterventions(
@@ -51,8 +49,7 @@ async function keysOf(
   layout: EtcdLayout,
   lock: string,
 ): Promise<readonly (Held & { readonly value: Buffer })[]> {
-  const from = nameBytes(layout === 'queue' ? `${lock}/` : lock);
-  const range = layout === 'queue' ? { key: from, range_end: prefixEnd(from) } : { key: from };
+  const range = rangeFields(lockRange(layout, lock));
   const { kvs } = await connection.read((api, options) => api.kv.range(range, options), {
     signal: never,
   });
@@ -66,7 +63,7 @@ async function removeRecord(
   const reply = await connection.write((api, options) => api.kv.deleteRange({ key }, options), {
     signal: never,
   });
-  const ttlMs = await leaseLeft(connection, lease);
+  const ttlMs = await observeTtlMs(connection, lease);
   return {
     fact: `${reply.deleted} key deleted at revision ${reply.header.revision}, its lease has ${ttlMs ?? 'no'} ms left`,
     proves: 'the key was removed while its lease lived',
@@ -75,9 +72,9 @@ async function removeRecord(
 }
 
 async function revokeLease(connection: EtcdConnection, { key, lease }: Held): Promise<ServerShown> {
-  const before = await leaseLeft(connection, lease);
+  const before = await observeTtlMs(connection, lease);
   await dropLease(connection, lease);
-  const after = await leaseLeft(connection, lease);
+  const after = await observeTtlMs(connection, lease);
   const { count } = await connection.read((api, options) => api.kv.range({ key }, options), {
     signal: never,
   });
@@ -86,13 +83,4 @@ async function revokeLease(connection: EtcdConnection, { key, lease }: Held): Pr
     proves: 'the lease was revoked, and its key went with it',
     holds: before !== undefined && after === undefined && count === '0',
   };
-}
-
-/** Undefined: it has ended. */
-async function leaseLeft(connection: EtcdConnection, lease: bigint): Promise<number | undefined> {
-  const reply = await timeLeft(connection, lease);
-  if (reply.outcome === 'ok') return reply.ttlMs;
-  throw new TargetError(`lease ${hex(lease)} could not be read: ${reply.detail ?? reply.code}`, {
-    code: 'observation-failed',
-  });
 }

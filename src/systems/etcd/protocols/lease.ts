@@ -4,10 +4,8 @@
  * and every other contender waits for the one before it. The layout is that of Go's election, so
  * `etcdctl` and Go programs can see it. Locks must not nest: `a` and `a/b` would wait for each other.
  */
-import type { IKeyValue, ITxnResponse } from 'etcd3';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import type { ICompare, IRequestOp } from 'etcd3';
 import { bytesToText } from '../../../domain/text.ts';
-import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch } from '../client/watch.ts';
 import {
   bytesOf,
@@ -15,18 +13,13 @@ import {
   etcdDefiniteCodes,
   etcdWire,
   failure,
-  firstCreated,
   grantLease,
   hex,
-  keepAlive,
-  leaseOf,
-  LossWatch,
+  holderRequest,
+  lockRange,
   nameBytes,
   openEtcdConnection,
-  prefixEnd,
-  recordRelease,
   sendOnce,
-  timeLeft,
   transact,
   untilDeleted,
   type Granted,
@@ -34,17 +27,14 @@ import {
 import { etcdInterventions } from './interventions.ts';
 import { observeEtcdLocks } from './observer.ts';
 import { leaseEnded, placeGivenUp, WaitingLease } from './waiting-lease.ts';
-import { notOwner } from '../../../chaos/protocol/failure.ts';
-import {
-  betweenRequestsOf,
-  type AcquireRequest,
-  type Grant,
-  type LockClient,
-  type LockProtocol,
-  type MutationRole,
-  type ProtocolContext,
-  type Reply,
+import type {
+  AcquireRequest,
+  Grant,
+  LockProtocol,
+  Reply,
 } from '../../../chaos/protocol/protocol.ts';
+import { rangeFields } from '../client/key-range.ts';
+import { EtcdLockClient } from './skeleton.ts';
 
 export const etcdLease: LockProtocol = {
   id: 'etcd-lease',
@@ -81,61 +71,39 @@ export const etcdLease: LockProtocol = {
   observe: (context) => observeEtcdLocks(context, 'queue'),
 };
 
-class EtcdLeaseClient implements LockClient {
-  readonly #connection: EtcdConnection;
-  readonly #timeoutMs: number;
-  readonly #mutation: MutationRole | undefined;
-  readonly #betweenRequests: () => Promise<void>;
-  readonly #losses: LossWatch;
+class EtcdLeaseClient extends EtcdLockClient {
+  protected readonly layout = 'queue';
   /** Create revisions of our own grants, whatever the broken variant passes off as their fence. */
   readonly #created = new Map<string, bigint>();
 
-  constructor(connection: EtcdConnection, context: ProtocolContext) {
-    const { requestTimeoutMs, mutation } = context;
-    this.#connection = connection;
-    this.#timeoutMs = requestTimeoutMs;
-    this.#mutation = mutation;
-    this.#betweenRequests = betweenRequestsOf(context);
-    this.#losses = new LossWatch(connection, requestTimeoutMs);
-  }
-
   async acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
-    const granted = await grantLease(this.#connection, request.leaseMs);
+    const granted = await grantLease(this.connection, request.leaseMs);
     if (granted.outcome !== 'ok') return granted;
     const reply =
       request.waitMs > 0
         ? await this.#queueUp(request, granted)
         : await this.#tryOnce(request, granted);
-    if (reply.outcome === 'fail') await dropLease(this.#connection, granted.lease);
+    if (reply.outcome === 'fail') await dropLease(this.connection, granted.lease);
     return reply;
   }
 
   /** Enters the queue only while it is empty, in one transaction: no place is left behind. */
   async #tryOnce(request: AcquireRequest, granted: Granted): Promise<Reply<{ grant: Grant }>> {
-    const prefix = nameBytes(`${request.lock}/`);
-    const sent = await transact(this.#connection, {
-      compare: [
-        {
-          key: prefix,
-          range_end: prefixEnd(prefix),
-          target: 'Create',
-          result: 'Equal',
-          create_revision: '0',
-        },
-      ],
+    const queue = rangeFields(lockRange('queue', request.lock));
+    const sent = await transact(this.connection, {
+      compare: [{ ...queue, target: 'Create', result: 'Equal', create_revision: '0' }],
       success: [put(request, granted)],
-      failure: [firstCreated(`${request.lock}/`)],
+      failure: [{ request_range: holderRequest('queue', request.lock) }],
     });
     if (sent.outcome !== 'ok') return sent;
-    if (sent.held) {
-      return this.#granted(request, granted, BigInt(sent.reply.header.revision));
-    }
-    const first = firstKey(sent.reply);
+    const revision = BigInt(sent.reply.header.revision);
+    if (sent.held) return this.granted(request, granted, revision);
+    const first = sent.reply.responses[0]?.response_range.kvs[0];
     const holder = first === undefined ? undefined : bytesToText(first.value);
     if (first !== undefined && holder === request.owner) {
       // The same owner token again, as after a lost reply: it has the lock already.
-      await dropLease(this.#connection, granted.lease);
-      return this.#existing(request, first, granted.sentNs);
+      await dropLease(this.connection, granted.lease);
+      return this.existing(request, { key: first, revision }, granted.sentNs);
     }
     return { outcome: 'fail', code: 'busy', detail: `held by ${holder ?? 'another'}` };
   }
@@ -144,19 +112,19 @@ class EtcdLeaseClient implements LockClient {
   async #queueUp(request: AcquireRequest, granted: Granted): Promise<Reply<{ grant: Grant }>> {
     const deadlineMs = performance.now() + request.waitMs;
     const key = keyOf(request.lock, granted.lease);
-    const entered = await transact(this.#connection, {
+    const entered = await transact(this.connection, {
       compare: [],
       success: [put(request, granted)],
       failure: [],
     });
     if (entered.outcome !== 'ok') return entered;
     const revision = BigInt(entered.reply.header.revision);
-    const alive = new WaitingLease(this.#connection, granted, this.#timeoutMs);
+    const alive = new WaitingLease(this.connection, granted, this.context.requestTimeoutMs);
     try {
       const turn = await this.#untilFirst(request.lock, revision, deadlineMs, alive);
       const first = turn.outcome === 'ok' && turn.first;
       if (first && (await this.#stillThere(key, revision)).outcome === 'ok') {
-        return await this.#granted(request, alive.latest, revision);
+        return await this.granted(request, alive.latest, revision);
       }
       const left = await this.#leave(key, revision);
       if (left.outcome !== 'ok') return left;
@@ -193,17 +161,15 @@ class EtcdLeaseClient implements LockClient {
     lock: string,
     revision: bigint,
   ): Promise<Reply<{ readonly key: Buffer | undefined; readonly revision: bigint }>> {
-    const prefix = nameBytes(`${lock}/`);
     const request = {
-      key: prefix,
-      range_end: prefixEnd(prefix),
+      ...rangeFields(lockRange('queue', lock)),
       max_create_revision: String(revision - 1n),
       sort_target: 'Create',
       sort_order: 'Descend',
       limit: 1,
       keys_only: true,
     } as const;
-    const sent = await sendOnce(this.#connection, (api, options) => api.kv.range(request, options));
+    const sent = await sendOnce(this.connection, (api, options) => api.kv.range(request, options));
     if (sent.outcome !== 'ok') return sent;
     const { header, kvs } = sent.value;
     return { outcome: 'ok', key: kvs[0]?.key, revision: BigInt(header.revision) };
@@ -216,7 +182,7 @@ class EtcdLeaseClient implements LockClient {
     signal: AbortSignal,
   ): Promise<void> {
     const request = { from: key, end: undefined, startRevision: seenAt + 1n, previous: false };
-    const watch = await openWatch(this.#connection, request, signal);
+    const watch = await openWatch(this.connection, request, signal);
     try {
       await untilDeleted(watch, signal, deadlineMs);
     } finally {
@@ -226,7 +192,7 @@ class EtcdLeaseClient implements LockClient {
 
   /** Nobody ahead means nothing once the own place went with its lease (etcd #11456). */
   async #stillThere(key: string, revision: bigint): Promise<Reply<object>> {
-    const sent = await transact(this.#connection, {
+    const sent = await transact(this.connection, {
       compare: [createdAt(key, revision)],
       success: [],
       failure: [],
@@ -237,122 +203,30 @@ class EtcdLeaseClient implements LockClient {
 
   /** Gives the own place up, if it is `held` still: it is ours alone to delete. */
   async #leave(key: string, revision: bigint): Promise<Reply<{ readonly held: boolean }>> {
-    return transact(this.#connection, {
+    return transact(this.connection, {
       compare: [createdAt(key, revision)],
       success: [{ request_delete_range: { key: nameBytes(key) } }],
       failure: [],
     });
   }
 
-  async #granted(
-    request: AcquireRequest,
-    granted: Granted,
-    revision: bigint,
-  ): Promise<Reply<{ grant: Grant }>> {
-    const { lease, ttlMs, sentNs } = granted;
-    const grant: Grant = {
-      owner: request.owner,
-      // The broken variant takes the key's version, which is 1 for every grant.
-      fence: this.#mutation === 'fence-does-not-grow' ? 1n : revision,
-      grantedTtlMs: ttlMs,
-      validUntilNs: sentNs + BigInt(ttlMs) * 1_000_000n,
-      record: keyOf(request.lock, lease),
-    };
-    this.#created.set(grant.record, revision);
-    await this.#losses.begin(request.lock, grant, revision);
-    return { outcome: 'ok', grant };
+  protected register(
+    { lock }: AcquireRequest,
+    lease: bigint,
+    createRevision: bigint,
+  ): Pick<Grant, 'record' | 'fence'> {
+    const record = keyOf(lock, lease);
+    this.#created.set(record, createRevision);
+    // The broken variant takes the key's version, which is 1 for every grant.
+    return { record, fence: this.context.mutation === 'fence-does-not-grow' ? 1n : createRevision };
   }
 
-  async confirm(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
-    const sentNs = process.hrtime.bigint();
-    const held = await this.#held(request.lock, request.owner);
-    return held.outcome === 'ok' ? this.#existing(request, held.key, sentNs) : held;
+  protected leaseOf({ record }: Grant): bigint {
+    return BigInt(`0x${record.slice(record.lastIndexOf('/') + 1)}`);
   }
 
-  /** The first key of the queue, if it is this owner's. */
-  async #held(lock: string, owner: OwnerToken): Promise<Reply<{ readonly key: IKeyValue }>> {
-    const sent = await transact(this.#connection, {
-      compare: [],
-      success: [firstCreated(`${lock}/`)],
-      failure: [],
-    });
-    if (sent.outcome !== 'ok') return sent;
-    const key = firstKey(sent.reply);
-    if (key === undefined || bytesToText(key.value) !== owner) return notOwner();
-    return { outcome: 'ok', key };
-  }
-
-  /** The grant that a key already is, with what is left of its lease. */
-  async #existing(
-    request: AcquireRequest,
-    key: IKeyValue,
-    sentNs: bigint,
-  ): Promise<Reply<{ grant: Grant }>> {
-    const lease = BigInt(key.lease);
-    const left = await timeLeft(this.#connection, lease);
-    if (left.outcome !== 'ok') return left;
-    if (left.ttlMs === undefined) return notOwner();
-    const revision = BigInt(key.create_revision);
-    return this.#granted(request, { lease, ttlMs: left.ttlMs, sentNs }, revision);
-  }
-
-  /** The lease gets the length that it was granted with, whatever is asked for. */
-  async renew(lock: string, grant: Grant): Promise<Reply<{ grantedTtlMs: number }>> {
-    if (this.#losses.hasLost(grant)) return notOwner();
-    if (this.#mutation === 'renew-drops-ttl') return this.#putWithoutLease(grant);
-    const reply = await keepAlive(this.#connection, leaseOf(grant.record), this.#timeoutMs);
-    if (reply.outcome === 'fail' && reply.code === 'not-owner') {
-      this.#losses.lose(lock, grant, 'the lease has ended');
-    }
-    return reply;
-  }
-
-  /** The broken variant: a plain put detaches the key from its lease. */
-  async #putWithoutLease(grant: Grant): Promise<Reply<{ grantedTtlMs: number }>> {
-    const request = { key: nameBytes(grant.record), value: bytesOf(grant.owner) };
-    const sent = await sendOnce(this.#connection, (api, options) => api.kv.put(request, options));
-    return sent.outcome === 'ok' ? { outcome: 'ok', grantedTtlMs: grant.grantedTtlMs } : sent;
-  }
-
-  async release(lock: string, grant: Grant): Promise<Reply<object>> {
-    this.#losses.end(grant);
-    if (this.#mutation === 'release-without-owner-check') return this.#deleteByName(lock);
-    if (this.#mutation === 'check-then-delete') {
-      const mine = await this.#held(lock, grant.owner);
-      if (mine.outcome !== 'ok') return mine;
-      await this.#betweenRequests();
-      return this.#deleteByName(lock);
-    }
-    const sent = await transact(this.#connection, {
-      compare: [createdAt(grant.record, this.#created.get(grant.record) ?? grant.fence ?? 0n)],
-      success: [
-        { request_delete_range: { key: nameBytes(grant.record) } },
-        recordRelease(lock, grant.owner),
-      ],
-      failure: [],
-    });
-    if (sent.outcome !== 'ok') return sent;
-    return sent.held ? { outcome: 'ok' } : notOwner();
-  }
-
-  /** The broken variant: whatever is under the lock's name, as `etcdctl del --prefix` would. */
-  async #deleteByName(lock: string): Promise<Reply<object>> {
-    const prefix = nameBytes(`${lock}/`);
-    const request = { key: prefix, range_end: prefixEnd(prefix) };
-    const sent = await sendOnce(this.#connection, (api, options) =>
-      api.kv.deleteRange(request, options),
-    );
-    return sent.outcome === 'ok' ? { outcome: 'ok' } : sent;
-  }
-
-  onLost(listener: (lock: string, reason: string) => void): void {
-    this.#losses.onLost(listener);
-  }
-
-  close(): Promise<void> {
-    this.#losses.close();
-    this.#connection.close();
-    return Promise.resolve();
+  protected ownerCheck({ record, fence }: Grant): ICompare {
+    return createdAt(record, this.#created.get(record) ?? fence ?? 0n);
   }
 }
 
@@ -360,33 +234,16 @@ function keyOf(lock: string, lease: bigint): string {
   return `${lock}/${hex(lease)}`;
 }
 
-function put(
-  request: AcquireRequest,
-  { lease }: Granted,
-): {
-  request_put: { key: Buffer; value: Buffer; lease: string };
-} {
+function put(request: AcquireRequest, { lease }: Granted): IRequestOp {
   const key = nameBytes(keyOf(request.lock, lease));
   return { request_put: { key, value: bytesOf(request.owner), lease: String(lease) } };
 }
 
-function createdAt(
-  key: string,
-  revision: bigint,
-): {
-  key: Buffer;
-  target: 'Create';
-  result: 'Equal';
-  create_revision: string;
-} {
+function createdAt(key: string, revision: bigint): ICompare {
   return {
     key: nameBytes(key),
     target: 'Create',
     result: 'Equal',
     create_revision: String(revision),
   };
-}
-
-function firstKey(reply: ITxnResponse): IKeyValue | undefined {
-  return reply.responses[0]?.response_range.kvs[0];
 }

@@ -8,8 +8,19 @@ import { InternalError, TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { openWatch, readUntil } from '../client/watch.ts';
-import { nameBytes, openEtcdConnection, prefixEnd, releaseKey, timeLeft } from './client.ts';
+import { covers, everyKey, prefixRange, rangeFields, type KeyRange } from '../client/key-range.ts';
+import { rangeCall, statusCall } from '../client/reads.ts';
+import { replayEvents } from '../client/watch.ts';
+import {
+  holderRequest,
+  lockRange,
+  nameBytes,
+  never,
+  observeTtlMs,
+  openEtcdConnection,
+  releaseKey,
+  type EtcdLayout,
+} from './client.ts';
 import { HoldLog, type Hold } from './holds.ts';
 import type {
   LockObserver,
@@ -18,11 +29,7 @@ import type {
   ObservedState,
   ProtocolContext,
   Surroundings,
-  Reply,
 } from '../../../chaos/protocol/protocol.ts';
-
-/** `queue`: keys under `lock/`, the first created holds. `key`: the key `lock` itself. */
-export type EtcdLayout = 'queue' | 'key';
 
 /** Opens its own connection. */
 export async function observeEtcdLocks(
@@ -30,13 +37,10 @@ export async function observeEtcdLocks(
   layout: EtcdLayout,
 ): Promise<LockObserver> {
   const connection = await openEtcdConnection(context);
-  const status = await connection.read((api, options) => api.maintenance.status(options), {
-    signal: never,
-  });
-  return new EtcdObserver(connection, layout, BigInt(status.header.revision));
+  const { answer } = await connection.read(statusCall, { signal: never });
+  return new EtcdObserver(connection, layout, answer.revision);
 }
 
-const never = new AbortController().signal;
 const shortestPrefix = 8;
 
 interface Poll {
@@ -79,14 +83,7 @@ class EtcdObserver implements LockObserver {
 
   /** Undefined when the lease of the record was gone when asked for: what it was before stays known. */
   async #poll(lock: string): Promise<ObservedState | undefined> {
-    const { from, end } = this.#range(lock);
-    const request = {
-      key: from,
-      ...(end === undefined ? {} : { range_end: end }),
-      sort_target: 'Create',
-      sort_order: 'Ascend',
-      limit: 1,
-    } as const;
+    const request = holderRequest(this.#layout, lock);
     const reply = await this.#connection.read((api, options) => api.kv.range(request, options), {
       signal: never,
     });
@@ -95,7 +92,7 @@ class EtcdObserver implements LockObserver {
     await this.#noteEnd(lock, owner, BigInt(key?.lease ?? 0));
     if (key === undefined || owner === undefined) return { kind: 'absent' };
     const lease = BigInt(key.lease);
-    const ttlMs = lease === 0n ? undefined : await this.#timeLeft(lease);
+    const ttlMs = lease === 0n ? undefined : await observeTtlMs(this.#connection, lease);
     if (lease !== 0n && ttlMs === undefined) return undefined;
     this.#last.set(lock, { owner, lease, atMs: performance.now(), ttlMs });
     return {
@@ -114,7 +111,8 @@ class EtcdObserver implements LockObserver {
     this.#last.delete(lock);
     // The same owner on another lease, or on none, renewed in a broken way: it still holds.
     if (last.owner === owner) return;
-    const leaseLived = last.lease === 0n || (await this.#timeLeft(last.lease)) !== undefined;
+    const leaseLived =
+      last.lease === 0n || (await observeTtlMs(this.#connection, last.lease)) !== undefined;
     this.#gone.set(endKey(lock, last.owner), { leaseLived, atMs: performance.now(), last });
   }
 
@@ -155,7 +153,7 @@ class EtcdObserver implements LockObserver {
 
   async #leaseLived(hold: Hold, gone: Gone | undefined): Promise<boolean> {
     if (gone?.last.lease === hold.lease) return gone.leaseLived;
-    return hold.lease === 0n || (await this.#timeLeft(hold.lease)) !== undefined;
+    return hold.lease === 0n || (await observeTtlMs(this.#connection, hold.lease)) !== undefined;
   }
 
   /** etcd does not tell who is connected. */
@@ -165,8 +163,7 @@ class EtcdObserver implements LockObserver {
 
   /** Leases stand for clients: etcd does not tell who is connected. */
   async surroundings(): Promise<Surroundings> {
-    const everything = Buffer.of(0);
-    const request = { key: everything, range_end: everything, count_only: true };
+    const request = { ...rangeFields(everyKey), count_only: true };
     const how = { signal: never };
     const { leases } = await this.#connection.read((api, o) => api.leaseClient.leaseLeases(o), how);
     const keys = await this.#connection.read((api, o) => api.kv.range(request, o), how);
@@ -179,8 +176,7 @@ class EtcdObserver implements LockObserver {
         code: 'short-prefix',
       });
     }
-    const key = nameBytes(prefix);
-    const request = { key, range_end: prefixEnd(key) };
+    const request = rangeFields(prefixRange(nameBytes(prefix)));
     await this.#connection.write((api, options) => api.kv.deleteRange(request, options), {
       signal: never,
     });
@@ -191,60 +187,27 @@ class EtcdObserver implements LockObserver {
     return Promise.resolve();
   }
 
-  #range(lock: string): KeyRange {
-    if (this.#layout === 'key') return { from: nameBytes(lock), end: undefined };
-    const from = nameBytes(`${lock}/`);
-    return { from, end: prefixEnd(from) };
-  }
-
-  async #timeLeft(lease: bigint): Promise<number | undefined> {
-    const reply = await timeLeft(this.#connection, lease);
-    if (reply.outcome === 'ok') return reply.ttlMs;
-    throw failed('a lease', reply);
-  }
-
   /** Every hold since the observer was opened, in the order of grants. */
   async #replay(lock: string): Promise<readonly Hold[]> {
-    const range = this.#range(lock);
-    const present = await this.#connection.read(
-      (api, options) => api.kv.range({ key: range.from }, options),
-      {
-        signal: never,
-      },
-    );
+    const range = lockRange(this.#layout, lock);
+    const { answer } = await this.#connection.read(rangeCall(range, 1), { signal: never });
     const release = releaseKey(lock);
-    const log = new HoldLog({ release, isContender: (key) => isWithin(key, range) });
-    // One watch over both, so that the order of their events is the cluster's. Nothing but other
-    // locks of this run can lie in between.
-    const { from, end } = covering(range, release);
-    const request = { from, end, startRevision: this.#openedAt + 1n, previous: false };
-    const watch = await openWatch(this.#connection, request, never);
-    try {
-      const compacted = await readUntil(watch, BigInt(present.header.revision), (events) => {
-        log.apply(events);
-      });
-      if (compacted !== undefined) {
-        throw new TargetError(
-          `the cluster compacted its history up to revision ${compacted} during the run`,
-          { code: 'observation-failed', definite: true },
-        );
-      }
-      return log.holds();
-    } finally {
-      watch.close();
-    }
+    const isContender = (from: Buffer): boolean => covers([range], { from, end: undefined });
+    const log = new HoldLog({ release, isContender });
+    // One watch covers the lock and its release record, so their events arrive in revision order.
+    // Only other locks of this run can lie between the two.
+    const request = {
+      ...covering(range, release),
+      first: this.#openedAt + 1n,
+      last: answer.revision,
+    };
+    const compacted = await replayEvents(this.#connection, request, log, never);
+    if (compacted === undefined) return log.holds();
+    throw new TargetError(
+      `the cluster compacted its history up to revision ${compacted} during the run`,
+      { code: 'observation-failed', definite: true },
+    );
   }
-}
-
-/** `end` undefined: the one key `from`. */
-interface KeyRange {
-  readonly from: Buffer;
-  readonly end: Buffer | undefined;
-}
-
-function isWithin(key: Buffer, { from, end }: KeyRange): boolean {
-  if (end === undefined) return key.equals(from);
-  return key.compare(from) >= 0 && key.compare(end) < 0;
 }
 
 /** The smallest range with `key` and all of `range` in it. */
@@ -252,7 +215,7 @@ function covering({ from, end }: KeyRange, key: Buffer): KeyRange {
   const after = Buffer.concat([key, Buffer.of(0)]);
   return {
     from: key.compare(from) < 0 ? key : from,
-    end: end === undefined || end.compare(after) < 0 ? after : end,
+    end: end === undefined || after.compare(end) > 0 ? after : end,
   };
 }
 
@@ -262,11 +225,4 @@ function endKey(lock: string, owner: OwnerToken): string {
 
 function unknownEnd(owner: OwnerToken, witness: string): ObservedEnd {
   return { owner, cause: 'unknown', order: undefined, witness };
-}
-
-function failed(what: string, reply: Exclude<Reply<object>, { outcome: 'ok' }>): TargetError {
-  return new TargetError(`the observer could not read ${what}: ${reply.detail ?? reply.code}`, {
-    code: 'observation-failed',
-    definite: true,
-  });
 }

@@ -9,10 +9,9 @@ import { TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';
-import { failureOf, notOwner } from '../../../chaos/protocol/failure.ts';
+import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type {
   AcquireRequest,
-  Grant,
   ProtocolContext,
   Reply,
   WireFormat,
@@ -48,17 +47,6 @@ export function isNotEmpty(error: unknown): boolean {
 export function isOver(error: unknown): boolean {
   return isNoNode(error) || isSessionExpired(error);
 }
-
-/**
- * What it means for the holder that a renewal failed. The server drops the connection of a session that
- * ran out, with what was just sent on it: only a new connection tells that from any other loss.
- * @throws whatever is no FencepostError
- */
-export async function renewalFailure(error: unknown, session: LeaseSession): Promise<Reply<never>> {
-  return isOver(error) || (await session.hasRunOut()) ? notOwner() : failure(error);
-}
-
-export const noSession = 'no session of this client acquired the lock for this owner';
 
 /** Makes every node above `path`, and `path` itself, where there is none; persistent and empty. */
 export async function makeNodes(session: LeaseSession, path: string): Promise<void> {
@@ -177,17 +165,6 @@ interface OwnerOfLock {
 
 function keyOf(lock: string, owner: OwnerToken): string {
   return JSON.stringify([lock, owner]);
-}
-
-/** The grant of an owner whose node is `record`. */
-export function grantOf(
-  owner: OwnerToken,
-  session: LeaseSession,
-  record: string,
-  fence: bigint | undefined,
-): Grant {
-  const { timeoutMs: grantedTtlMs, validUntilNs } = session;
-  return { owner, fence, grantedTtlMs, validUntilNs, record };
 }
 
 /** An owner token as the data of its node. */

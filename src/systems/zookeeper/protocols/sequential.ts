@@ -6,38 +6,31 @@
  * was not answered is found again. Sequence numbers are no fence: they start again with the parent.
  */
 import { isSessionExpired } from '../client/answers.ts';
-import { bytesToText } from '../../../domain/text.ts';
 import { notOwner } from '../../../chaos/protocol/failure.ts';
 import type {
   AcquireRequest,
   Grant,
-  LockClient,
   LockProtocol,
-  MutationRole,
-  ProtocolContext,
   Reply,
 } from '../../../chaos/protocol/protocol.ts';
 import {
   bytesOf,
   failure,
-  grantOf,
   isNoNode,
   isOver,
-  Leases,
   lockPath,
   makeNodes,
-  noSession,
   reachZooKeeper,
-  renewalFailure,
   tickMs,
   zooKeeperDefiniteCodes,
   zooKeeperWire,
-  type LostListener,
 } from './client.ts';
 import { contendersOf, isOf, namePrefix, type Contender } from './contenders.ts';
 import type { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
+import { busy, ZooKeeperLockClient, type GrantReply } from './skeleton.ts';
+import type { NodeStat } from '../client/session.ts';
 
 const ownNode = 'a contender deletes the node it made itself, whose name nobody else can have';
 
@@ -78,36 +71,13 @@ export const zooKeeperSequential: LockProtocol = {
   observe: (context) => observeZooKeeperLocks(context, 'queue'),
 };
 
-class SequentialClient implements LockClient {
-  readonly #leases: Leases;
-  readonly #mutation: MutationRole | undefined;
-
-  constructor(context: ProtocolContext) {
-    this.#leases = new Leases(context);
-    this.#mutation = context.mutation;
-  }
-
-  async acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
-    const deadlineMs = performance.now() + request.waitMs;
-    let isNew = false;
-    let reply: Reply<{ grant: Grant }>;
-    try {
-      const opened = await this.#leases.open(request);
-      isNew = opened.isNew;
-      reply = await this.#enter(request, opened.session, deadlineMs);
-    } catch (error) {
-      reply = failure(error);
-    }
-    if (isNew && reply.outcome === 'fail') this.#leases.end(request);
-    return reply;
-  }
-
+class SequentialClient extends ZooKeeperLockClient {
   /** Enters the queue, unless there is somebody in it and no time to wait. */
-  async #enter(
+  protected async contend(
     request: AcquireRequest,
     session: LeaseSession,
     deadlineMs: number,
-  ): Promise<Reply<{ grant: Grant }>> {
+  ): Promise<GrantReply> {
     const queue = await this.#queue(request.lock, session);
     const earlier = queue.find((contender) => isOf(contender, request.owner));
     if (earlier === undefined && queue.length > 0 && request.waitMs === 0) return busy;
@@ -135,14 +105,14 @@ class SequentialClient implements LockClient {
     session: LeaseSession,
     name: string,
     deadlineMs: number,
-  ): Promise<Reply<{ grant: Grant }>> {
+  ): Promise<GrantReply> {
     const path = lockPath(request.lock);
     const stopPinging = session.keepAlive();
     try {
       for (;;) {
         const queue = await session.persist(() => this.#queue(request.lock, session), deadlineMs);
         const at = queue.findIndex((contender) => contender.name === name);
-        if (at === 0) return await this.#granted(request, session, `${path}/${name}`);
+        if (at === 0) return await this.granted(request, session, `${path}/${name}`);
         const ahead = queue[at - 1];
         if (ahead === undefined) return { ...busy, detail: 'our place in the queue was deleted' };
         const leftMs = deadlineMs - performance.now();
@@ -171,88 +141,52 @@ class SequentialClient implements LockClient {
     }
   }
 
-  /** Reads the fence from our own node and watches it: the holder is told of its loss. */
-  async #granted(
-    { owner }: AcquireRequest,
+  protected abandon(request: AcquireRequest): void {
+    this.leases.end(request);
+  }
+
+  protected async holderPath(
+    { lock, owner }: AcquireRequest,
     session: LeaseSession,
-    record: string,
-  ): Promise<Reply<{ grant: Grant }>> {
-    session.guard(record);
-    const stat = await session.use((connection) => connection.exists(record, true));
-    if (stat === undefined || session.lost !== undefined) {
-      session.unguard();
-      return { ...busy, detail: 'our node was deleted' };
-    }
-    // The broken variant takes the node's version, which is 0 for every grant.
-    const fence = this.#mutation === 'fence-does-not-grow' ? BigInt(stat.version) : stat.czxid;
-    return { outcome: 'ok', grant: grantOf(owner, session, record, fence) };
+  ): Promise<string | undefined> {
+    const path = lockPath(lock);
+    const { children } = await session.use((connection) => connection.getChildren(path));
+    const [first] = contendersOf(children);
+    return first !== undefined && isOf(first, owner) ? `${path}/${first.name}` : undefined;
   }
 
-  async confirm(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
-    const session = this.#leases.find(request);
-    if (session === undefined) return notOwner(noSession);
-    const path = lockPath(request.lock);
-    try {
-      await session.use((connection) => connection.sync(path));
-      const { children } = await session.use((connection) => connection.getChildren(path));
-      const [first] = contendersOf(children);
-      if (first === undefined || !isOf(first, request.owner)) return notOwner();
-      const record = `${path}/${first.name}`;
-      const { data, stat } = await session.use((connection) => connection.getData(record));
-      const ours = bytesToText(data) === request.owner && stat.ephemeralOwner === session.id;
-      return ours ? await this.#granted(request, session, record) : notOwner();
-    } catch (error) {
-      return isOver(error) ? notOwner() : failure(error);
-    }
+  /** No other owner can have a node of the same name. */
+  protected isSameNode(): boolean {
+    return true;
   }
 
-  /** The session lives on for the timeout that it was opened with, whatever is asked for. */
-  async renew(lock: string, grant: Grant): Promise<Reply<{ grantedTtlMs: number }>> {
-    const session = this.#leases.find({ lock, owner: grant.owner });
-    if (session === undefined || session.lost !== undefined) return notOwner(session?.lost);
-    try {
-      const stat = await session.use((connection) => connection.exists(grant.record));
-      if (stat !== undefined) return { outcome: 'ok', grantedTtlMs: session.timeoutMs };
-      session.lose(`${grant.record} is gone`);
-      return notOwner();
-    } catch (error) {
-      return renewalFailure(error, session);
-    }
+  /** The broken variant takes the node's version, which is 0 for every grant. */
+  protected fenceOf(stat: NodeStat): bigint {
+    return this.context.mutation === 'fence-does-not-grow' ? BigInt(stat.version) : stat.czxid;
   }
 
   /**
    * Writes the node before deleting that version of it: who watches the node sees by that it was
    * released, not taken away.
    */
-  async release(lock: string, grant: Grant): Promise<Reply<object>> {
-    const { owner, record } = grant;
-    const session = this.#leases.find({ lock, owner });
-    if (session === undefined) return notOwner(noSession);
-    session.unguard();
+  protected async removeNode(
+    lock: string,
+    { owner, record }: Grant,
+    session: LeaseSession,
+  ): Promise<Reply<object>> {
     try {
       const data = bytesOf(owner);
       const marked = await session.use((connection) => connection.setData(record, data, -1));
       if (marked.ephemeralOwner !== session.id) return notOwner();
       await session.use((connection) => connection.remove(record, marked.version));
-      this.#leases.end({ lock, owner });
+      this.leases.end({ lock, owner });
       return { outcome: 'ok' };
     } catch (error) {
-      if (!isOver(error)) return failure(error);
-      this.#leases.drop({ lock, owner });
-      return notOwner();
+      if (isOver(error)) this.leases.drop({ lock, owner });
+      throw error;
     }
   }
-
-  onLost(listener: LostListener): void {
-    this.#leases.onLost(listener);
-  }
-
-  close(): Promise<void> {
-    return this.#leases.close();
-  }
 }
-
-const busy = { outcome: 'fail', code: 'busy' } as const;
 
 async function removeIfThere(session: LeaseSession, path: string): Promise<void> {
   try {
