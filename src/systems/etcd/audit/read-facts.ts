@@ -1,5 +1,6 @@
 /** Reads what an audit judges of an etcd cluster: cheap reads of every member named, and nothing else. */
-import type { Call, EtcdConnection, MemberAnswer } from '../client/connection.ts';
+import type { Call } from '../client/member.ts';
+import type { EtcdConnection, MemberAnswer } from '../client/connection.ts';
 import { readMetrics } from '../client/metrics.ts';
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
 import { FencepostError } from '../../../domain/errors.ts';

@@ -1,5 +1,5 @@
 /**
- * Ends the owner's lease after a release. It cannot be made conditional: between the last look and
+ * Ends the owner's lease after a release. It cannot be made conditional: between the last read and
  * the revocation the session may have put another lock on its lease. A watch that begins right
  * after the releasing transaction tells every key that fell, and whether one of them was newer.
  */
@@ -28,7 +28,7 @@ interface Fallen {
   readonly newer: boolean | undefined;
 }
 
-/** Made anew for each request: a shared signal would hold the listeners of all that are under way. */
+/** Made anew for each request: a shared signal would hold the listeners of all that are in flight. */
 function unabortable(): AbortSignal {
   return new AbortController().signal;
 }
@@ -58,13 +58,13 @@ export async function endSession(
     if (removed.length > 0)
       return { ...base(released), outcome: 'foreign-removed', removed, session };
     const untold = fallen.filter((one) => one.newer === undefined).map(({ key }) => key);
-    const holes = [
+    const gaps = [
       ...(gap === undefined ? [] : [gap]),
       ...(untold.length === 0 ? [] : [`of ${untold.join(', ')} it is not known whose it was`]),
     ];
-    return holes.length === 0
+    return gaps.length === 0
       ? { ...released, session }
-      : unsure(released, session, holes.join('; '));
+      : unsure(released, session, gaps.join('; '));
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     const session = { ended, text: revoked.words };
@@ -159,7 +159,7 @@ async function revoke(
   }
 }
 
-/** A deletion whose key's past is compacted already does not tell on which lease it was. */
+/** A deletion whose key's past is compacted already does not report on which lease it was. */
 function toFallen(event: KeyEvent, { grant, revision }: ReleasedGrant): readonly Fallen[] {
   const { prev_kv: before } = event;
   if (event.type !== 'Delete') return [];

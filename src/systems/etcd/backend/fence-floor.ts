@@ -34,7 +34,7 @@ function floorOver(grant: StoredGrant): FencingToken {
   return grant.createRevision + 1n;
 }
 
-/** What can be said without a look. */
+/** What is known without reading the server. */
 export function previewFloor(grant: StoredGrant, record: Text): FloorPreview {
   return misplaced(grant, record) ?? { can: true, record, atLeast: floorOver(grant) };
 }
@@ -50,7 +50,7 @@ function misplaced({ name, key }: StoredGrant, record: Text): NoFloor | undefine
   );
 }
 
-/** Looks at the floor as it is. @throws {FencepostError} when it cannot be read: nothing was sent */
+/** Reads the current fence floor. @throws {FencepostError} when it cannot be read: nothing was sent */
 export async function planFloor(
   connection: EtcdConnection,
   grant: StoredGrant,

@@ -27,7 +27,7 @@ export async function findLock(
 ): Promise<Found | undefined> {
   const { connection, conventions } = context;
   const forced = ref.convention === undefined ? undefined : conventions.byId(ref.convention);
-  const seen = await poll(connection, ref.name, signal);
+  const seen = await readCandidates(connection, ref.name, signal);
   const parent = queueOfContender(seen, forced);
   if (parent !== undefined) {
     const lock = await findLock(context, { ...ref, name: parent }, signal);
@@ -69,7 +69,11 @@ interface Seen {
 }
 
 /** Both places where a lock of this name can be, at one revision. */
-async function poll(connection: EtcdConnection, name: Text, signal: AbortSignal): Promise<Seen> {
+async function readCandidates(
+  connection: EtcdConnection,
+  name: Text,
+  signal: AbortSignal,
+): Promise<Seen> {
   const single = await orRefusal(readKey(connection, name, signal));
   const revision = single instanceof FencepostError ? undefined : single.revision;
   const queue = await orRefusal(readQueue(connection, name, revision, signal));
@@ -178,11 +182,11 @@ function hiddenNotes(hidden: string | undefined): LockNote[] {
   ];
 }
 
-function contenderNote(requested: Text): LockNote {
+function contenderNote(key: Text): LockNote {
   return {
     code: 'asked-for-contender',
     severity: 'info',
-    text: `${requested} is one contender for this lock`,
+    text: `${key} is one contender for this lock`,
   };
 }
 

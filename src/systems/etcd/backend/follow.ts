@@ -1,4 +1,4 @@
-/** Keeps up with locks by a watch on their range; leases, of which no watch tells, are asked for. */
+/** Follows locks with a watch on their range. Leases have no watch and are polled. */
 import pLimit from 'p-limit';
 import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, textToBytes } from '../../../domain/text.ts';
@@ -15,7 +15,7 @@ import type { EtcdContext } from './context.ts';
 /** Each lock costs three requests: its key, its queue and its lease. */
 const maxPerSecond = 100;
 const inFlight = 16;
-/** A watch is told to be open at once, or refused. */
+/** The server confirms or refuses a watch immediately. */
 const openedMs = 2000;
 /** A watch may be silent for as long as it likes; this is only how long one wait is. */
 const waitMs = 60_000;
@@ -70,7 +70,7 @@ async function pump(
       for (const event of message.events) on.touched(lockOf(event));
     }
   } catch {
-    // Why it ended does not matter: a whole look follows, and says what is wrong with the target.
+    // Why it ended does not matter: a full listing follows, and says what is wrong with the target.
     if (!signal.aborted) on.lost();
   } finally {
     watch.close();

@@ -1,6 +1,6 @@
 /**
  * Past holders of a lock, replayed from the revisions that the cluster still keeps. A deletion
- * carries no reason: whether a key was deleted or went with its lease is told only by a lease that
+ * carries no reason: whether a key was deleted or went with its lease is shown only by a lease that
  * is still alive. Compaction ends what can be replayed, also while it is being read.
  */
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
@@ -21,7 +21,7 @@ import { Replay, type PastHold } from './replay.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
-/** Holds whose leases are asked for together. */
+/** Holds whose leases are requested together. */
 const batchSize = 64;
 
 export function lockHistory(context: EtcdContext, ref: LockRef, signal: AbortSignal): LockHistory {
@@ -55,7 +55,7 @@ class HistoryReader {
     }
   }
 
-  /** Where to look: as the lock is laid out now, or in both ways when nothing of it is left. */
+  /** The layouts to replay: the lock's current one, or both if it has no keys left. */
   async #layouts(ref: LockRef): Promise<readonly EtcdConvention['layout'][]> {
     if (ref.convention !== undefined)
       return [this.#context.conventions.byId(ref.convention).layout];

@@ -45,7 +45,7 @@ export function isGrant(grant: StoredGrant, key: EtcdKey): boolean {
 }
 
 /**
- * A grant whose identity is made when first asked for: most rows of a long listing are never
+ * A grant whose identity is made when first requested: most rows of a long listing are never
  * released. (A getter on each snapshot would give each a hidden class of its own.)
  */
 class EtcdIdentity implements LockIdentity {

@@ -14,7 +14,7 @@ import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';
 import { readLeases, type LeaseState } from './leases.ts';
 import { prefixRange } from '../client/key-range.ts';
-import { readContext } from './server-view.ts';
+import { readServerView } from './server-view.ts';
 import { holderOf, toSnapshot } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
@@ -22,19 +22,19 @@ import type { EtcdKey } from '../conventions/types.ts';
 
 /** @throws {UsageError} `wrong-type`, `unknown-convention` */
 export async function inspectLock(
-  backendContext: EtcdContext,
+  context: EtcdContext,
   ref: LockRef,
   signal: AbortSignal,
 ): Promise<LockDetail | undefined> {
-  const { connection: link } = backendContext;
-  const context = await readContext(link, signal);
-  const found = await findLock(backendContext, ref, signal);
+  const { connection } = context;
+  const view = await readServerView(connection, signal);
+  const found = await findLock(context, ref, signal);
   if (found === undefined) return undefined;
   const { record, recognised, notes } = found;
   const leases = record.keys.map(({ lease }) => lease);
-  const states = await readLeases(link, leases, { keys: true, signal });
-  const blockers = await olderKeyNotes(link, found, signal);
-  const snapshot = toSnapshot(context, record, recognised, states, [
+  const states = await readLeases(connection, leases, { keys: true, signal });
+  const blockers = await olderKeyNotes(connection, found, signal);
+  const snapshot = toSnapshot(view, record, recognised, states, [
     ...notes,
     ...blockers,
     ...ownerNotes(found),
@@ -60,7 +60,7 @@ function withoutGetters(snapshot: LockSnapshot): LockSnapshot {
 
 /** Go's mutex waits for every older key under its prefix, whatever it is. */
 async function olderKeyNotes(
-  link: EtcdConnection,
+  connection: EtcdConnection,
   { record, recognised, revision }: Found,
   signal: AbortSignal,
 ): Promise<readonly LockNote[]> {
@@ -75,7 +75,7 @@ async function olderKeyNotes(
     limit: 1,
     keys_only: true,
   };
-  const reply = await link.read((api, options) => api.kv.range(request, options), { signal });
+  const reply = await connection.read((api, options) => api.kv.range(request, options), { signal });
   return reply.kvs.map(({ key }) => ({
     code: 'older-key-under-prefix',
     severity: 'warn',

@@ -1,4 +1,4 @@
-/** Asks for the remaining and the granted time of leases, a few at a time. */
+/** Requests the remaining and the granted time of leases, a few at a time. */
 import pLimit from 'p-limit';
 import { FencepostError } from '../../../domain/errors.ts';
 import { unknown, known, type Known } from '../../../domain/known.ts';
@@ -16,7 +16,7 @@ export type LeaseState =
       /** Whole seconds, rounded down by the server. */
       readonly ttlMs: number;
       readonly grantedMs: number;
-      /** Keys that end with it; undefined when they were not asked for. */
+      /** Keys that end with it; undefined when they were not requested. */
       readonly keys: readonly Text[] | undefined;
       readonly raftTerm: bigint;
     }
@@ -54,7 +54,7 @@ export async function readLease(
   }
 }
 
-/** Asks for each lease once. */
+/** Requests each lease once. */
 export async function readLeases(
   connection: EtcdConnection,
   leases: Iterable<bigint>,
@@ -72,12 +72,12 @@ export async function readLeases(
 
 /**
  * Leases of a long listing, where one session has many locks: what the leader said a moment ago is
- * counted down instead of asked again. Keeps no more than a bounded number.
+ * counted down instead of queried again. Keeps no more than a bounded number.
  */
 export class LeaseMemory {
   readonly #connection: EtcdConnection;
   readonly #signal: AbortSignal;
-  readonly #reported = new Map<bigint, { readonly state: LeaseState; readonly atMs: number }>();
+  readonly #cache = new Map<bigint, { readonly state: LeaseState; readonly atMs: number }>();
 
   constructor(connection: EtcdConnection, signal: AbortSignal) {
     this.#connection = connection;
@@ -88,26 +88,26 @@ export class LeaseMemory {
     const nowMs = performance.now();
     const states = new Map<bigint, LeaseState>();
     for (const lease of leases) {
-      const reported = this.#reported.get(lease);
+      const reported = this.#cache.get(lease);
       if (reported !== undefined && nowMs - reported.atMs < freshMs(reported.state)) {
         states.set(lease, later(reported.state, nowMs - reported.atMs));
       }
     }
-    const requested = await readLeases(
+    const fetched = await readLeases(
       this.#connection,
       leases.filter((lease) => !states.has(lease)),
       { keys: false, signal: this.#signal },
     );
-    if (this.#reported.size + requested.size > maxReported) this.#reported.clear();
-    for (const [lease, state] of requested) {
+    if (this.#cache.size + fetched.size > maxCached) this.#cache.clear();
+    for (const [lease, state] of fetched) {
       states.set(lease, state);
-      this.#reported.set(lease, { state, atMs: nowMs });
+      this.#cache.set(lease, { state, atMs: nowMs });
     }
     return states;
   }
 }
 
-const maxReported = 10_000;
+const maxCached = 10_000;
 const longestFreshMs = 30_000;
 
 /** How long an answer is counted down. A renewal in this time is not seen: short where little is left. */

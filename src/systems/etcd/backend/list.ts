@@ -1,6 +1,6 @@
 /**
  * Lists locks: reads the keys in the order of their names, puts queues together, keeps what is a
- * lock, and asks for the leases of the holders. Memory does not grow with the number of keys.
+ * lock, and requests the leases of the holders. Memory does not grow with the number of keys.
  */
 import type { LimitFunction } from 'p-limit';
 import { FencepostError } from '../../../domain/errors.ts';
@@ -18,13 +18,13 @@ import { prefixRange, type KeyRange, covers, keyRange, within } from '../client/
 import { readRange, type RangePage } from './range.ts';
 import { isLock, recognise, type EtcdConventions, type Recognised } from './recognise.ts';
 import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
-import { readContext } from './server-view.ts';
+import { readServerView } from './server-view.ts';
 import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
 
-/** Locks whose leases are asked for together, so that rows flow while pages are long. */
+/** Locks whose leases are requested together, so that rows flow while pages are long. */
 const batchSize = 200;
 
 /**
@@ -32,16 +32,16 @@ const batchSize = 200;
  * @throws {PermissionError} `range-refused`, after the locks in the ranges that the account may read
  */
 export async function* listLocks(
-  backendContext: EtcdContext,
+  context: EtcdContext,
   query: LockQuery,
   tally: ListTally,
   signal: AbortSignal,
 ): AsyncGenerator<readonly LockSnapshot[]> {
-  const { connection } = backendContext;
-  const context = await readContext(connection, signal);
+  const { connection } = context;
+  const view = await readServerView(connection, signal);
   const head = literalHead(query.pattern);
   const range = prefixRange(textToBytes(head));
-  const scan: Scan = { backendContext, context, query, tally, signal };
+  const scan: Scan = { context, view, query, tally, signal };
   try {
     yield* listRanges(scan, [range]);
   } catch (error) {
@@ -54,8 +54,8 @@ export async function* listLocks(
 }
 
 interface Scan {
-  readonly backendContext: EtcdContext;
-  readonly context: SnapshotContext;
+  readonly context: EtcdContext;
+  readonly view: SnapshotContext;
   readonly query: LockQuery;
   readonly tally: ListTally;
   readonly signal: AbortSignal;
@@ -66,8 +66,8 @@ async function* listReadable(
   scan: Scan,
   range: KeyRange,
 ): AsyncGenerator<readonly LockSnapshot[], boolean> {
-  const { backendContext, query, tally, signal } = scan;
-  const readable = (await readableRanges(backendContext.connection, signal)) ?? [];
+  const { context, query, tally, signal } = scan;
+  const readable = (await readableRanges(context.connection, signal)) ?? [];
   // A lock with an exact name is one key or one queue.
   const name = query.pattern === literalHead(query.pattern) ? query.pattern : undefined;
   const wanted = name === undefined ? [range] : [keyRange(name), queueRange(name)];
@@ -91,51 +91,48 @@ function queueRange(name: Text): KeyRange {
 }
 
 async function* listRanges(
-  { backendContext, context, query, tally, signal }: Scan,
+  { context, view, query, tally, signal }: Scan,
   ranges: readonly KeyRange[],
   isWhole: (record: EtcdRecord) => boolean = () => true,
 ): AsyncGenerator<readonly LockSnapshot[]> {
   const grouper = new Grouper();
-  const choose = chooser(backendContext.conventions, query, tally);
+  const choose = chooser(context.conventions, query, tally);
   const pace = pacer(query.ratePerSecond, signal);
   const leases =
-    query.withoutLeases === true ? undefined : new LeaseMemory(backendContext.connection, signal);
+    query.withoutLeases === true ? undefined : new LeaseMemory(context.connection, signal);
   for (const range of ranges) {
-    const pages = paced(
-      consistentPages(backendContext.connection, range, query, tally, signal),
-      pace,
-    );
+    const pages = paced(consistentPages(context.connection, range, query, tally, signal), pace);
     for await (const page of ahead(pages)) {
       tally.read += page.keys.length;
       const records = page.keys.flatMap((key: EtcdKey) => grouper.add(key));
-      yield* described(leases, context, choose(records.filter(isWhole)));
+      yield* described(leases, view, choose(records.filter(isWhole)));
     }
   }
-  yield* described(leases, context, choose(grouper.end().filter(isWhole)));
+  yield* described(leases, view, choose(grouper.end().filter(isWhole)));
 }
 
 /** These locks as they are now; one that is gone, or is no lock of the query, is left out. */
 export async function rereadLocks(
-  backendContext: EtcdContext,
+  context: EtcdContext,
   query: LockQuery,
   { refs, limit }: { readonly refs: readonly LockRef[]; readonly limit: LimitFunction },
   signal: AbortSignal,
 ): Promise<readonly LockSnapshot[]> {
-  const { connection, conventions } = backendContext;
-  const context = await readContext(connection, signal);
+  const { connection, conventions } = context;
+  const view = await readServerView(connection, signal);
   const found = await Promise.all(
-    refs.map(({ name }) => limit(() => findLock(backendContext, { name }, signal))),
+    refs.map(({ name }) => limit(() => findLock(context, { name }, signal))),
   );
   const records = new Map(found.flatMap((one) => (one ? [[one.record.name, one.record]] : [])));
   const choose = chooser(conventions, query, { read: 0, others: 0, hidden: 0, holes: [] });
   const chosen = choose([...records.values()]);
   const locks: LockSnapshot[] = [];
   const leases = new LeaseMemory(connection, signal);
-  for await (const page of described(leases, context, chosen)) locks.push(...page);
+  for await (const page of described(leases, view, chosen)) locks.push(...page);
   return locks;
 }
 
-/** The pages; before the next one is asked for, the rate limit is waited for. */
+/** The pages; before the next one is requested, the rate limit is waited for. */
 async function* paced(
   pages: AsyncGenerator<RangePage>,
   pace: (read: number) => Promise<void>,
@@ -234,7 +231,7 @@ function singly(record: EtcdRecord, recognised: Recognised | undefined): readonl
 
 async function* described(
   leases: LeaseMemory | undefined,
-  context: SnapshotContext,
+  view: SnapshotContext,
   candidates: readonly Candidate[],
 ): AsyncGenerator<readonly LockSnapshot[]> {
   for (let at = 0; at < candidates.length; at += batchSize) {
@@ -242,7 +239,7 @@ async function* described(
     const holders = batch.flatMap(({ record }) => holderOf(record)?.lease ?? []);
     const states = (await leases?.read(holders)) ?? noStates;
     yield batch.map(({ record, recognised, maybeData }) => {
-      const lock = toSnapshot(context, record, recognised, states);
+      const lock = toSnapshot(view, record, recognised, states);
       return maybeData === true ? markMaybeData(lock) : lock;
     });
   }

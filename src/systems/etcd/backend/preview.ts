@@ -113,16 +113,16 @@ function warnings(
     `the fence stays ${grant.createRevision} under the hold: the key keeps its create revision`,
     `the key keeps its name: the owner's own unlock would end the hold`,
     grant.lease === 0n
-      ? untoldWithoutLease
+      ? unnotifiedWithoutLease
       : 'the owner is not told: its lease lives on, and it may go on working',
   ];
 }
 
-const untoldWithoutLease = 'the owner is not told, and has no lease whose end could tell it';
+const unnotifiedWithoutLease = 'the owner is not told, and has no lease whose end could tell it';
 
 /** The one thing that tells an owner has its price. */
 function untoldWarning(seen: LockSnapshot, { lease }: StoredGrant): string {
-  if (lease === 0n) return untoldWithoutLease;
+  if (lease === 0n) return unnotifiedWithoutLease;
   const falls = fallsWithLease(seen);
   const price =
     falls.kind === 'unknown' || falls.value.length > 0 ? ', and takes all else on it along' : '';

@@ -5,13 +5,13 @@ import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { seesLeader, type EtcdConnection, type MemberAnswer } from '../client/connection.ts';
-import { readContext } from './server-view.ts';
+import { readServerView } from './server-view.ts';
 
 export async function probeCluster(
   connection: EtcdConnection,
   signal: AbortSignal,
 ): Promise<ServerInfo> {
-  const context = await readContext(connection, signal);
+  const context = await readServerView(connection, signal);
   // A read through the quorum: the status above is one member's own view.
   const alarms = await orUnknown(readAlarms(connection, signal));
   const members = await orUnknown(readMembers(connection, signal));

@@ -1,12 +1,12 @@
 /**
- * Cuts a long range into steps. For each page etcd walks the names of the whole range it was asked
+ * Cuts a long range into steps. For each page etcd walks the names of the whole range it was queried
  * for, however few keys it returns: pages of the rest of a range of n keys cost n² / page. So a step
- * asks only for the keys that share a beginning, longer while there are too many, shorter while
+ * requests only the keys that share a beginning, longer while there are too many, shorter while
  * there are few.
  */
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
 
-/** What a page says about the step that was asked for. */
+/** What a page says about the step that was requested. */
 export interface StepAnswer {
   readonly first: Uint8Array | undefined;
   readonly last: Uint8Array | undefined;
@@ -31,12 +31,12 @@ export class RangeSteps {
     this.#end = end;
   }
 
-  /** The range to ask for now. */
+  /** The range to request now. */
   step(): KeyRange {
     return { from: this.#from, end: this.#bound() ?? this.#end };
   }
 
-  /** Goes on after a page of at most `limit` keys. @returns whether there is anything left to ask for */
+  /** Goes on after a page of at most `limit` keys. @returns whether there is anything left to request */
   took(page: StepAnswer, limit: number): boolean {
     if (page.more && page.last !== undefined) {
       this.#from = Uint8Array.from([...page.last, 0]);
@@ -64,7 +64,7 @@ export class RangeSteps {
   }
 }
 
-/** etcd's way to write a range without an end. */
+/** etcd's notation for a range without an end. */
 function isOpen(end: Uint8Array): boolean {
   return end.length === 1 && end[0] === 0;
 }

@@ -15,9 +15,9 @@ export interface RangePage extends ReplyHeader {
 }
 
 /** So that the first rows come at once. */
-const firstPage = 500;
+const firstPageKeys = 500;
 /** About 5 ms of the server. Pages of 2,000 take 8, for a quarter less in all, and save us nothing. */
-const longestPage = 1000;
+const maxPageKeys = 1000;
 /** Sizes of an answer between which the page stays as it is. */
 const pageBytes = { small: 1_000_000, large: 4_000_000 } as const;
 
@@ -38,10 +38,10 @@ export async function* readRange(
   range: KeyRange,
   how: RangeHow,
 ): AsyncGenerator<RangePage> {
-  const max = Math.min(how.pageLimit ?? longestPage, longestPage);
+  const max = Math.min(how.pageLimit ?? maxPageKeys, maxPageKeys);
   const steps = new RangeSteps(range);
   let isFirst = true;
-  let limit = Math.min(firstPage, max);
+  let limit = Math.min(firstPageKeys, max);
   let revision = how.revision;
   for (;;) {
     const page = await readPage(connection, steps.step(), revision, limit, how.signal);

@@ -90,7 +90,7 @@ function plainConfidence(record: EtcdRecord, isLockName: LockNameTest): Confiden
   return leased ? 'low' : undefined;
 }
 
-/** Whether a listing shows the record without being asked for everything. */
+/** Whether a listing shows the record without `--all`. */
 export function isLock(
   record: EtcdRecord,
   recognised: Recognised | undefined,

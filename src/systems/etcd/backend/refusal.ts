@@ -6,7 +6,7 @@ import { prefixRange, type KeyRange } from '../client/key-range.ts';
 import { permissionsOf, rangeOf, reads } from '../audit/read-application.ts';
 
 /**
- * @param what the range that was asked for, e.g. `every key` or `keys that begin with /locks`
+ * @param what the range that was requested, e.g. `every key` or `keys that begin with /locks`
  * @returns a PermissionError `range-refused` that names the readable ranges; other errors unchanged
  */
 export async function explainRefusal(
@@ -33,7 +33,7 @@ export async function explainRefusal(
   );
 }
 
-/** What the user's roles may read; undefined when it may not ask that either. */
+/** What the user's roles may read; undefined when it may not read that either. */
 export async function readableRanges(
   connection: EtcdConnection,
   signal: AbortSignal,
@@ -46,7 +46,7 @@ export async function readableRanges(
     const found = await Promise.all(roles.map((role) => permissionsOf(connection, role, signal)));
     return found.flat().filter(reads).map(rangeOf);
   } catch (error) {
-    // The refusal itself is told in any case; this was only to help.
+    // The refusal itself is reported in any case; this was only to help.
     if (error instanceof PermissionError) return undefined;
     throw error;
   }

@@ -1,5 +1,5 @@
 /**
- * Carries a release out: looks again, then sends one transaction once. It compares the key's create
+ * Carries a release out: rereads the lock, then sends one transaction once. It compares the key's create
  * revision, modification revision and lease with what was seen, and deletes (or with a hold puts
  * the operator's record) only if all are the same. A lost reply is never answered by sending it again.
  */
@@ -22,7 +22,7 @@ import type { EtcdKey } from '../conventions/types.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
- * Made anew for each request: a shared signal would hold the listeners of all releases under way.
+ * Made anew for each request: a shared signal would hold the listeners of all releases in flight.
  */
 function unabortable(): AbortSignal {
   return new AbortController().signal;
@@ -39,7 +39,7 @@ export async function releaseLock(
   if (no !== undefined) return refused(no.reason, no.remedy);
   if (seen.identity === undefined) return refused('there is no key to release');
   const grant = readIdentity(seen.identity.record);
-  const early = await pollAgain(connection, grant, signal);
+  const early = await recheckGrant(connection, grant, signal);
   if (early !== undefined) return early;
   const floor = how.fenceFloor && (await planFloor(connection, grant, how.fenceFloor, signal));
   if (floor !== undefined && 'can' in floor) return refused(floor.reason, floor.remedy);
@@ -65,7 +65,7 @@ export async function releaseLock(
 }
 
 /** Undefined: it is still the grant that was seen, on the cluster where it was seen. */
-async function pollAgain(
+async function recheckGrant(
   connection: EtcdConnection,
   grant: StoredGrant,
   signal: AbortSignal,
@@ -181,7 +181,7 @@ async function holdsKey(
   try {
     return (await readKey(connection, grant.key, unabortable())).key?.lease === lease;
   } catch (error) {
-    // The outcome stays unknown, and its reason is told already.
+    // The outcome stays unknown, and its reason is reported already.
     if (error instanceof FencepostError) return false;
     throw error;
   }
@@ -246,7 +246,7 @@ function describe(
   return `${value}created ${key.createRevision}, changed ${key.modRevision}, ${lease}`;
 }
 
-/** An error of the write: surely without effect, or to be settled by a fresh look through the quorum. */
+/** An error of the write: surely without effect, or to be settled by a quorum read. */
 async function afterError(
   connection: EtcdConnection,
   grant: StoredGrant,

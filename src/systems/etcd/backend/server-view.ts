@@ -6,8 +6,8 @@ import type { EtcdConnection } from '../client/connection.ts';
 import { leaseCall, statusCall } from '../client/reads.ts';
 import type { SnapshotContext } from './snapshot.ts';
 
-/** Asks the member in use for its status. @throws {FencepostError} when none can be used */
-export async function readContext(
+/** Queries the member in use for its status. @throws {FencepostError} when none can be used */
+export async function readServerView(
   connection: EtcdConnection,
   signal: AbortSignal,
 ): Promise<SnapshotContext> {

@@ -1,5 +1,5 @@
 /**
- * The way to an etcd cluster. One member at a time is in use: the first that answers and sees a
+ * A connection to an etcd cluster. One member at a time is in use: the first that answers and sees a
  * leader. A read goes to another member when this one fails; a write that the cluster may have taken
  * is never sent again. Each call has a deadline.
  */
@@ -29,7 +29,7 @@ export interface CallHow {
   readonly requireLeader?: boolean;
 }
 
-/** How one member answered when asked for its status. */
+/** One member's reply to a status request. */
 export interface MemberAnswer {
   /** `host:port`. */
   readonly member: string;
@@ -108,7 +108,7 @@ export class EtcdConnection {
     return open(member.api(), callOptions({ token, requireLeader, signal, timeoutMs: undefined }));
   }
 
-  /** Asks every member for its status, each with the deadline of connecting. Never fails as a whole. */
+  /** Queries every member for its status, each with the deadline of connecting. Never fails as a whole. */
   async queryAll(signal: AbortSignal): Promise<readonly MemberAnswer[]> {
     return Promise.all(this.#members.map((member) => this.#queryStatus(member, signal)));
   }
@@ -130,13 +130,13 @@ export class EtcdConnection {
     return toFencepostError(error, this.#context(this.member, doing, 0));
   }
 
-  /** Idempotent. Calls under way end with an error. */
+  /** Idempotent. Calls in flight end with an error. */
   close(): void {
     this.#closed = true;
     for (const member of this.#members) member.close();
   }
 
-  /** Forgets the member or the token that a call failed with. @returns whether asking again may help */
+  /** Forgets the member or the token that a call failed with. @returns whether a retry may help */
   #mayHelp(error: FencepostError, member: Member): boolean {
     if (error.code === 'auth-token-refused') {
       this.#token = undefined;

@@ -1,6 +1,6 @@
 /**
  * Every failure of an etcd cluster or connection as one sentence of our own. The single place that
- * reads gRPC statuses and etcd's error texts; nothing else looks at them.
+ * reads gRPC statuses and etcd's error texts; no other module parses them.
  */
 import {
   FencepostError,
@@ -15,7 +15,7 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 export interface ErrorContext {
   /** Target as it may be printed. */
   readonly display: string;
-  /** `host:port` of the member that was asked. */
+  /** `host:port` of the member that was queried. */
   readonly member: string;
   /** `connect`: nothing was sent yet. `read`: has no effect anyway. `write`: may have happened. */
   readonly doing: 'connect' | 'read' | 'write';
@@ -33,7 +33,7 @@ interface Rule {
   readonly hint: string;
 }
 
-/** etcd3 re-sends every call that it sees refused for its token: the link renames that refusal. */
+/** etcd3 re-sends every call that it sees refused for its token: the connection renames that refusal. */
 export const tokenRefusal = {
   theirs: 'etcdserver: invalid auth token',
   ours: 'etcdserver: the auth token was refused',
@@ -217,7 +217,7 @@ function timedOut(at: ErrorContext, cause: unknown): FencepostError {
   );
 }
 
-/** Whether another member may be asked instead: this one is gone, or sees no leader. */
+/** Whether another member may be queried instead: this one is gone, or sees no leader. */
 export function isMemberTrouble(error: FencepostError): boolean {
   return ['target-unreachable', 'target-lost', 'target-timeout', 'no-leader', 'no-quorum'].includes(
     error.code,

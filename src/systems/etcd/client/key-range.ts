@@ -7,7 +7,7 @@ export interface KeyRange {
   readonly end: Uint8Array | undefined;
 }
 
-/** Every key: etcd's own way to write it. */
+/** etcd's notation for all keys. */
 export const everyKey: KeyRange = { from: Uint8Array.of(0), end: Uint8Array.of(0) };
 
 /** The exact key. */

@@ -51,7 +51,7 @@ const channelOptions: ChannelOptions = {
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
   'grpc.enable_http_proxy': 0,
-  // A broken member is asked again soon, and never through the state of somebody else's channel.
+  // Reconnect to a failed member quickly, and share no backoff state with other channels.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,

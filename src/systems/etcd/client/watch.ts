@@ -1,6 +1,6 @@
 /**
  * A watch as etcd itself speaks it. etcd3's own watcher hides why a watch was cancelled and opens
- * it again by itself; here a compacted start is told with its revision, and nothing is opened twice.
+ * it again by itself; here a compacted start is reported with its revision, and nothing is opened twice.
  */
 import type { IEvent, IKeyValue, IWatchCreateRequest, IWatchRequest, IWatchResponse } from 'etcd3';
 import { type FencepostError, Interrupted, TargetError } from '../../../domain/errors.ts';
@@ -18,7 +18,7 @@ export interface WatchRequest extends KeyRange {
 
 /** One change of a key. */
 export interface KeyEvent extends Omit<IEvent, 'prev_kv'> {
-  /** What the key was, if asked for; left out, against the library's types, when compacted already. */
+  /** What the key was, if requested; left out, against the library's types, when compacted already. */
   readonly prev_kv: IKeyValue | null;
 }
 
@@ -26,7 +26,7 @@ export type WatchMessage =
   | { readonly kind: 'created' }
   /** What changed, in the order of revisions. */
   | { readonly kind: 'events'; readonly events: readonly KeyEvent[] }
-  /** The answer to `askProgress`: the member has got as far as this. */
+  /** The answer to `queryProgress`: the member has got as far as this. */
   | { readonly kind: 'progress'; readonly revision: bigint }
   /** The start is older than what the cluster keeps: since `revision` it is all there. Ends the watch. */
   | { readonly kind: 'compacted'; readonly revision: bigint };
@@ -163,7 +163,7 @@ const settleMs = 130;
 const settledAfter = { answers: 2, silences: 6 } as const;
 
 /**
- * Reads until everything up to `revision` was told. Before 3.4.25 and 3.5.8 a member may answer a
+ * Reads until everything up to `revision` was reported. Before 3.4.25 and 3.5.8 a member may answer a
  * progress request ahead of events that it still has to send, so two answers in a row with no event
  * between them are waited for; a member that knows no progress requests is left after a silence.
  * @returns the compact revision when the watch ended for it

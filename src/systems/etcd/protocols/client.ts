@@ -37,7 +37,7 @@ export const etcdDefiniteCodes: readonly string[] = [
   ...definiteCodes,
 ];
 
-/** Opens the link and makes sure that a member with a leader answers. @throws {FencepostError} */
+/** Opens the connection and makes sure that a member with a leader answers. @throws {FencepostError} */
 export async function openEtcdConnection(
   context: Omit<ProtocolContext, 'mutation'>,
 ): Promise<EtcdConnection> {
@@ -67,7 +67,7 @@ export function bytesOf(token: OwnerToken): Buffer {
   return Buffer.from(textToBytes(token));
 }
 
-/** Sends one call, once. Never rejects for what the service or the way to it did. */
+/** Sends one call, once. Never rejects for a server or network failure. */
 export async function sendOnce<T>(
   connection: EtcdConnection,
   call: Call<T>,
@@ -258,7 +258,7 @@ export class LossWatch {
     }
   }
 
-  /** Whether the service told that this grant is over. */
+  /** Whether the service reported that this grant is over. */
   hasLost(grant: GrantName): boolean {
     return this.#lost.has(nameOf(grant));
   }
@@ -269,7 +269,7 @@ export class LossWatch {
     this.#watched.delete(nameOf(grant));
   }
 
-  /** Told once for each grant. */
+  /** Reported once for each grant. */
   lose(lock: string, grant: GrantName, reason: string): void {
     if (!this.#watched.has(nameOf(grant))) return;
     this.end(grant);
@@ -364,7 +364,7 @@ export function holderRequest(layout: EtcdLayout, lock: string): IRangeRequest {
   return { ...range, sort_target: 'Create', sort_order: 'Ascend', limit: 1 };
 }
 
-/** Key that records who released a lock last: a deletion alone does not tell whose it was. */
+/** Key that records who released a lock last: a deletion alone does not report whose it was. */
 export function releaseKey(lock: string): Buffer {
   return nameBytes(`${lock}.released`);
 }

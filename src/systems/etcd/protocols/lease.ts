@@ -42,7 +42,7 @@ export const etcdLease: LockProtocol = {
   family: 'etcd',
   fenced: true,
   fenceSource: "create revision of the holder's key",
-  // The server grants two seconds at least, counts in whole seconds, and looks twice a second.
+  // The server grants two seconds at least, counts in whole seconds, and checks expiry twice a second.
   expiryGranularityMs: 2000,
   definiteCodes: etcdDefiniteCodes,
   mutations: {
@@ -156,7 +156,7 @@ class EtcdLeaseClient extends EtcdLockClient {
     }
   }
 
-  /** The contender that stands right before `revision`, and the revision of this look. */
+  /** The contender that stands right before `revision`, and the revision of this read. */
   async #predecessor(
     lock: string,
     revision: bigint,

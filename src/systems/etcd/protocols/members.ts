@@ -1,11 +1,11 @@
-/** The members of an etcd cluster, each asked about itself, and the one command that moves its leader. */
+/** The members of an etcd cluster, each queried for its role, and the one command that moves its leader. */
 import type { EtcdConnection } from '../client/connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
 
 const never = new AbortController().signal;
 
-async function linkTo(
+async function connectTo(
   target: Target,
   endpoint: Endpoint,
   timeoutMs: number,
@@ -35,7 +35,7 @@ export async function etcdRole(
   endpoint: Endpoint,
   timeoutMs: number,
 ): Promise<'leader' | 'follower' | undefined> {
-  const connection = await linkTo(target, endpoint, timeoutMs);
+  const connection = await connectTo(target, endpoint, timeoutMs);
   try {
     const status = await statusOf(connection);
     if (status === undefined || status.leader === '0') return undefined;
@@ -55,8 +55,8 @@ export async function moveEtcdLeader(
   successor: Endpoint,
   timeoutMs: number,
 ): Promise<void> {
-  const from = await linkTo(target, leader, timeoutMs);
-  const to = await linkTo(target, successor, timeoutMs);
+  const from = await connectTo(target, leader, timeoutMs);
+  const to = await connectTo(target, successor, timeoutMs);
   try {
     const targetID = (await statusOf(to))?.id ?? '0';
     await from.write((api, options) => api.maintenance.moveLeader({ targetID }, options), {

@@ -1,8 +1,8 @@
 /**
  * Reads etcd locks from the outside: the present holder by a linearizable read, past grants and
  * their ends by replaying the revisions since the observer was opened. etcd keeps no reason for a
- * deletion: a release is told by its record, and of the others whether the lease outlived them, and
- * the looks in between, tell what can be told.
+ * deletion: a release is identified by its record. Other causes are inferred from whether the lease
+ * outlived the key, and from the polls in between.
  */
 import { InternalError, TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
@@ -71,7 +71,7 @@ class EtcdObserver implements LockObserver {
     this.#openedAt = openedAt;
   }
 
-  /** etcd does not tell its clock. */
+  /** etcd does not report its clock. */
   serverTimeMs(): Promise<undefined> {
     return Promise.resolve(undefined);
   }
@@ -81,7 +81,7 @@ class EtcdObserver implements LockObserver {
     return (await this.#poll(lock)) ?? (await this.#poll(lock)) ?? { kind: 'absent' };
   }
 
-  /** Undefined when the lease of the record was gone when asked for: what it was before stays known. */
+  /** Undefined when the lease of the record was gone when requested: what it was before stays known. */
   async #poll(lock: string): Promise<ObservedState | undefined> {
     const request = holderRequest(this.#layout, lock);
     const reply = await this.#connection.read((api, options) => api.kv.range(request, options), {
@@ -104,7 +104,7 @@ class EtcdObserver implements LockObserver {
     };
   }
 
-  /** Another holder, or none, than at the last look: asks at once whether that one's lease lives on. */
+  /** If the holder changed since the last poll, checks whether the previous lease is still alive. */
   async #noteEnd(lock: string, owner: OwnerToken | undefined, lease: bigint): Promise<void> {
     const last = this.#last.get(lock);
     if (last === undefined || (last.owner === owner && last.lease === lease)) return;
@@ -156,12 +156,12 @@ class EtcdObserver implements LockObserver {
     return hold.lease === 0n || (await observeTtlMs(this.#connection, hold.lease)) !== undefined;
   }
 
-  /** etcd does not tell who is connected. */
+  /** etcd does not report who is connected. */
   clientAddresses(): Promise<undefined> {
     return Promise.resolve(undefined);
   }
 
-  /** Leases stand for clients: etcd does not tell who is connected. */
+  /** Leases stand for clients: etcd does not report who is connected. */
   async surroundings(): Promise<Surroundings> {
     const request = { ...rangeFields(everyKey), count_only: true };
     const how = { signal: never };

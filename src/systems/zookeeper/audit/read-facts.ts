@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { readConnections } from '../client/members.ts';
-import { readMonitor, readProperties, readSettings, type Requested } from '../client/reports.ts';
+import { readMonitor, readProperties, readSettings, type MemberQuery } from '../client/reports.ts';
 import type { AclEntry, Session } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
@@ -66,11 +66,11 @@ export async function readAuditFacts(
 }
 
 async function readMember(
-  requested: Requested,
+  query: MemberQuery,
   { member, role, trouble }: MemberState,
   signal: AbortSignal,
 ): Promise<ZooKeeperMemberFacts> {
-  const { admin, word } = await readMonitor(requested);
+  const { admin, word } = await readMonitor(query);
   const monitor = admin.kind === 'unknown' ? word : admin;
   return {
     member,
@@ -80,9 +80,9 @@ async function readMember(
       monitor.kind !== 'unknown' || admin.kind !== 'unknown'
         ? monitor
         : unknown(`${admin.reason}; ${monitor.reason}`, openEither),
-    settings: await readSettings(requested),
-    properties: await readProperties(requested),
-    outstanding: await outstandingOf(requested, monitor, signal),
+    settings: await readSettings(query),
+    properties: await readProperties(query),
+    outstanding: await outstandingOf(query, monitor, signal),
     interfaces: [
       ...(admin.kind === 'unknown' ? [] : (['AdminServer'] as const)),
       ...(word.kind === 'unknown' ? [] : (['four-letter words'] as const)),
@@ -94,7 +94,7 @@ const openEither =
   'open the AdminServer (admin=PORT in the target), or allow the four-letter word mntr';
 
 async function outstandingOf(
-  requested: Requested,
+  query: MemberQuery,
   monitor: Known<ReadonlyMap<string, number>>,
   signal: AbortSignal,
 ): Promise<Known<number>> {
@@ -103,7 +103,7 @@ async function outstandingOf(
   if (first === undefined) return unknown('the member does not tell outstanding_requests');
   if (first <= manyOutstanding) return known(first);
   await sleep(secondPollMs, signal);
-  const { admin, word } = await readMonitor(requested);
+  const { admin, word } = await readMonitor(query);
   const later =
     valueOf(admin)?.get('outstanding_requests') ?? valueOf(word)?.get('outstanding_requests');
   return later === undefined

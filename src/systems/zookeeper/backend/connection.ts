@@ -9,7 +9,7 @@ import { openSession, type Session } from '../client/session.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { readMembers, readServerView } from './ensemble.ts';
 
-/** Members are asked beside the session; a filtered port must not hold up the answer. */
+/** Members are queried beside the session; a filtered port must not hold up the answer. */
 export const memberTimeoutMs = 1_500;
 
 const sessionTimeoutMs = 10_000;
@@ -67,7 +67,7 @@ export class Connection {
     }
   }
 
-  /** Why members open no session is told by the members themselves. */
+  /** Queries the members for the reason why they refuse sessions. */
   async #explain(error: unknown): Promise<unknown> {
     if (!(error instanceof TargetError) || error.code !== 'target-not-serving') return error;
     const members = await readMembers(this.#target, memberTimeoutMs);

@@ -8,7 +8,7 @@ import { fourLetterWord } from '../client/four-letter-words.ts';
 import { toSessionId } from '../client/members.ts';
 import { readIdentity } from './identity.ts';
 
-/** More than this is told as a number. */
+/** More than this is reported as a number. */
 const shown = 20;
 
 /** Adds to the lease what else ends with its session. */

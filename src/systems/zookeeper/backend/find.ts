@@ -22,7 +22,7 @@ export interface FindContext {
 export interface Found {
   readonly read: ReadRecord;
   readonly recognized: Recognized;
-  /** The contender that was asked for by its full path. */
+  /** The contender that was requested by its full path. */
   readonly focus: Text | undefined;
 }
 
@@ -99,7 +99,7 @@ async function asContender(
   return read === undefined ? undefined : { read, recognized, focus };
 }
 
-/** What was found without a layout is looked at afresh: it may have contenders by now. */
+/** What was found without a layout is read again: it may have contenders by now. */
 function asLock(context: FindContext, read: ReadRecord, ref: LockRef): Found {
   const recognized =
     named(context, ref) ??

@@ -41,13 +41,13 @@ export async function readFingerprint(
 }
 
 /** Nodes below the root are few; of very many, the first by name will do. */
-const nodesLookedAt = 100;
+const maxSampledNodes = 100;
 
 async function oldestNode(session: Session): Promise<NodeStat | undefined> {
   const root = await orNothing(session.getChildren('/'));
   const names = (root?.children ?? []).filter((name) => name !== 'zookeeper').sort();
   const stats = await Promise.all(
-    names.slice(0, nodesLookedAt).map((name) => session.exists(childPath('/', name))),
+    names.slice(0, maxSampledNodes).map((name) => session.exists(childPath('/', name))),
   );
   return stats
     .flatMap((stat) => (stat?.ephemeralOwner === 0n ? [stat] : []))

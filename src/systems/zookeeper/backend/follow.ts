@@ -24,8 +24,8 @@ interface FollowedEnsemble {
 }
 
 /**
- * One watch on the tree says which lock to look at now. It takes the place of no look: which node
- * belongs to which lock is told for sure only by reading it.
+ * One watch on the tree says which lock to reread now. It does not replace polling: which node
+ * belongs to which lock is known only by reading it.
  */
 export function followLocks(
   { target, requestTimeoutMs, context, conventions }: FollowedEnsemble,
@@ -42,7 +42,7 @@ export function followLocks(
       try {
         await watchTree(target, requestTimeoutMs, { event, lost: on.lost }, signal);
       } catch (error) {
-        // An older server, or none: the look that follows says so.
+        // An older server, or none: the next poll says so.
         if (!(error instanceof FencepostError) || signal.aborted) throw error;
       }
       return 'nothing';

@@ -36,7 +36,7 @@ export async function withGateNames(
   return { ...record, gate: { path, children: names?.children ?? [] } };
 }
 
-/** Whether this lock only is the gate of a semaphore that is there: then it is told with that one. */
+/** Whether this lock only is the gate of a semaphore that is there: then it is reported with that one. */
 export async function isGate(
   session: Session,
   path: Text,

@@ -1,4 +1,4 @@
-/** Looks at one node again: is it still the grant that was seen, and if not, who has the lock now. */
+/** Rereads one node: is it still the grant that was seen, and if not, who has the lock now. */
 import { valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -9,13 +9,13 @@ import type { ZooKeeperConventions } from './recognise.ts';
 import { parentOf, readRecord } from './records.ts';
 
 /** What stands at the path of a grant. */
-export type Poll =
+export type GrantState =
   | { readonly kind: 'same'; readonly data: Buffer; readonly stat: NodeStat }
   | { readonly kind: 'gone' }
   | { readonly kind: 'changed'; readonly now: string }
   | { readonly kind: 'refused'; readonly reason: string; readonly remedy?: string };
 
-export interface PollContext {
+export interface GrantContext {
   readonly session: Session;
   readonly conventions: ZooKeeperConventions;
 }
@@ -24,11 +24,11 @@ export interface PollContext {
  * Reads the parent, then the node.
  * @throws {TargetError} neither can be read
  */
-export async function poll(
-  { session, conventions }: PollContext,
+export async function readGrantState(
+  { session, conventions }: GrantContext,
   grant: NodeIdentity,
   seen: LockSnapshot,
-): Promise<Poll> {
+): Promise<GrantState> {
   try {
     const otherParent = await readParent(session, grant);
     if (otherParent !== undefined) return otherParent;
@@ -42,7 +42,7 @@ export async function poll(
   }
 }
 
-async function readParent(session: Session, grant: NodeIdentity): Promise<Poll | undefined> {
+async function readParent(session: Session, grant: NodeIdentity): Promise<GrantState | undefined> {
   if (grant.parentCzxid === undefined) return undefined;
   const parent = await session.exists(parentOf(grant.path) ?? '/');
   if (parent === undefined) return { kind: 'gone' };
@@ -58,7 +58,7 @@ function compare(
   grant: NodeIdentity,
   seen: LockSnapshot,
   now: { readonly data: Buffer; readonly stat: NodeStat },
-): Poll {
+): GrantState {
   const { stat } = now;
   if (stat.czxid !== grant.czxid) {
     const what = `${namesBefore({ grant, seen })} → another node of that name, czxid ${stat.czxid}`;
@@ -79,10 +79,10 @@ function compare(
 
 /** Of an exclusive lock, whoever holds it now has taken it over. */
 async function afterGone(
-  { session, conventions }: PollContext,
+  { session, conventions }: GrantContext,
   grant: NodeIdentity,
   seen: LockSnapshot,
-): Promise<Poll> {
+): Promise<GrantState> {
   if (grant.parentCzxid === undefined || seen.mode !== 'exclusive') return { kind: 'gone' };
   try {
     const read = await readRecord(session, parentOf(grant.path) ?? '/');

@@ -1,5 +1,5 @@
 /**
- * Carries a release out: looks again, then deletes exactly the node that was seen, or nothing. A
+ * Carries a release out: rereads the lock, then deletes exactly the node that was seen, or nothing. A
  * name with a GUID needs one conditional delete. Any other name can be created again at the same
  * data version, so its version is raised first by conditional writes whose answers tell which node
  * it was. Where the data say who may run, the data are written instead. The writes are guarded
@@ -14,7 +14,7 @@ import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { NodeStat, Session } from '../client/session.ts';
 import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
-import { poll, namesBefore, type Poll } from './grant-state.ts';
+import { readGrantState, namesBefore, type GrantState } from './grant-state.ts';
 import { changed, gone, lost, nothingSent, refusal, type Refusal } from './outcomes.ts';
 import { impossible, noFloor } from './preview.ts';
 import type { ZooKeeperConventions } from './recognise.ts';
@@ -48,8 +48,8 @@ export async function releaseNode(
   const grant = readIdentity(seen.identity);
   const session = await open();
   const act: Act = { open, session, conventions, grant, seen, timeoutMs: how.timeoutMs };
-  const before = await poll(act, grant, seen);
-  if (before.kind !== 'same') return fromPoll(before, nothingSent);
+  const before = await readGrantState(act, grant, seen);
+  if (before.kind !== 'same') return resultOfState(before, nothingSent);
   if (signal.aborted) throw new Interrupted({ definite: true });
   const { freedBy } = conventions.byId(grant.convention);
   if (freedBy !== undefined) return free(act, freedBy, before.stat.version);
@@ -58,7 +58,7 @@ export async function releaseNode(
     : bumpAndRemove(act, before.data, before.stat.version);
 }
 
-function fromPoll(seen: Exclude<Poll, { kind: 'same' }>, reply: string): ReleaseResult {
+function resultOfState(seen: Exclude<GrantState, { kind: 'same' }>, reply: string): ReleaseResult {
   switch (seen.kind) {
     case 'gone':
       return gone(reply);
@@ -128,8 +128,8 @@ async function write(
   }
   if (stat !== undefined)
     return stat.czxid === grant.czxid ? stat : wroteOtherNode(act, stat, data, undefined);
-  const now = await poll(act, grant, act.seen);
-  if (now.kind !== 'same') return fromPoll(now, 'the node was not written');
+  const now = await readGrantState(act, grant, act.seen);
+  if (now.kind !== 'same') return resultOfState(now, 'the node was not written');
   // The first write goes alone: the others follow only if it reached the right node.
   const first = await writeUnguarded(act, data, version, 1);
   return 'outcome' in first || times === 1
@@ -210,24 +210,24 @@ async function afterWrite(act: Act, error: unknown): Promise<ReleaseResult> {
   if (error.definite) return afterAnswer(act, error, '', 'write the node');
   const doubt =
     'no answer to the conditional write, and no delete was sent; its version may be raised';
-  const now = await pollAfresh(act);
+  const now = await rereadGrantState(act);
   if (typeof now === 'string') return lost(`${doubt}; it could not be read again: ${now}`, error);
-  if (now.kind !== 'same') return fromPoll(now, `${error.message}; ${doubt}`);
+  if (now.kind !== 'same') return resultOfState(now, `${error.message}; ${doubt}`);
   return { ...refusal(doubt, { remedy: 'plan again' }), reply: error.message };
 }
 
 async function afterRemove(act: Act, error: unknown, before: string): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
   if (error.definite) return afterAnswer(act, error, before, 'delete below its parent');
-  const now = await pollAfresh(act);
+  const now = await rereadGrantState(act);
   if (typeof now === 'string') {
     return lost(`the reply was lost, and the node could not be read again: ${now}`, error);
   }
   return lost(`the reply was lost; ${lostReason(now)}`, error);
 }
 
-/** What the node looks like after a lost reply proves nothing: the request may still be on its way. */
-function lostReason(now: Poll): string {
+/** What the node looks like after a lost reply proves nothing: the request may still be in flight. */
+function lostReason(now: GrantState): string {
   switch (now.kind) {
     case 'same':
       return 'the node is still there, but the request may be on its way: look again in a moment';
@@ -256,8 +256,8 @@ async function afterAnswer(
   const stale =
     isNodeError(error, zooKeeperCodes.badVersion) || isNodeError(error, zooKeeperCodes.noNode);
   if (!stale) return { ...refusal(`${error.message}${raised}`, {}), reply };
-  const now = await poll(act, act.grant, act.seen);
-  if (now.kind !== 'same') return fromPoll(now, reply);
+  const now = await readGrantState(act, act.grant, act.seen);
+  if (now.kind !== 'same') return resultOfState(now, reply);
   return changed(`${namesBefore(act)}: its data were written at the same moment${raised}`, reply);
 }
 
@@ -268,9 +268,9 @@ function noRight(right: string, raised: string): Refusal {
 }
 
 /** On a session of its own: the one that lost a reply is over. A string is why it cannot be read. */
-async function pollAfresh(act: Act): Promise<Poll | string> {
+async function rereadGrantState(act: Act): Promise<GrantState | string> {
   try {
-    return await poll({ ...act, session: await act.open() }, act.grant, act.seen);
+    return await readGrantState({ ...act, session: await act.open() }, act.grant, act.seen);
   } catch (error) {
     if (error instanceof FencepostError) return error.message;
     throw error;

@@ -6,7 +6,7 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { autoLimitMs } from '../../../locks/lease-sampler.ts';
 import { readIdentity } from './identity.ts';
 import type { InspectContext } from './inspect.ts';
-import { poll, type Poll } from './grant-state.ts';
+import { readGrantState, type GrantState } from './grant-state.ts';
 import { readConnections } from '../client/members.ts';
 import { sleep } from '../../../domain/waiting.ts';
 
@@ -30,7 +30,7 @@ export async function sampleSession(
   let first: Heard | undefined;
   for (;;) {
     const elapsedMs = performance.now() - startedAt;
-    const now = await poll(context, identity, seen);
+    const now = await readGrantState(context, identity, seen);
     const incarnation = now.kind === 'same' ? now.stat.czxid.toString() : undefined;
     observations.push({ atMs: elapsedMs, ttlMs: undefined, incarnation, epoch: undefined });
     const over = endOfGrant(now);
@@ -53,7 +53,7 @@ function windowMs(forMs: number | 'auto', neededMs: Known<number>): number {
   return forMs === 'auto' ? Math.min(valueOf(neededMs) ?? 3_000, autoLimitMs) : forMs;
 }
 
-function endOfGrant(now: Poll): readonly [RenewalSample['outcome'], string] | undefined {
+function endOfGrant(now: GrantState): readonly [RenewalSample['outcome'], string] | undefined {
   switch (now.kind) {
     case 'same':
       return undefined;

@@ -23,7 +23,7 @@ export interface Recognized {
   readonly recognition: Recognition;
 }
 
-/** Session id to connection, as far as the members told. */
+/** Session id to connection, as far as the members reported. */
 export type Connections = Known<ReadonlyMap<bigint, MemberConnection>>;
 
 export interface SnapshotInput {
@@ -32,7 +32,7 @@ export interface SnapshotInput {
   readonly connections: Connections;
   readonly server: ServerView;
   readonly hiddenChildren: number;
-  /** The contender a person asked for by its full path; undefined: the (first) holder. */
+  /** The contender a person requested by its full path; undefined: the (first) holder. */
   readonly focus: Text | undefined;
 }
 
@@ -66,7 +66,7 @@ export function toSnapshot(input: SnapshotInput): LockSnapshot {
     ),
     heldForMs: decoded.heldForMs,
     helpers: decoded.helpers,
-    notes: [...decoded.notes, ...ownNotes(input, decoded, valueOf(holders) ?? [])],
+    notes: [...decoded.notes, ...backendNotes(input, decoded, valueOf(holders) ?? [])],
     identity: meant === undefined ? undefined : identityOf(meant, input, valueOf(holders) ?? []),
     server: input.server,
   };
@@ -76,7 +76,7 @@ function contenderPath(record: ZooKeeperRecord, name: Text): Text {
   return stringToText(childPath(rawPath(record.path), rawPath(name)));
 }
 
-/** The node that the identity is of: the contender asked for, the (first) holder, or the lock's own node. */
+/** The node that the identity is of: the contender requested, the (first) holder, or the lock's own node. */
 function meantRecord(
   { focus, record }: SnapshotInput,
   { state, holders: { kind } }: Decoded,
@@ -210,7 +210,7 @@ function identityOf(
   });
 }
 
-function ownNotes(
+function backendNotes(
   input: SnapshotInput,
   decoded: Decoded,
   holders: readonly Holder[],

@@ -18,7 +18,7 @@ export interface WalkedNode {
 
 export interface WalkOptions {
   readonly root: string;
-  /** Whether this child's own children are to be looked at. */
+  /** Whether this child's own children must be read. */
   descend(parent: WalkedNode, child: string): boolean;
   /** Called once a node that may not be listed. */
   onHidden(path: string): void;
@@ -41,7 +41,7 @@ export async function* walk(
   let failure: unknown;
   const visit = async (path: string): Promise<void> => {
     await options.admit();
-    const node = await poll(session, path, options);
+    const node = await readTreeNode(session, path, options);
     if (node === undefined) return;
     for (const child of node.children) {
       if (options.descend(node, child)) frontier.push(childPath(path, child));
@@ -69,7 +69,7 @@ export async function* walk(
 }
 
 /** One node's children; undefined when it vanished or may not be listed (then it is counted). */
-async function poll(
+async function readTreeNode(
   session: Session,
   path: string,
   options: WalkOptions,

@@ -73,7 +73,7 @@ function gapOf(watches: Known<Watches>): Known<never> {
 
 /**
  * What the session watches: its predecessor, another contender, the parent, or nothing. Where not
- * every member told, a watch that is not seen may still be there: undefined.
+ * every member reported, a watch that is not seen may still be there: undefined.
  */
 function watchOf(
   session: bigint | undefined,

@@ -21,7 +21,7 @@ export async function fourLetterWord(
   return reply.kind === 'answer' ? known(reply.text) : unknown(reply.reason);
 }
 
-/** Asks one member; never throws. */
+/** Queries one member; never throws. */
 export async function sendFourLetterWord(
   target: Target,
   index: number,

@@ -46,7 +46,7 @@ export class JuteWriter {
   }
 }
 
-/** Reads what one frame holds behind its length. @throws {RangeError} when there is less than asked for */
+/** Reads what one frame holds behind its length. @throws {RangeError} when there is less than requested */
 export class JuteReader {
   readonly #bytes: Buffer;
   #at = 4;

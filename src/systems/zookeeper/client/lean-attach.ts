@@ -18,7 +18,7 @@ export interface Attachment {
   readonly target: Target;
   /** Undefined: begin a new one. */
   readonly session: SessionIdentity | undefined;
-  /** Session timeout asked for, in ms; the server grants between 2 and 20 of its ticks. */
+  /** Session timeout requested, in ms; the server grants between 2 and 20 of its ticks. */
   readonly wishMs: number;
   /** A member that has not seen this transaction yet turns us away. */
   readonly lastZxid: bigint;
@@ -27,7 +27,7 @@ export interface Attachment {
 }
 
 /**
- * Asks the members in their order until one takes us.
+ * Queries the members in their order until one takes us.
  * @throws {TargetError} `session-expired`; `target-unreachable` or `target-not-serving` when none
  *   takes us; `target-timeout` when one did not answer
  * @throws {PermissionError} the digest was refused
@@ -70,7 +70,7 @@ function open(
     socket.setNoDelay(true);
     const frames = new JuteFrames();
     let connection: LeanConnection | undefined;
-    let requested = false;
+    let handshakeSent = false;
     const refuse = (why: TargetError): void => {
       clearTimeout(timer);
       socket.destroy();
@@ -78,14 +78,14 @@ function open(
     };
     const timer = setTimeout(() => {
       const why = `${displayEndpoint(endpoint)} did not answer within ${Math.round(timeoutMs)} ms`;
-      refuse(requested ? silent(target, why) : unreachable(target, why));
+      refuse(handshakeSent ? silent(target, why) : unreachable(target, why));
     }, timeoutMs);
     socket.on('connect', () => {
-      requested = true;
+      handshakeSent = true;
       socket.write(connectRequest(attachment));
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (requested) return;
+      if (handshakeSent) return;
       const { code, message } = error;
       refuse(
         unreachable(target, code === 'ECONNREFUSED' ? 'connection refused' : (code ?? message)),

@@ -1,5 +1,5 @@
 /**
- * One connection of one ZooKeeper session on which nothing leaves that the caller did not ask for:
+ * One connection of one ZooKeeper session on which nothing leaves that the caller did not request:
  * no pings, no reconnecting, nothing sent again. A lock client counts its lease from the sending of
  * the last request that was answered, so it must know of every request. Replies come in order: once
  * one is missing, the connection is given up.
@@ -117,7 +117,7 @@ export class LeanConnection {
     this.#eventListeners.push(listener);
   }
 
-  /** Told once. `byUs`: given up, by `drop` or because an answer did not come. */
+  /** Reported once. `byUs`: given up, by `drop` or because an answer did not come. */
   onClosed(listener: (byUs: boolean) => void): void {
     this.#closeListeners.push(listener);
   }

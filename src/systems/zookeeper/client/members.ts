@@ -1,6 +1,6 @@
 /**
  * What each member tells beside the client protocol: connections (who owns a session, from where,
- * last heard) and watches. Asked of the AdminServer first, then by four-letter word; a refusal is
+ * last heard) and watches. Read from the AdminServer first, then by four-letter word; a refusal is
  * recognised as such, never parsed as data.
  */
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';

@@ -5,8 +5,8 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 import { queryAdminServer } from './admin-server.ts';
 import { fourLetterWord } from './four-letter-words.ts';
 
-/** Whom to ask, and for how long. */
-export interface Requested {
+/** The member to query, and the timeout. */
+export interface MemberQuery {
   readonly target: Target;
   readonly index: number;
   readonly timeoutMs: number;
@@ -14,7 +14,7 @@ export interface Requested {
 
 type Words = ReadonlyMap<string, Text>;
 
-/** Both ways of asking about one thing: what each answered. */
+/** The replies of the AdminServer and the four-letter word to one query. */
 export interface BothSources<T> {
   readonly admin: Known<T>;
   readonly word: Known<T>;
@@ -22,9 +22,9 @@ export interface BothSources<T> {
 
 /** `monitor` of the AdminServer, and `mntr`. Numbers by name, without `zk_`. */
 export async function readMonitor(
-  requested: Requested,
+  query: MemberQuery,
 ): Promise<BothSources<ReadonlyMap<string, number>>> {
-  const { target, index, timeoutMs } = requested;
+  const { target, index, timeoutMs } = query;
   const [admin, word] = await Promise.all([
     queryAdminServer(target, index, 'monitor', timeoutMs),
     fourLetterWord(target, index, 'mntr', timeoutMs),
@@ -38,7 +38,11 @@ export async function readMonitor(
 }
 
 /** `conf`, else `configuration` of the AdminServer, which tells less; by the names of `conf`. */
-export async function readSettings({ target, index, timeoutMs }: Requested): Promise<Known<Words>> {
+export async function readSettings({
+  target,
+  index,
+  timeoutMs,
+}: MemberQuery): Promise<Known<Words>> {
   const word = await fourLetterWord(target, index, 'conf', timeoutMs);
   if (word.kind !== 'unknown') return known(new Map(pairs(word.value, '=').map(toWords)));
   const admin = await queryAdminServer(target, index, 'configuration', timeoutMs);
@@ -60,7 +64,7 @@ export async function readProperties({
   target,
   index,
   timeoutMs,
-}: Requested): Promise<Known<Words>> {
+}: MemberQuery): Promise<Known<Words>> {
   const admin = await queryAdminServer(target, index, 'system_properties', timeoutMs);
   if (admin.kind === 'unknown') {
     return unknown(

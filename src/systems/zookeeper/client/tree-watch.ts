@@ -33,7 +33,7 @@ export async function watchTree(
     throw error;
   }
   const ping = setInterval(() => {
-    // One that fails ends the connection, and that is told.
+    // One that fails ends the connection, and that is reported.
     connection.ping().catch(() => undefined);
   }, connection.sessionTimeoutMs / 3);
   const stop = (): void => void close(connection);

@@ -173,7 +173,7 @@ export function bytesOf(owner: OwnerToken): Buffer {
 }
 
 /**
- * Reads a request by its operation and its last field: an ephemeral node is an acquire; a look
+ * Reads a request by its operation and its last field: an ephemeral node is an acquire; a read
  * without a watch renews (`exists`) or confirms (`getData`), with one it only waits.
  * @param closing what the end of a session is in this layout
  */

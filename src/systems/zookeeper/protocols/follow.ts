@@ -41,7 +41,7 @@ export interface Hold {
   /** Transaction that made it the holder. */
   readonly order: bigint;
   readonly record: string;
-  /** Asked for as soon as its node was seen gone. */
+  /** Requested as soon as its node was seen gone. */
   end: Promise<Omit<ObservedEnd, 'owner'>> | undefined;
 }
 
@@ -94,7 +94,7 @@ export class LockFollower {
 
   /** Brings everything up to date. Readings are made one after the other. @throws {FencepostError} */
   read(): Promise<void> {
-    const reading = this.#readings.then(() => this.#readPatiently());
+    const reading = this.#readings.then(() => this.#readWithRetries());
     this.#readings = reading.catch(() => undefined);
     return reading;
   }
@@ -105,13 +105,13 @@ export class LockFollower {
       if (noted.path === path && type === 'changed') noted.markedMs ??= performance.now();
     }
     this.read().catch((error: unknown) => {
-      // The next reading that somebody asked for meets the same failure and tells it.
+      // The next reading that somebody requested meets the same failure and tells it.
       if (!(error instanceof FencepostError)) throw error;
     });
   }
 
   /** A connection that broke, or an election, is no reason to give up: reading changes nothing. */
-  #readPatiently(): Promise<void> {
+  #readWithRetries(): Promise<void> {
     return this.#session.persist(() => this.#readOnce(), performance.now() + timeoutMs);
   }
 

@@ -75,7 +75,7 @@ async function find(
   }
 }
 
-/** Its session is left alone: to ask for it would be to take it away from its holder. */
+/** Its session is left alone: attaching to it would take it away from its holder. */
 async function removeNode(own: LeaseSession, { path }: Held): Promise<ServerShown> {
   await own.use((connection) => connection.remove(path, -1));
   const gone = (await own.use((connection) => connection.exists(path))) === undefined;
@@ -120,7 +120,7 @@ function takeUp(held: Held, context: Context): ReturnType<typeof attach> {
   return attach({ ...context, session: identityOf(held), wishMs: sessionMs, lastZxid: 0n });
 }
 
-/** Asks by taking the session up. While a member closes it, it turns everybody away for a moment. */
+/** Checks by attaching to the session. While a member closes it, it turns everybody away for a moment. */
 async function sessionLives(held: Held, context: Context): Promise<boolean> {
   for (let attempt = 1; ; attempt += 1) {
     try {

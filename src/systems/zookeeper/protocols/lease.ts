@@ -1,6 +1,6 @@
 /**
  * A ZooKeeper session as the lease of one grant. It lives for its timeout after each request that
- * was answered, counted here from the sending, and nothing prolongs it but what its user asks for.
+ * was answered, counted here from the sending, and nothing prolongs it but what its user requests.
  * A broken connection is taken up again under the same session. Against a follower that is cut off
  * from its leader an answer proves less than it seems: the fence is what protects.
  */
@@ -28,7 +28,7 @@ export class LeaseSession {
   #expired = false;
   #ended = false;
   #lost: string | undefined;
-  /** The node whose loss the holder is told of. */
+  /** The node whose loss the holder is notified of. */
   #guarded: string | undefined;
   #lossTimer: NodeJS.Timeout | undefined;
   #connections = 0;
@@ -51,7 +51,7 @@ export class LeaseSession {
 
   /**
    * Begins a session.
-   * @param onLost told at most once after `guard`
+   * @param onLost called at most once after `guard`
    * @throws {FencepostError} as `attach` does
    */
   static async open(
@@ -83,14 +83,14 @@ export class LeaseSession {
     return this.#expired;
   }
 
-  /** Whether the server ended it, asked by a new connection; not before its time is up. */
+  /** Whether the server ended it, checked on a new connection; not before its time is up. */
   async hasRunOut(): Promise<boolean> {
     if (process.hrtime.bigint() < this.validUntilNs) return false;
     await this.#attached().catch(tolerate);
     return this.#expired;
   }
 
-  /** Why the holder was told that it lost the lock, if it was. */
+  /** Why the holder was notified that it lost the lock, if it was. */
   get lost(): string | undefined {
     return this.#lost;
   }
@@ -193,7 +193,7 @@ export class LeaseSession {
     }
   }
 
-  /** Ends the session on the server, if it can be told now, else leaves it to its timeout. */
+  /** Ends the session on the server, if it is reachable, else leaves it to its timeout. */
   async close(): Promise<void> {
     this.unguard();
     try {
@@ -313,7 +313,7 @@ function leftAlone(target: Target): TargetError {
   });
 }
 
-/** Failures of the service are told by the next request; anything else is our own bug. */
+/** Failures of the service are reported by the next request; anything else is our own bug. */
 function tolerate(error: unknown): void {
   if (!(error instanceof FencepostError)) throw error;
 }

@@ -1,7 +1,7 @@
 /**
  * Reads ZooKeeper locks from the outside, in a session of its own: the present holder by reads
  * after a sync, past grants and their ends by following each lock from the first time it is asked
- * about. Whether a session ran out is told by the members' own lists of connections.
+ * about. Whether a session ran out is reported by the members' own lists of connections.
  */
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
 import { InternalError } from '../../../domain/errors.ts';
@@ -51,7 +51,7 @@ class ZooKeeperObserver implements LockObserver {
     this.#stopPinging = session.keepAlive();
   }
 
-  /** ZooKeeper does not tell its clock to clients. */
+  /** ZooKeeper does not report its clock to clients. */
   serverTimeMs(): Promise<undefined> {
     return Promise.resolve(undefined);
   }

@@ -1,7 +1,7 @@
 /**
  * How sessions ended, as far as the members tell: ZooKeeper itself gives no reason. A session that
  * was not heard of for its whole timeout ran out; one that was heard of until shortly before was
- * closed by who has its id and password. Both are told from looks at the members' connections.
+ * closed by who has its id and password. They are distinguished by polling the members' connections.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberConnection } from '../client/member-connection.ts';
@@ -9,35 +9,35 @@ import { readConnections } from '../client/members.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 
-/** `alive`: it outlived what was looked at. */
+/** `alive`: it outlived the observed node. */
 export interface SessionEnd {
   readonly fate: 'alive' | 'ran-out' | 'closed' | 'unknown';
   /** What was seen, for a witness. */
   readonly seen: string;
 }
 
-/** One session as the looks so far show it; ms of this machine's monotonic clock. */
+/** One session as the polls so far show it; ms of this machine's monotonic clock. */
 export interface Track {
   readonly timeoutMs: number | undefined;
   /** The member's own account of the last exchange: it grows with each. Undefined: not connected. */
   readonly sign: string | undefined;
   /** The last exchange took place after this. */
   readonly heardAfterMs: number;
-  /** End of the look that first showed the sign. */
+  /** End of the poll that first showed the sign. */
   readonly signSinceMs: number;
-  /** Begin of the last look. */
+  /** Begin of the last poll. */
   readonly lastPollMs: number;
   /** The longest that the same sign was seen since the last exchange that was seen. */
   readonly silentMs: number;
 }
 
-/** When a look was made: what it shows was so at some moment in between. */
+/** When a poll was made: what it shows was so at some moment in between. */
 export interface Poll {
   readonly begunMs: number;
   readonly endedMs: number;
 }
 
-/** A session to follow, and what is known of it before the first look. */
+/** A session to follow, and what is known of it before the first poll. */
 export interface FollowedSession {
   readonly session: bigint;
   /** It was heard of after this moment, if one is known; this machine's monotonic clock. */
@@ -56,7 +56,7 @@ export class SessionTrack {
   readonly #target: Target;
   readonly #timeoutMs: number;
   readonly #followed = new Map<bigint, Track | FollowedSession>();
-  /** When the node of a session was seen gone: a look after that tells nothing of its end. */
+  /** When the node of a session was seen gone: a poll after that tells nothing of its end. */
   readonly #goneMs = new Map<bigint, number>();
   #timer: NodeJS.Timeout | undefined;
   #polls: Promise<unknown> = Promise.resolve();
@@ -66,7 +66,7 @@ export class SessionTrack {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Looks at once if one of them is new, and then regularly until each is forgotten. */
+  /** Polls at once if one of them is new, and then regularly until each is forgotten. */
   async follow(sessions: readonly FollowedSession[]): Promise<void> {
     const fresh = sessions.filter(({ session }) => !this.#followed.has(session));
     if (fresh.length === 0) return;
@@ -101,7 +101,7 @@ export class SessionTrack {
     return fateOf(track === undefined || 'session' in track ? undefined : track, goneMs);
   }
 
-  /** One look; every session followed is brought up to date. Looks are made one after the other. */
+  /** One poll; every session followed is brought up to date. Polls are made one after the other. */
   connections(): Promise<Known<Connections>> {
     const poll = this.#polls.then(async () => {
       const begunMs = performance.now();
@@ -149,7 +149,7 @@ type SeenConnection = Pick<
 >;
 
 /**
- * The first look. When a session was last heard of is bounded from below by its being alive, by
+ * The first poll. When a session was last heard of is bounded from below by its being alive, by
  * what was known before, and by the clock of its member, which the answered session sets against
  * this machine's.
  */
@@ -199,7 +199,7 @@ function signOf({ packetsReceived, lastResponseMs }: SeenConnection): string {
 
 /**
  * A session can only run out after a whole timeout of silence; one whose client lives is heard of
- * at least every half of it. Looks that were too far apart to tell the two leave it unknown.
+ * at least every half of it. Polls that were too far apart to tell the two leave it unknown.
  */
 export function fateOf(track: Track | undefined, goneMs: number): SessionEnd {
   if (track?.timeoutMs === undefined) {

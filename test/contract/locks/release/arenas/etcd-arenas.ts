@@ -116,8 +116,8 @@ export async function openEtcdArena(url: string, layout: EtcdLayout): Promise<Re
   const backend = await openTarget(url);
   const [endpoint] = parseTarget(url).endpoints;
   // Each has a connection of its own, and nothing that sends twice.
-  const open = (): Promise<EtcdApi> => new Member(endpoint, undefined).api();
-  const [owners, takers, judge, operator] = await Promise.all([open(), open(), open(), open()]);
+  const open = (): EtcdApi => new Member(endpoint, undefined).api();
+  const [owners, takers, judge, operator] = [open(), open(), open(), open()];
   const contests = new Map<string, Contest>();
   const owner = new Map<string, string>();
   const contest = (name: string): Contest => {
