@@ -5,6 +5,8 @@
 import { isIP } from 'node:net';
 import { rootCertificates } from 'node:tls';
 import {
+  Channel,
+  connectivityState,
   InterceptingCall,
   status,
   type CallOptions,
@@ -66,14 +68,15 @@ export class Member {
   /** `host:port`. */
   readonly name: string;
   readonly #credentials: Credentials | undefined;
-  readonly #channel: ChannelOptions;
+  readonly #options: ChannelOptions;
+  #channels: Channel[] = [];
   #api: EtcdApi | undefined;
 
   constructor(endpoint: Endpoint, credentials: Credentials | undefined) {
     this.name = displayEndpoint(endpoint);
     this.#credentials = credentials;
     const serverName = credentials?.serverName;
-    this.#channel = {
+    this.#options = {
       ...channelOptions,
       ...(serverName === undefined
         ? {}
@@ -93,13 +96,23 @@ export class Member {
       hosts: [`${this.#credentials === undefined ? 'http' : 'https'}://${this.name}`],
       faultHandling: { host: () => noop, global: noop },
       ...this.#credentials?.options,
-      grpcOptions: this.#channel,
+      grpcOptions: { ...this.#options, channelFactoryOverride: this.#openChannel.bind(this) },
     });
     return this.#api;
   }
 
   close(): void {
+    // etcd3 waits one second for a channel that is still connecting, which would delay the exit.
+    for (const channel of this.#channels) channel.close();
     this.#api?.close();
+  }
+
+  #openChannel(...settings: ConstructorParameters<typeof Channel>): Channel {
+    const channel = new Channel(...settings);
+    const isOpen = (other: Channel): boolean =>
+      other.getConnectivityState(false) !== connectivityState.SHUTDOWN;
+    this.#channels = [...this.#channels.filter(isOpen), channel];
+    return channel;
   }
 }
 
