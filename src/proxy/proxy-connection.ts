@@ -160,7 +160,7 @@ export class ProxyConnection {
     this.#faults.dropped(direction, frame.length);
   }
 
-  /** Frames of one way leave in the order they came, each after its own delay. */
+  /** Frames of one direction leave in the order they came, each after its own delay. */
   #forward(direction: Direction, frame: Buffer, sent?: () => void): void {
     const delayMs = this.#faults.delayMs(direction);
     const due = performance.now() + delayMs;

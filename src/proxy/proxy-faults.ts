@@ -31,7 +31,7 @@ interface Armed {
 type Counters = { -readonly [Name in keyof DirectionCounters]: DirectionCounters[Name] };
 
 interface Cut {
-  readonly way: Direction | 'both';
+  readonly direction: Direction | 'both';
   readonly before: Readonly<Record<Direction, Counters>>;
   readonly sinceNs: bigint;
 }
@@ -81,7 +81,7 @@ export class ProxyFaults {
       'to-server': { ...this.#state.counters['to-server'] },
       'to-worker': { ...this.#state.counters['to-worker'] },
     };
-    this.#state.cut = { way: direction, before, sinceNs: process.hrtime.bigint() };
+    this.#state.cut = { direction, before, sinceNs: process.hrtime.bigint() };
   }
 
   delay(direction: Direction, delayMs: number): void {
@@ -103,7 +103,7 @@ export class ProxyFaults {
   isCut(direction: Direction): boolean {
     return (
       this.#state.cut !== undefined &&
-      (this.#state.cut.way === 'both' || this.#state.cut.way === direction)
+      (this.#state.cut.direction === 'both' || this.#state.cut.direction === direction)
     );
   }
 
@@ -226,7 +226,7 @@ export class ProxyFaults {
         this.#state.counters[direction].bytesForwarded - cut.before[direction].bytesForwarded,
       dropped: this.#state.counters[direction].bytesDropped - cut.before[direction].bytesDropped,
     });
-    const cutDirections = cut.way === 'both' ? directions : [cut.way];
+    const cutDirections = cut.direction === 'both' ? directions : [cut.direction];
     const openDirections = directions.filter(
       (direction) => !cutDirections.some((other) => other === direction),
     );
@@ -248,7 +248,9 @@ export class ProxyFaults {
       atNs: cut.sinceNs - this.#originNs,
       fact,
       proves:
-        cut.way === 'both' ? 'nothing passed' : `nothing passed ${cut.way}, the other way was open`,
+        cut.direction === 'both'
+          ? 'nothing passed'
+          : `nothing passed ${cut.direction}, the other way was open`,
       holds: stopped && tried && passed,
     };
   }

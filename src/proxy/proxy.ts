@@ -62,9 +62,9 @@ export interface WorkerProxy {
   readonly endpoint: Endpoint;
   readonly upstream: Endpoint;
   arm(rule: DropRule): ArmedDrop;
-  /** Drops all bytes of one way, or both, until healed. Connections stay open; new ones connect. */
+  /** Drops all bytes of one direction, or both, until healed. Connections stay open; new ones connect. */
   cut(direction: Direction | 'both'): void;
-  /** Adds a delay to every frame of one way; 0 ends it. Order is kept. */
+  /** Adds a delay to every frame of one direction; 0 ends it. Order is kept. */
   delay(direction: Direction, delayMs: number): void;
   /**
    * Ends the server's side of every connection that is open now; the worker's side stays open, and

@@ -4,7 +4,7 @@ import type { Violation } from '../../domain/run/app-report.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { CustomCheckTime } from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
-import { queryHttp } from '../run/custom-checks.ts';
+import { isExpectedResult, queryHttp } from '../run/custom-checks.ts';
 import { checkAtMostOnce } from './at-most-once.ts';
 import type { TestContext } from './context.ts';
 import type { Execution } from './execution.ts';
@@ -13,7 +13,6 @@ import { expand } from './file/templates.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { runCommand } from './instance/actions.ts';
 import type { Exchange } from './instance/trace.ts';
-import type { SqlRow } from './services.ts';
 
 type Spec<Kind extends keyof Invariant> = NonNullable<Invariant[Kind]>;
 
@@ -65,7 +64,9 @@ async function checkSql(
       throw error instanceof FencepostError ? unchecked(spec.name, redact(error.message)) : error;
     });
   if (found === undefined) throw unchecked(spec.name, `"${spec.on}" is not a database`);
-  if (satisfies(found, spec)) return undefined;
+  // The database may print a boolean as `t` or `f`.
+  const values = [spec.value, spec.value?.replace(/^(t)rue$|^(f)alse$/, '$1$2') ?? spec.value];
+  if (values.some((value) => isExpectedResult(found, spec.rows, value))) return undefined;
   const safe = (text: string): string => stringToText(redact(text).slice(0, maxValueChars));
   const rows = found
     .slice(0, maxRows)
@@ -89,14 +90,6 @@ async function checkSql(
   };
 }
 
-function satisfies(found: readonly SqlRow[], { rows, value }: Spec<'sql'>): boolean {
-  if (rows !== undefined) return found.length === rows;
-  const [first] = Object.values(found[0] ?? {});
-  return (
-    first === value || (first === 't' && value === 'true') || (first === 'f' && value === 'false')
-  );
-}
-
 async function checkCommand(
   context: TestContext,
   { name, run, exit }: Spec<'command'>,
@@ -118,7 +111,7 @@ async function checkHttp(
   const url = expand(spec.url, environment.variables);
   if (!URL.canParse(url)) throw unchecked(spec.name, 'its url is not valid');
   const answer = await queryHttp({ ...spec, kind: 'http', url }, { signal });
-  if (answer?.kind === 'unasked') throw unchecked(spec.name, answer.note);
+  if (answer?.kind === 'unchecked') throw unchecked(spec.name, answer.note);
   return answer === undefined
     ? undefined
     : { invariant: spec.name, kind: 'http', detail: answer.note };

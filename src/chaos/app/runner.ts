@@ -89,11 +89,11 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
 /** Rethrows an error that is not a result of the test. */
 function problemOf(
   error: unknown,
-  { told: reported }: EarlyEnd,
+  { result: earlyEnd }: EarlyEnd,
   { baseline }: TestState,
 ): AppProblem {
-  if (reported !== undefined) {
-    const cause = reported.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
+  if (earlyEnd !== undefined) {
+    const cause = earlyEnd.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
     return { code: 'not-finished', message: `the test ${cause}` };
   }
   if (error instanceof Inconclusive) return error.problem;

@@ -1,4 +1,4 @@
-/** Faults of a worker's ways that may be aimed at some of the independent servers: `servers: [4, 5]`. */
+/** Faults of a worker's routes that may be aimed at some of the independent servers: `servers: [4, 5]`. */
 import { z } from 'zod';
 import type { ServiceProxy } from '../../proxy/proxy.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';

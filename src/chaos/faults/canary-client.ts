@@ -1,7 +1,6 @@
 /**
- * A client of our own that goes the way of a worker, through its proxies: what it meets there, the
- * worker meets too. It holds a lock of its own, which nobody else wants, so that its questions are
- * real requests in every protocol.
+ * A client that uses a worker's proxies, and so meets the same faults. It holds a private lock,
+ * so that its requests reach the server in every protocol.
  */
 import { randomBytes } from 'node:crypto';
 import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
@@ -10,7 +9,7 @@ import type { AcquireRequest } from '../protocol/protocol.ts';
 import type { FaultContext } from './fault.ts';
 
 export interface CanaryClient {
-  /** Asks once. @returns whether it was answered within the time limit */
+  /** Sends one request. @returns whether it was answered in time */
   request(): Promise<boolean>;
   close(): Promise<void>;
 }
@@ -18,7 +17,7 @@ export interface CanaryClient {
 /** Outlives every fault; it goes with its client, or with the keys of the run. */
 const leaseMs = 60_000;
 
-/** @throws {FaultNotApplied} when the way was not open before the fault */
+/** @throws {FaultNotApplied} if the route was already blocked before the fault */
 export async function openCanaryClient(
   context: FaultContext,
   requestTimeoutMs: number,

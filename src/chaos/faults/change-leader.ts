@@ -4,12 +4,12 @@
  * lease its full time anew, so that a dead holder's lock lives longer than its lease.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from './until-true.ts';
+import { notApplied } from './not-applied.ts';
 
 /** How the leader is ended and brought back; tests break it to see that the evidence notices. */
 export interface LeaderEnder {
@@ -70,10 +70,7 @@ async function beginChange(
   const ensemble = openEnsemble(context);
   const before = leaderIn(await ensemble.roles());
   if (before === undefined) {
-    throw new FaultNotApplied('the servers have no one leader', {
-      code: 'fault-not-applied',
-      definite: true,
-    });
+    throw notApplied('the servers have no one leader');
   }
   await context.willDo(`leader ${before} ended`, { type: 'ends-with-run' });
   return context.withoutPolling(async () => {

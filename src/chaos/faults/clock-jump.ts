@@ -40,7 +40,7 @@ export function createClockJump(setter: ClockSetter = byMessage, withinMs = 5000
     kind: 'lasting',
     silences: false,
     undo: 'the clock is right again; by the reaper: SIGKILL',
-    honour: 'clock-jump',
+    capability: 'clock-jump',
     begin: (context) => beginJump(context, setter, withinMs),
   };
 }
@@ -64,7 +64,7 @@ async function beginJump(
     });
     clock.forget();
     setter(worker, byMs);
-    // A heartbeat that was on its way tells the old time.
+    // A heartbeat that was in flight tells the old time.
     await untilTrue(() => clock.isOffBy(byMs), withinMs, signal);
     if (clock.isOffBy(byMs)) clock.forgetAllButLatest();
     const began = clock.evidence(context, `was set by ${byMs} ms`, byMs);

@@ -1,10 +1,10 @@
 /** Crash of a worker: SIGKILL to its whole group. Nothing undoes it, and nothing needs to. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import { FaultNotApplied } from '../../domain/errors.ts';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import type { Participant } from './participant.ts';
+import { notApplied } from './not-applied.ts';
 
 /** How it is killed; tests break it to see that the evidence notices. @returns whether it was there */
 export type Killer = (worker: Participant) => Promise<boolean>;
@@ -35,10 +35,7 @@ async function beginCrash(
   withinMs: number,
 ): Promise<ActiveFault> {
   if (!(await kill(worker))) {
-    throw new FaultNotApplied(`worker ${worker.id} had ended before it could be killed`, {
-      code: 'fault-not-applied',
-      definite: true,
-    });
+    throw notApplied(`worker ${worker.id} had ended before it could be killed`);
   }
   const waited = new AbortController();
   const exit = await Promise.race([

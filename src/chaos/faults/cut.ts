@@ -1,6 +1,6 @@
 /**
- * A cut between a worker and its lock service, one way or both: bytes of that way are dropped, the
- * connections stay. That the other way is open is proven, too: a cut of both ways looks the same to
+ * A cut between a worker and its lock service, one direction or both: bytes of that direction are dropped, the
+ * connections stay. That the other direction is open is proven, too: a cut of both directions looks the same to
  * the worker, but not to its lock, which a renewal still reaches when only the replies are lost.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -30,7 +30,7 @@ const byProxy: Cutter = {
 
 const directions = ['to-server', 'to-worker'] as const;
 const probeTimeoutMs = 800;
-/** How long what is on its way is held up, so that it is still on its way when the cut comes. */
+/** How long what is in flight is held up, so that it is still in flight when the cut comes. */
 const heldMs = 60;
 /** By how much a busy machine may let it go later: sent before the cut, it is no proof against it. */
 const lateMs = 150;
@@ -79,7 +79,7 @@ async function beginCut(
   const used = await usedEvidence(context);
   const probe = await openCanaryClient(context, probeTimeoutMs);
   const probing = new Probing(probe);
-  const requested = await requestedProxies(service, probe);
+  const probed = await probedProxies(service, probe);
   const end = async (): Promise<readonly Evidence[]> => {
     const proof = counts.evidence(context, direction);
     for (const proxy of service) cutter.heal(proxy);
@@ -91,7 +91,7 @@ async function beginCut(
   let counts: Counts;
   try {
     await context.willDo(`worker ${worker.id} cut off (${direction})`, { type: 'ends-with-run' });
-    counts = await cutOff(context, cutter, beginMs, { probing, requested });
+    counts = await cutOff(context, cutter, beginMs, { probing, probed });
   } catch (error) {
     for (const proxy of service) cutter.heal(proxy);
     await probing.stop();
@@ -106,19 +106,19 @@ async function beginCut(
  * Those by which a question of the probe goes: behind Sentinel and in a Cluster not every server is
  * asked, and where nobody says anything no counter can show that nothing passes.
  */
-async function requestedProxies(
+async function probedProxies(
   service: readonly WorkerProxy[],
   probe: CanaryClient,
 ): Promise<readonly WorkerProxy[]> {
   const bytesTo = (proxy: WorkerProxy): number => proxy.counters('to-server').bytesIn;
-  let requested = service;
+  let probed = service;
   // The worker may ask another server at the same time, but hardly each time.
   for (let question = 1; question <= 3; question += 1) {
-    const before = new Map(requested.map((proxy) => [proxy, bytesTo(proxy)]));
+    const before = new Map(probed.map((proxy) => [proxy, bytesTo(proxy)]));
     await probe.request();
-    requested = requested.filter((proxy) => bytesTo(proxy) !== before.get(proxy));
+    probed = probed.filter((proxy) => bytesTo(proxy) !== before.get(proxy));
   }
-  return requested.length === 0 ? service : requested;
+  return probed.length === 0 ? service : probed;
 }
 
 /**
@@ -129,23 +129,23 @@ async function cutOff(
   context: FaultContext,
   cutter: Cutter,
   beginMs: number,
-  { probing, requested }: { readonly probing: Probing; readonly requested: readonly WorkerProxy[] },
+  { probing, probed }: { readonly probing: Probing; readonly probed: readonly WorkerProxy[] },
 ): Promise<Counts> {
   const { signal } = context;
   const service = aimedProxies(context);
   const direction = directionOf(context);
-  const sent = new Counts(requested);
+  const sent = new Counts(probed);
   for (const proxy of service) proxy.delay('to-server', heldMs);
   probing.start();
   const arrived = (): boolean => sent.all((since) => since('to-server').bytesIn > 0);
   await untilTrue(arrived, beginMs, signal, pollIntervalMs);
   for (const proxy of service) cutter.cut(proxy, direction);
-  const opened = new Counts(requested);
+  const opened = new Counts(probed);
   // Not after the first has gone unanswered: a client of Sentinel then asks other servers.
   probing.queryBeside();
   for (const proxy of service) proxy.delay('to-server', 0);
   await delay(heldMs + lateMs, undefined, { signal });
-  const counts = new Counts(requested, opened);
+  const counts = new Counts(probed, opened);
   await untilTrue(() => counts.shows(direction), beginMs, signal, pollIntervalMs);
   return counts;
 }
@@ -198,12 +198,12 @@ class Counts {
     );
   }
 
-  /** What became of the bytes that went `one` way, when `way` was cut. */
+  /** What happened to the bytes of one direction during the cut. */
   #judged(index: number, one: Direction, direction: Direction | 'both') {
     const isCutDirection = direction === 'both' || one === direction;
     const { bytesDropped: dropped } = this.#opened.#since(index, one);
     const { bytesForwarded: forwarded } = (isCutDirection ? this : this.#opened).#since(index, one);
-    // Without requests there are no replies to drop: when both ways are cut, requests must be.
+    // Without requests there are no replies to drop: when both directions are cut, requests must be.
     const tried = dropped > 0 || (direction === 'both' && one === 'to-worker');
     const holds = isCutDirection ? forwarded === 0 && tried : forwarded > 0 && dropped === 0;
     return { isCutDirection, forwarded, dropped, holds };

@@ -1,7 +1,7 @@
 /**
- * A delay between a worker and its lock service, one way or both: every frame of that way arrives
- * late, in order. Which way it is is seen by the bytes that wait in the proxy; how long it lasts, by
- * the time that questions take which go the same way.
+ * A delay between a worker and its lock service, one direction or both: every frame of that direction arrives
+ * late, in order. Which direction it is is seen by the bytes that wait in the proxy; how long it lasts, by
+ * the time that questions take which take the same route.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
@@ -79,38 +79,38 @@ async function beginDelay(
   const lift = (): void => {
     for (const proxy of service) for (const direction of late) delayer(proxy, direction, 0);
   };
-  const asking = new Asking(probe, service);
+  const canary = new CanaryLoop(probe, service);
   const traffic = trackTraffic(context, late);
   try {
     await context.willDo(`what goes ${late.join(' and ')} of worker ${worker.id} held up`, {
       type: 'ends-with-run',
     });
     for (const proxy of service) for (const direction of late) delayer(proxy, direction, byMs);
-    asking.start();
+    canary.start();
     // Replies come only after requests have arrived.
-    const waited = (): boolean => late.every((direction) => asking.waited(direction));
+    const waited = (): boolean => late.every((direction) => canary.waited(direction));
     await untilTrue(waited, late.length * byMs + beginMs, context.signal, pollIntervalMs);
   } catch (error) {
     lift();
-    await asking.stop();
+    await canary.stop();
     await probe.close();
     throw error;
   }
   const end = async (): Promise<readonly Evidence[]> => {
-    const waiting = [...asking.waitingEvidence(context, late), traffic()];
-    const answered = [...asking.tookMs];
+    const waiting = [...canary.waitingEvidence(context, late), traffic()];
+    const answered = [...canary.tookMs];
     lift();
-    await asking.stop();
-    // One that is on its way still waits on its first way; nothing holds up its answer any more.
+    await canary.stop();
+    // One that is in flight still waits on its first direction; nothing holds up its answer any more.
     const slow =
       answered.length > 0
         ? slowEvidence(context, answered, late.length * byMs)
-        : slowEvidence(context, asking.tookMs, byMs);
+        : slowEvidence(context, canary.tookMs, byMs);
     const healed = await healedEvidence(context, probe, byMs, healMs);
     await probe.close();
     return [...waiting, slow, healed];
   };
-  const evidence = asking.waitingEvidence(context, late);
+  const evidence = canary.waitingEvidence(context, late);
   return { target: worker.id, evidence, end: endOnce(end) };
 }
 
@@ -130,7 +130,7 @@ function trackTraffic(context: FaultContext, delayed: readonly Direction[]): () 
 }
 
 /** Asks one question after the other, and sees what waits in the proxies meanwhile. */
-class Asking {
+class CanaryLoop {
   readonly #probe: CanaryClient;
   readonly #proxies: readonly WorkerProxy[];
   readonly #waitedBytes: Record<Direction, number> = { 'to-server': 0, 'to-worker': 0 };
@@ -138,8 +138,8 @@ class Asking {
   readonly #lost: Readonly<Record<Direction, number>>;
   readonly #took: number[] = [];
   #stopped = false;
-  #asking: Promise<void> = Promise.resolve();
-  #looking: Promise<void> = Promise.resolve();
+  #canary: Promise<void> = Promise.resolve();
+  #polling: Promise<void> = Promise.resolve();
 
   constructor(probe: CanaryClient, proxies: readonly WorkerProxy[]) {
     this.#probe = probe;
@@ -160,14 +160,14 @@ class Asking {
   }
 
   start(): void {
-    this.#asking = this.#queryOn();
-    this.#looking = this.#lookOn();
+    this.#canary = this.#queryOn();
+    this.#polling = this.#pollLoop();
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    await this.#asking;
-    await this.#looking;
+    await this.#canary;
+    await this.#polling;
   }
 
   waitingEvidence({ nowNs }: FaultContext, late: readonly Direction[]): readonly Evidence[] {
@@ -195,7 +195,7 @@ class Asking {
   }
 
   /** A frame of which a part is still to come does not wait: what counts is seen twice. */
-  async #lookOn(): Promise<void> {
+  async #pollLoop(): Promise<void> {
     const before = { ...this.#lost };
     while (!this.#stopped) {
       for (const direction of directions) {

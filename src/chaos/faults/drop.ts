@@ -20,12 +20,12 @@ import {
 import { openCanaryClient } from './canary-client.ts';
 
 /** How it is done at each proxy; tests break these to see that the evidence notices. */
-export interface Swallower {
+export interface Dropper {
   arm(proxy: WorkerProxy, rule: DropRule): ArmedDrop;
   disarm(armed: ArmedDrop): void;
 }
 
-const byProxy: Swallower = {
+const byProxy: Dropper = {
   arm: (proxy, rule) => proxy.arm(rule),
   disarm(armed) {
     armed.disarm();
@@ -44,9 +44,9 @@ const probeTimeoutMs = 2000;
 /** @param broken what of the shipped injector is swapped out */
 export function createDrop(
   { name, title, what }: Pick<Fault, 'name' | 'title'> & { readonly what: What },
-  broken: Partial<Swallower> = {},
+  broken: Partial<Dropper> = {},
 ): Fault {
-  const swallower = { ...byProxy, ...broken };
+  const dropper = { ...byProxy, ...broken };
   return {
     name,
     title,
@@ -56,7 +56,7 @@ export function createDrop(
     needsProxies: true,
     undo: 'the next ones pass; by the reaper: SIGKILL',
     unavailable: notAimed,
-    begin: (context) => beginDrop(context, what, swallower),
+    begin: (context) => beginDrop(context, what, dropper),
   };
 }
 
@@ -69,7 +69,7 @@ function notAimed({ protocol, kind, support }: FaultPlace): string | undefined {
 async function beginDrop(
   context: FaultContext,
   what: What,
-  swallower: Swallower,
+  dropper: Dropper,
 ): Promise<ActiveFault> {
   const { worker, options } = context;
   const operation = operations.find((known) => known === options['of']) ?? 'acquire';
@@ -83,9 +83,9 @@ async function beginDrop(
   const frames = (): number =>
     aimed.reduce((sum, proxy) => sum + proxy.counters(directionOf(what)).framesDropped, 0);
   const framesBefore = frames();
-  const armed = aimed.map((proxy) => swallower.arm(proxy, { what, action: operation, nth }));
+  const armed = aimed.map((proxy) => dropper.arm(proxy, { what, action: operation, nth }));
   const disarm = (): void => {
-    for (const one of armed) swallower.disarm(one);
+    for (const one of armed) dropper.disarm(one);
   };
   let loss: Loss | undefined;
   const done = firstHit(armed).then(async (hit) => {
@@ -286,7 +286,7 @@ class Answers {
   }
 }
 
-/** A client that goes the same way is answered: nothing more is lost. */
+/** A client that takes the same route is answered: nothing more is lost. */
 async function openEvidence(context: FaultContext): Promise<Evidence> {
   const { worker, nowNs } = context;
   let fact = 'the next one was answered';

@@ -29,7 +29,7 @@ const minBeats = 0.25;
 const freeWithinMs = 2000;
 
 /** @param tell the injector instead of the shipped one */
-export function createExhaustPool(tell: PoolExhauster = byMessage): Fault {
+export function createExhaustPool(setExhausted: PoolExhauster = byMessage): Fault {
   return {
     name: 'exhaust-pool',
     title:
@@ -39,9 +39,9 @@ export function createExhaustPool(tell: PoolExhauster = byMessage): Fault {
     silences: false,
     needsProxies: true,
     undo: 'connections are free again; by the reaper: SIGKILL',
-    honour: 'exhaust-pool',
+    capability: 'exhaust-pool',
     unavailable,
-    begin: (context) => beginExhaustion(context, tell),
+    begin: (context) => beginExhaustion(context, setExhausted),
   };
 }
 
@@ -53,11 +53,14 @@ function unavailable({ support }: FaultPlace): string | undefined {
     : undefined;
 }
 
-async function beginExhaustion(context: FaultContext, tell: PoolExhauster): Promise<ActiveFault> {
+async function beginExhaustion(
+  context: FaultContext,
+  setExhausted: PoolExhauster,
+): Promise<ActiveFault> {
   const { nowNs, signal } = context;
   const worker = channelOf(context.worker);
   await context.willDo(`connections of worker ${worker.id} used up`, { type: 'ends-with-run' });
-  tell(worker, true);
+  setExhausted(worker, true);
   // One question and its answer: what the worker sent before it was told has left by now.
   await worker.checkClock(2000);
   const sent = (): number => workerBytes(context.worker.proxies.service);
@@ -73,7 +76,7 @@ async function beginExhaustion(context: FaultContext, tell: PoolExhauster): Prom
   const end = async (): Promise<readonly Evidence[]> => {
     const [bytes, lastedMs] = [sent() - sentBefore, performance.now() - sinceMs];
     const [wanted, lived] = [waiting.size, beats];
-    tell(worker, false);
+    setExhausted(worker, false);
     // A client that knows by now that its lease is over ends its request without a byte.
     const freed = await untilTrue(() => waiting.size < wanted, freeWithinMs, signal);
     unsubscribe();

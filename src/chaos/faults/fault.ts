@@ -1,6 +1,9 @@
 /**
- * What a fault is. One fault, one file, one entry in registry.ts. Its undo is in the journal before
- * it acts, and its evidence comes from somebody else than the injector.
+ * A fault is a failure that a scenario step injects, such as a pause or a lost reply. Its `begin`
+ * records the undo action with `willDo`, injects the failure, and returns evidence of the effect.
+ * Evidence must come from an independent source, such as the server or the operating system.
+ *
+ * Common faults are listed in chaos/catalog.ts. A system lists its faults in `ChaosSupport`.
  */
 import type { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -15,68 +18,68 @@ import type { Undo } from '../recovery/undo-journal.ts';
 import type { ChaosSupport } from '../support.ts';
 import type { Participant } from './participant.ts';
 
-/** What the faults of one execution act upon, besides its workers. */
-export interface FaultLogContext {
+/** The context that all faults of one execution share. */
+export interface SharedFaultContext {
   readonly support: ChaosSupport;
   readonly protocol: LockProtocol;
-  /** Of our own connections: round the proxies. */
+  /** The direct address of the lock service, without proxies. */
   readonly target: Target;
-  /** Every key of this execution begins with it. */
+  /** The prefix of every key of this execution. */
   readonly prefix: string;
   readonly lock: string;
   readonly observer: LockObserver;
-  /** Files of this execution; absolute. */
+  /** The absolute path of the execution's folder. */
   readonly folder: string;
-  /** The workers' renewal timer; undefined: none. */
+  /** The renewal interval of the workers, if they renew automatically. */
   readonly renewEveryMs: number | undefined;
   /** The broken variant that this execution runs as, if it is a control. */
   readonly mutation?: string | undefined;
-  /** Undefined: nothing may be done to the servers. */
+  /** Undefined if faults may not act on the servers. */
   readonly servers: DeploymentServers | undefined;
-  /** Keeps the observer from looking at the lock while `work` goes on: no server may answer then. */
+  /** Suspends polling of the lock during `work`, when the servers may be unavailable. */
   readonly withoutPolling: <T>(work: () => Promise<T>) => Promise<T>;
 }
 
-/** Where a fault is planned. */
+/** What is known about the target when a run is planned. */
 export interface FaultPlace {
   readonly support: ChaosSupport;
   readonly protocol: LockProtocol;
   readonly kind: TargetKind;
-  /** What may be done to servers that are not ours; undefined: they are, and end with the run. */
+  /** What the user permits on a live target. Undefined in the lab. */
   readonly live: LiveMeans | undefined;
 }
 
-export interface FaultContext extends FaultLogContext {
-  /** Id of the step: names the fault in history and journal. */
+export interface FaultContext extends SharedFaultContext {
+  /** The step ID. It identifies the fault in the history and the journal. */
   readonly id: string;
   readonly worker: Participant;
-  /** Owner token of the worker's latest acquire by now, granted or not. */
+  /** The owner token of the worker's latest acquire request, granted or not. */
   readonly owner: OwnerToken | undefined;
-  /** As the scenario gave them, checked by the fault's own `options`. */
+  /** The options of the step, validated by `Fault.options`. */
   readonly options: Readonly<Record<string, string | number | boolean>>;
-  /** It is ended after this time at the latest. */
+  /** The runner ends the fault after this time at the latest. */
   readonly lifetimeMs: number;
   /** Monotonic ns since the run began. */
   readonly nowNs: () => bigint;
-  /** Adds to the history what a fault does as a client of the lock. */
+  /** Records a lock operation that the fault itself performs. */
   readonly record: (event: NewEvent) => void;
-  /** Writes what would undo this to the journal. Call it before acting. */
+  /** Writes an undo action to the journal. Call it before injecting the fault. */
   readonly willDo: (what: string, undo: Undo) => Promise<void>;
-  /** Ctrl-C, or the time is over: `begin` gives up. It never comes once the fault is on. */
+  /** Cancels `begin` on Ctrl-C or a timeout. It is never aborted after `begin` returns. */
   readonly signal: AbortSignal;
 }
 
-/** A fault that is on. */
+/** A fault that has been injected. */
 export interface ActiveFault {
-  /** Whom it hit: the worker's id, or the server's name. */
+  /** The ID of the affected worker, or the name of the affected server. */
   readonly target: string;
-  /** Proof that it began. Evidence that came out the wrong way is in it, with `holds: false`. */
+  /** Evidence that the fault began. A failed check is included, with `holds: false`. */
   readonly evidence: readonly Evidence[];
-  /** Undoes it and proves that it lasted until now. Idempotent; one that failed is tried again. */
+  /** Undoes the fault and returns evidence that it lasted. Idempotent, and retried on failure. */
   end(): Promise<readonly Evidence[]>;
 }
 
-/** Runs `end` once, however often it is called, unless it failed: then it is tried again. */
+/** Makes `end` idempotent: it runs again only after a failure. */
 export function endOnce(end: () => Promise<readonly Evidence[]>): ActiveFault['end'] {
   let ending: Promise<readonly Evidence[]> | undefined;
   return () => {
@@ -92,27 +95,27 @@ export interface Fault {
   readonly name: string;
   /** One line for plans and help. */
   readonly title: string;
-  /** Keys a scenario may set beside `worker` and `lifetime`. */
+  /** The keys that a step may set in addition to `worker` and `lifetime`. */
   readonly options: z.ZodObject;
-  /** `lasting` faults are ended by a step or at the end of the run; `instant` ones are over at once. */
+  /** A `lasting` fault stays active until a step or the runner ends it. */
   readonly kind: 'lasting' | 'instant';
-  /** A worker under it does nothing: no step may address it until the fault has ended. */
+  /** The worker cannot respond, so no step may address it until the fault ends. */
   readonly silences: boolean;
   /** Its effect or its evidence depends on the worker using its proxies to the lock service. */
   readonly needsProxies?: boolean;
-  /** What undoes it, for plans. */
+  /** Describes the undo action in plans. */
   readonly undo: string;
-  /** Acts on the servers, of which there must be so many; each execution has its own. */
+  /** The minimum number of servers. If set, each execution in the lab gets new servers. */
   readonly needsServers?: number;
-  /** What the worker must honour for it, as its `ready` says; undefined: any worker can be hit. */
-  readonly honour?: string;
+  /** The capability that the worker must declare in its `ready` message. */
+  readonly capability?: string;
   /**
-   * What it takes to act on servers that are not ours: commands of the user for each (none: what the
-   * service itself offers will do), or why it is never done there. Undefined: it hits workers alone.
+   * Present if the fault acts on servers. Returns the user's server commands that it requires on
+   * a live target (possibly none), or the reason why it never runs there.
    */
   live?(place: FaultPlace): string | readonly HookName[];
-  /** Why it cannot be had there, asked before the run; undefined: it can. Default: everywhere. */
+  /** The reason why the fault cannot run on this target, if any. Called during planning. */
   unavailable?(place: FaultPlace, options: FaultContext['options']): string | undefined;
-  /** Acts, and returns with evidence. @throws {FaultNotApplied} when nothing of it is left */
+  /** Injects the fault. @throws {FaultNotApplied} if it failed and left nothing to undo */
   begin(context: FaultContext): Promise<ActiveFault>;
 }

@@ -4,11 +4,11 @@
  * what is written to it. New connections are whole.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { WorkerProxy } from '../../proxy/proxy.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { untilTrue } from './until-true.ts';
+import { notApplied } from './not-applied.ts';
 
 /** How it is done to each proxy; tests break it to see that the evidence notices. */
 interface Halver {
@@ -44,10 +44,7 @@ async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<Act
   const { worker, nowNs } = context;
   const before = worker.proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
   if (before.length === 0) {
-    throw new FaultNotApplied(`worker ${worker.id} has no connection to the lock service`, {
-      code: 'fault-not-applied',
-      definite: true,
-    });
+    throw notApplied(`worker ${worker.id} has no connection to the lock service`);
   }
   await context.willDo(`connections of worker ${worker.id} half open`, { type: 'ends-with-run' });
   const count = (what: 'open' | 'closed'): number =>
@@ -91,7 +88,7 @@ async function closedEvidence(
   let seen: readonly string[] | undefined;
   const gone = async (): Promise<boolean> => {
     seen = await observer.clientAddresses();
-    // A service that does not tell its clients: our own ends are closed, at least.
+    // A service that does not report its clients: our own ends are closed, at least.
     const open = seen ?? worker.proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
     return !before.some((address) => open.includes(address));
   };

@@ -1,4 +1,4 @@
-/** The silence of a worker, told by the worker's own sequence: its heartbeats must have a hole. */
+/** The silence of a worker, told by the worker's own sequence: its heartbeats must have a gap. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';

@@ -3,10 +3,10 @@
  * hand, its lease revoked, its session ended. They are over at once, and leave nothing to undo.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Intervention, InterventionName, ObservedEnd } from '../protocol/protocol.ts';
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
+import { notApplied } from './not-applied.ts';
 
 /** What is named, and how the observer sees a hold end by it. */
 export interface InterventionKind {
@@ -65,8 +65,4 @@ async function intervene(
     },
   ];
   return { target: worker.id, evidence, end: () => Promise.resolve([]) };
-}
-
-function notApplied(message: string): FaultNotApplied {
-  return new FaultNotApplied(message, { code: 'fault-not-applied', definite: true });
 }

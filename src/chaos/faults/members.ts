@@ -1,10 +1,10 @@
 /** The members of an etcd or ZooKeeper ensemble as faults see them: each asked directly, about itself. */
-import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
 import type { MemberAccess, MemberRole } from '../support.ts';
+import { notApplied } from './not-applied.ts';
 
 export interface Member {
   readonly name: string;
@@ -33,11 +33,10 @@ export function openEnsemble({ servers, support, target }: FaultContext): Ensemb
   const access = support.members;
   const members = servers?.all ?? [];
   if (servers === undefined || access === undefined || members.length < minMembers) {
-    throw new FaultNotApplied(`there is no ensemble of ${minMembers} servers to act on`, {
-      code: 'fault-not-applied',
-      hint: 'name every member in the target, or run it on throwaway servers: --lab',
-      definite: true,
-    });
+    throw notApplied(
+      `there is no ensemble of ${minMembers} servers to act on`,
+      'name every member in the target, or run it on throwaway servers: --lab',
+    );
   }
   return {
     access,

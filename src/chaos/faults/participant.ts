@@ -1,7 +1,7 @@
 /** The program that a fault acts on: a process group behind proxies. */
-import { FaultNotApplied } from '../../domain/errors.ts';
 import type { WorkerProxies } from '../workers/worker-proxies.ts';
 import type { WorkerHandle } from '../workers/worker.ts';
+import { notApplied } from './not-applied.ts';
 
 export interface Participant extends Pick<WorkerHandle, 'id' | 'group' | 'signal' | 'exit'> {
   readonly proxies: WorkerProxies;
@@ -18,5 +18,5 @@ export function participantOf(channel: WorkerHandle, proxies: WorkerProxies): Pa
 export function channelOf({ id, channel }: Participant): WorkerHandle {
   if (channel !== undefined) return channel;
   const message = `this fault requires the worker protocol, which ${id} does not implement`;
-  throw new FaultNotApplied(message, { code: 'fault-not-applied', definite: true });
+  throw notApplied(message);
 }

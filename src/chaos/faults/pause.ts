@@ -3,7 +3,6 @@
  * stood still is read from the operating system and from the silence of its heartbeats.
  */
 import { z } from 'zod';
-import { FaultNotApplied } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import {
   idleEvidence,
@@ -16,6 +15,7 @@ import { openProcessReader } from '../../platform/processes/process-evidence.ts'
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 import type { Participant } from './participant.ts';
+import { notApplied } from './not-applied.ts';
 
 export const pause: Fault = createPause((worker, name) => worker.signal(name));
 
@@ -41,10 +41,7 @@ async function beginPause(context: FaultContext, send: SendSignal): Promise<Acti
     group: worker.group,
   });
   if (!(await send(worker, 'SIGSTOP'))) {
-    throw new FaultNotApplied(`worker ${worker.id} had ended before it could be paused`, {
-      code: 'fault-not-applied',
-      definite: true,
-    });
+    throw notApplied(`worker ${worker.id} had ended before it could be paused`);
   }
   const subject = `worker ${worker.id}`;
   const before = await waitUntilStopped(await openProcessReader().readGroup(worker.group.pid));

@@ -1,11 +1,11 @@
-/** What the faults of a scenario need: refused, before anything is touched, where it cannot be had. */
+/** What the faults of a scenario need: refused, before anything is touched, where it cannot run. */
 import { UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { missingPermission } from '../drivers/live-means.ts';
 import type { Fault, FaultContext, FaultPlace } from './fault.ts';
 import type { ChaosCatalog, FindFault } from '../catalog.ts';
 
-/** @throws {UsageError} `fault-unavailable` with every step whose fault cannot be had, and why */
+/** @throws {UsageError} `fault-unavailable` with every step whose fault cannot run, and why */
 export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: FindFault): void {
   const reasons = scenario.steps.flatMap((step) => {
     if (step.kind !== 'fault') return [];
@@ -24,7 +24,7 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
   );
 }
 
-/** Why a fault cannot be had there; undefined: it can. */
+/** Why a fault cannot run there; undefined: it can. */
 export function whyUnavailable(
   fault: Fault,
   place: FaultPlace,

@@ -98,8 +98,8 @@ async function beginHerd(
   }
   const end = async (): Promise<readonly Evidence[]> => {
     const before = herd.answers;
-    const asksOn = (): boolean => herd.answers > before || herd.tally.granted === size;
-    const lasted = await untilTrue(asksOn, withinMs, signal);
+    const keepsRetrying = (): boolean => herd.answers > before || herd.tally.granted === size;
+    const lasted = await untilTrue(keepsRetrying, withinMs, signal);
     const seconds = (performance.now() - beganMs) / 1000;
     const left = await herd.stop(withinMs);
     return [triesEvidence(herd, seconds, lasted, context), goneEvidence(left, context)];

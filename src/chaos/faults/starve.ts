@@ -50,7 +50,7 @@ export function createStarve(broken: Partial<Starver> = {}, beginMs = 2000): Fau
     silences: true,
     needsProxies: true,
     undo: 'the event loop is let go; by the reaper: SIGKILL',
-    honour: 'starve',
+    capability: 'starve',
     begin: (context) => beginStarve(context, starver, beginMs),
   };
 }
@@ -98,7 +98,7 @@ function groupOf({ group }: WorkerHandle): Promise<readonly ProcessFacts[]> {
   return openProcessReader().readGroup(group.pid);
 }
 
-/** Waits for a hole in the heartbeats and for processor time, or for the deadline. */
+/** Waits for a gap in the heartbeats and for processor time, or for the deadline. */
 async function untilSilent(
   worker: WorkerHandle,
   before: readonly ProcessFacts[],

@@ -1,8 +1,8 @@
 /**
- * Lock clients that scenarios use: one well-defined way of taking, renewing and releasing a lock,
- * with or without a fence, each with deliberately broken variants for controls; and the observer
- * that reads the same lock from the outside, on its own direct connection.
- * One contract suite (test/contract/chaos/protocol/protocol.contract.ts) runs against every protocol.
+ * A `LockProtocol` is one algorithm for acquiring, renewing and releasing a lock. It provides a
+ * `LockClient` for workers, a `LockObserver` that reads the lock independently, and mutations:
+ * deliberately broken clients that controls use to prove that a scenario detects the defect.
+ * Every protocol must pass test/contract/chaos/protocol/protocol.contract.ts.
  */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
@@ -22,17 +22,17 @@ export const mutationRoles = [
 ] as const;
 export type MutationRole = (typeof mutationRoles)[number];
 
-/** Roles that make one step of two requests, and call `betweenRequests` between them. */
+/** Mutations that split an atomic step into two requests, and call `betweenRequests`. */
 export const splitSteps: Readonly<Partial<Record<MutationRole, 'acquire' | 'release'>>> = {
   'fence-outside-the-atomic-step': 'acquire',
   'expiry-in-a-second-request': 'acquire',
   'check-then-delete': 'release',
 };
 
-/** Why a lock without a fence has no variant with a broken one. */
+/** The reason why a protocol without fencing tokens has no fence mutations. */
 export const noFence = { prevented: 'the layout has no fence at all' } as const;
 
-/** A record with an owner, an expiry and a fence of its own: every step of it can be broken. */
+/** The `mutations` of a protocol that implements all of them. */
 export const everyVariant = {
   'release-without-owner-check': 'variant',
   'renew-without-owner-check': 'variant',
@@ -44,7 +44,7 @@ export const everyVariant = {
   'expiry-in-a-second-request': 'variant',
 } as const;
 
-/** Outcome of one request. `code` is stable; one not listed in `definiteCodes` of its protocol is unknown. */
+/** The outcome of a request. An error is `fail` only if its code is in `definiteCodes`. */
 export type Reply<T> =
   | ({ readonly outcome: 'ok' } & T)
   | { readonly outcome: 'fail'; readonly code: string; readonly detail?: string }
@@ -54,9 +54,9 @@ export interface Grant {
   readonly owner: OwnerToken;
   /** Undefined in protocols without a fence. */
   readonly fence: FencingToken | undefined;
-  /** Lease really granted, read back from the server, in ms. */
+  /** The lease duration that the server granted. */
   readonly grantedTtlMs: number;
-  /** Holder's own deadline: process.hrtime ns at the first send of the acquire plus the lease. */
+  /** The holder's deadline: `process.hrtime` at the first acquire request, plus the lease. */
   readonly validUntilNs: bigint;
   /** Server record of this grant (key, etcd key, node path). */
   readonly record: string;
@@ -66,19 +66,19 @@ export interface AcquireRequest {
   readonly lock: string;
   readonly owner: OwnerToken;
   readonly leaseMs: number;
-  /** 0: try once. Otherwise wait in the protocol's own way (queue, poll) up to this long. */
+  /** How long to queue or poll for the lock. With 0, the client tries once. */
   readonly waitMs: number;
 }
 
 /** One worker's client. No hidden retries: one call is one request on the wire. */
 export interface LockClient {
   acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>>;
-  /** A fresh read with the same owner token: ok when the record is ours and valid. */
+  /** Reads the lock again. Succeeds if this owner still holds it. */
   confirm(request: AcquireRequest): Promise<Reply<{ grant: Grant }>>;
   renew(lock: string, grant: Grant, leaseMs: number): Promise<Reply<{ grantedTtlMs: number }>>;
-  /** fail `not-owner` when the record is gone or another's. */
+  /** Fails with `not-owner` if the record is gone or has another owner. */
   release(lock: string, grant: Grant): Promise<Reply<object>>;
-  /** Called when the service tells that lease or session is lost. */
+  /** Calls `listener` when the service reports that the lease or session is lost. */
   onLost(listener: (lock: string, reason: string) => void): void;
   close(): Promise<void>;
 }
@@ -94,14 +94,14 @@ export interface ObservedGrant {
 export type ObservedState =
   | {
       readonly kind: 'absent';
-      /** Independent servers: who has it on too few of them, one sentence. */
+      /** Describes an owner that holds the lock on too few independent servers. */
       readonly partial?: string;
     }
   | {
       readonly kind: 'held';
       readonly owner: OwnerToken;
       readonly fence: FencingToken | undefined;
-      /** Left by the server's clock; undefined when the server cannot say (ZooKeeper). */
+      /** The remaining time, if the server reports it. */
       readonly ttlMs: number | undefined;
       readonly record: string;
     };
@@ -111,7 +111,7 @@ export interface ObservedEnd {
   readonly owner: OwnerToken;
   readonly cause: 'released' | 'expired' | 'removed-early' | 'session-ended' | 'unknown';
   readonly order: bigint | undefined;
-  /** What the server showed, one sentence. */
+  /** The server's evidence, in one sentence. */
   readonly witness: string;
 }
 
@@ -119,21 +119,21 @@ export interface ObservedEnd {
 export interface ServerConnections {
   /** `host:port` as reached from here. */
   readonly server: string;
-  /** Client ends; undefined when this server does not tell. */
+  /** The client addresses, if the server reports them. */
   readonly addresses: readonly string[] | undefined;
 }
 
-/** Who else uses a lock service; undefined: it does not tell. */
+/** Other use of a lock service. A field is undefined if the service does not report it. */
 export interface Surroundings {
-  /** Clients that are not of this program, and how the service shows them. */
+  /** The number of other clients, and the service's term for them. */
   readonly clients: { readonly count: number; readonly as: string } | undefined;
-  /** Records of everybody. */
+  /** The total number of records. */
   readonly records: number | undefined;
 }
 
 /** Reads the lock from the outside. Never shares a connection or a proxy with a worker. */
 export interface LockObserver {
-  /** Server's own monotonic-enough clock in ms (Redis TIME), if it has one. */
+  /** The server's clock, if it can be read. */
   serverTimeMs(): Promise<number | undefined>;
   state(lock: string): Promise<ObservedState>;
   /** Every grant so far, in the service's order. */
@@ -142,10 +142,7 @@ export interface LockObserver {
   end(lock: string, owner: OwnerToken): Promise<ObservedEnd>;
   /** Addresses of the client connections the servers see, to prove that workers go through proxies. */
   clientAddresses(): Promise<readonly string[] | undefined>;
-  /**
-   * The connections that call themselves `clientName`, on every server that a client may be
-   * connected to; absent where connections have no names.
-   */
+  /** The connections named `clientName` on every server. Absent if connections have no names. */
   connectionsOf?(clientName: string): Promise<readonly ServerConnections[]>;
   surroundings(): Promise<Surroundings>;
   /** Removes every record under this run's prefix. */
@@ -169,15 +166,15 @@ export interface ProtocolContext {
 /** What a proxy must know to drop exactly one exchange of a protocol. */
 export interface WireFormat {
   readonly framing: Framing | 'grpc';
-  /** Which lock operation this request carries out; undefined: none (handshake, ping, watch). */
+  /** The lock operation of a request. Undefined for handshakes, pings and watches. */
   requestAction(request: RequestFrame): 'acquire' | 'confirm' | 'renew' | 'release' | undefined;
 }
 
-/** What whoever has access to the server can do to a hold, past its holder. */
+/** Actions with which an operator can end a grant without its holder. */
 export const interventionNames = ['remove-record', 'revoke-lease', 'expire-session'] as const;
 export type InterventionName = (typeof interventionNames)[number];
 
-/** What the server itself showed of an intervention. */
+/** The server's evidence of an intervention. */
 export interface ServerShown {
   readonly fact: string;
   readonly proves: string;
@@ -185,9 +182,9 @@ export interface ServerShown {
 }
 
 /**
- * Acts on the present hold of `owner`, by a connection of its own, and on nothing else.
- * @returns undefined when the server shows no such hold: nothing was done
- * @throws {FencepostError} when the server could not be reached or refused
+ * Ends the current grant of `owner` over a separate connection. Affects no other grant.
+ * @returns undefined if there is no such grant
+ * @throws {FencepostError} if the server is unreachable or refuses the request
  */
 export type Intervention = (
   context: Omit<ProtocolContext, 'mutation'>,
@@ -203,28 +200,28 @@ export function betweenRequestsOf({ betweenRequests }: ProtocolContext): () => P
 export interface LockProtocol {
   readonly id: string;
   readonly title: string;
-  /** `redis`, `etcd`, `zookeeper`, `sql`: which targets it runs on. */
+  /** The ID of the lock system. */
   readonly family: string;
   readonly fenced: boolean;
-  /** False: several may hold it at once, by design. Default: true. */
+  /** False if the protocol allows several holders by design. */
   readonly excludes?: false;
-  /** Where the fence lives, for reports; undefined without one. */
+  /** The source of the fencing tokens, for reports. */
   readonly fenceSource: string | undefined;
-  /** Expiry granularity of the server in ms, added to bounds (etcd: lease floor, ZooKeeper: tick). */
+  /** How late the server may expire a lease. It is added to time bounds. */
   readonly expiryGranularityMs: number;
-  /** Codes after which the server surely did nothing. */
+  /** Error codes that guarantee that the request had no effect. */
   readonly definiteCodes: readonly string[];
-  /** Replicas of the server that it cannot do without. Default: none. */
+  /** The number of replicas that the protocol requires. */
   readonly replicas?: number;
-  /** Codes that say that too few of them confirmed in time; every one in a run is counted. */
+  /** Error codes for too few replica acknowledgements. Reports count them. */
   readonly shortfallCodes?: readonly string[];
-  /** Each mutation role: a broken variant exists, or why the layout rules it out. */
+  /** For each mutation: `variant` if it is implemented, or why the design prevents the defect. */
   readonly mutations: Readonly<Record<MutationRole, 'variant' | { readonly prevented: string }>>;
-  /** How it looks on the wire. Without it lost replies and requests cannot be aimed at it. */
+  /** Required by the faults that drop a single request or reply. */
   readonly wire?: WireFormat;
-  /** Servers to which those of the target send a client. Default: none. */
+  /** Discovers the servers to which clients may be redirected, so that each gets a proxy. */
   servers?(context: Omit<ProtocolContext, 'mutation'>): Promise<readonly NatEntry[]>;
-  /** Those that this service and layout have. */
+  /** The operator actions that apply to this protocol. */
   readonly interventions?: Readonly<Partial<Record<InterventionName, Intervention>>>;
   connect(context: ProtocolContext): Promise<LockClient>;
   observe(context: Omit<ProtocolContext, 'mutation'>): Promise<LockObserver>;

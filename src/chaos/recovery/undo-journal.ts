@@ -74,7 +74,7 @@ const undoShape = z.discriminatedUnion('type', [
     host: z.string(),
     port: z.int(),
   }),
-  /** A action of the run's own proxies, or on its throwaway servers: gone when they are. */
+  /** An action of the run's own proxies, or on its throwaway servers: gone when they are. */
   z.object({ type: z.literal('ends-with-run') }),
   /** As another version of this program wrote it. */
   z.object({ type: z.literal('not-known') }),

@@ -11,6 +11,7 @@ import {
   type SqlSession,
   type SqlValue,
 } from './database.ts';
+import { createPool, withClient } from './postgres-pool.ts';
 
 const connections = 4;
 const bigintType = 20;
@@ -66,7 +67,7 @@ export async function dropPostgresRun(url: string, run: string): Promise<void> {
 }
 
 function openPool(url: string): pg.Pool {
-  const pool = new pg.Pool({
+  return createPool({
     connectionString: url,
     max: connections,
     application_name: 'fencepost resource',
@@ -75,9 +76,6 @@ function openPool(url: string): pg.Pool {
     // Values arrive as the server's own text; only 64-bit integers become numbers.
     types: { getTypeParser: (type: number) => (type === bigintType ? BigInt : asText) },
   });
-  // An idle connection that breaks is replaced by the pool; a busy one rejects its own query.
-  pool.on('error', () => undefined);
-  return pool;
 }
 
 function asText(value: string): string {
@@ -88,22 +86,6 @@ function asText(value: string): string {
 function runSchema(run: string): string {
   if (!/^[a-z0-9_]{1,40}$/.test(run)) throw new RangeError(`"${run}" is not a run name`);
   return `fencepost_${run}`;
-}
-
-async function withClient<T>(
-  pool: pg.Pool,
-  work: (client: pg.PoolClient) => Promise<T>,
-): Promise<T> {
-  const client = await pool.connect();
-  try {
-    const result = await work(client);
-    client.release();
-    return result;
-  } catch (error) {
-    // Closing the connection rolls back whatever was open, also when it is out of step.
-    client.release(true);
-    throw error;
-  }
 }
 
 async function commit(client: pg.PoolClient): Promise<void> {

@@ -162,7 +162,7 @@ async function leave({ main, stock }: Databases): Promise<void> {
   }
 }
 
-// Ctrl-C reaches the whole terminal group; the run still has books to read before it stops us.
+// Ctrl-C reaches the whole terminal group; the run still has a ledger to read before it stops us.
 process.on('SIGINT', () => undefined);
 
 const settingsLines = new LineSplitter();

@@ -1,4 +1,4 @@
-/** Starts the resource process and reads its books over a direct connection of its own. */
+/** Starts the resource process and reads its ledger over a direct connection of its own. */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -24,7 +24,7 @@ import type { Cell } from './cells.ts';
 import type { ExecutionRequest } from './execution-request.ts';
 import { runExecution } from './execution.ts';
 import type { Deployment } from '../drivers/driver.ts';
-import { runDatabaseDeployment } from '../drivers/own-database.ts';
+import { runDatabaseDeployment } from '../drivers/run-database.ts';
 import { serverFaults, serversNeeded } from '../faults/require-faults.ts';
 import { planControl, seedOfRound } from './plan.ts';
 import { type EarlyEnd, interrupted } from './early-end.ts';
@@ -145,9 +145,9 @@ export class CellRunner {
           : report,
       );
     }
-    const { told: reported } = this.#end;
-    const judged = judgeCell(main, controls, reported);
-    const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, reported) : [];
+    const { result: earlyEnd } = this.#end;
+    const judged = judgeCell(main, controls, earlyEnd);
+    const reasons = judged.outcome === 'inconclusive' ? cellReasons(main, controls, earlyEnd) : [];
     this.#failed ||= judged.outcome === 'failed';
     return { ...this.#head(cell, deployment), ...judged, reasons, main, controls };
   }
@@ -207,7 +207,7 @@ export class CellRunner {
     try {
       return await execution;
     } catch (error) {
-      if (this.#end.told === undefined) throw error;
+      if (this.#end.result === undefined) throw error;
       return undefined;
     }
   }
@@ -238,16 +238,16 @@ export class CellRunner {
   ): Promise<ExecutionReport> {
     if (serversNeeded(cell.scenario, this.#request.catalog) === 0)
       return this.#execution(cell, deployment, control?.mutate);
-    const own = await this.#open(cell);
+    const fresh = await this.#open(cell);
     try {
-      const report = await this.#execution(cell, own, control?.mutate);
+      const report = await this.#execution(cell, fresh, control?.mutate);
       if (control === undefined)
-        keepLogs(this.#context.folder, `${report.folder}/attempt-2`, own.logs);
+        keepLogs(this.#context.folder, `${report.folder}/attempt-2`, fresh.logs);
       else if (judgeControl(control, report).result !== 'went-red')
-        keepLogs(this.#context.folder, report.folder, own.logs);
+        keepLogs(this.#context.folder, report.folder, fresh.logs);
       return report;
     } finally {
-      await own.close();
+      await fresh.close();
     }
   }
 
@@ -269,7 +269,7 @@ export class CellRunner {
   ): Promise<ExecutionReport> {
     return this.#inTurn(async () => {
       this.#end.signal.throwIfAborted();
-      await this.#requireLeave();
+      await this.#requirePermission();
       const { folder } = this.#context;
       const request = this.#executionRequest(cell, deployment, mutation);
       prepareExecutionFolder(request.folder);
@@ -277,13 +277,13 @@ export class CellRunner {
         runExecution(request, {
           journal: this.#journal,
           signal: this.#end.signal,
-          whyEnded: () => this.#end.told?.problem,
+          whyEnded: () => this.#end.result?.problem,
           catalog: this.#request.catalog,
           adopt: (group) => {
             deployment.adopt(group);
           },
           onReady,
-          onStep: this.#progressOf(cell, request.arm),
+          onStep: this.#progressOf(cell, mutation ?? 'main'),
         }),
       );
       this.undoFailures.push(...result.undoFailures);
@@ -304,7 +304,7 @@ export class CellRunner {
     });
   }
 
-  async #requireLeave(): Promise<void> {
+  async #requirePermission(): Promise<void> {
     const leftMs = await this.#context.permittedMs?.();
     if (leftMs === undefined) return;
     this.#end.permitFor(leftMs);
@@ -336,7 +336,7 @@ export class CellRunner {
     return (step) => {
       done += 1;
       const { scenario, column } = cell;
-      const where = { scenario: scenario.name, column: column.name, arm: execution };
+      const where = { scenario: scenario.name, column: column.name, execution };
       this.#context.onProgress({ ...where, done, total, step });
     };
   }
@@ -355,7 +355,6 @@ export class CellRunner {
       mutation === undefined ? cell.folderName : `${cell.folderName}/control-${mutation}`;
     return {
       scenario,
-      arm: mutation ?? 'main',
       mutation,
       protocol,
       target,
@@ -395,9 +394,9 @@ export class CellRunner {
 
   /** @throws what is a fault of ours */
   #notRun(cell: Cell, deployment: Deployment | undefined, error: unknown): CellReport {
-    const reported = this.#end.told ?? (error instanceof Interrupted ? interrupted : undefined);
-    if (reported !== undefined)
-      return this.#without(cell, deployment, reported.outcome, reported.problem);
+    const earlyEnd = this.#end.result ?? (error instanceof Interrupted ? interrupted : undefined);
+    if (earlyEnd !== undefined)
+      return this.#without(cell, deployment, earlyEnd.outcome, earlyEnd.problem);
     const unreachable = error instanceof TargetError || error instanceof PermissionError;
     if (!unreachable && !isRefusal(error)) throw error;
     return this.#without(
@@ -415,7 +414,7 @@ export class CellRunner {
     problem: string,
   ): CellReport {
     const head = this.#head(cell, deployment);
-    const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.told) : [];
+    const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.result) : [];
     return { ...head, outcome, problems: [problem], reasons, main: undefined, controls: [] };
   }
 }

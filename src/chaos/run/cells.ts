@@ -31,7 +31,7 @@ export interface CellRequest {
 
 export interface ChosenCells {
   readonly cells: readonly Cell[];
-  /** Columns on which a scenario cannot be had, with the reason; they prove nothing. */
+  /** Columns on which a scenario cannot run, with the reason; they prove nothing. */
   readonly notApplicable: readonly NotApplicable[];
 }
 
@@ -39,8 +39,8 @@ export interface ChosenCells {
 const notThere: readonly string[] = ['protocol-target', 'fault-unavailable'];
 
 /**
- * A scenario that cannot be had on a column is left out there, as long as there is one that can.
- * @throws {UsageError} a protocol that does not exist; or nothing can be had, with the first reason
+ * A scenario that cannot run on a column is left out there, as long as there is one that can.
+ * @throws {UsageError} a protocol that does not exist; or nothing can run, with the first reason
  */
 export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
   const { scenarios, columns, repeat } = request;
@@ -69,7 +69,7 @@ export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
 }
 
 /**
- * The scenario as it is run there, with its protocol; or why it cannot be had.
+ * The scenario as it is run there, with its protocol; or why it cannot run.
  * @throws {UsageError} any other mistake
  */
 export async function onColumn(
@@ -81,7 +81,7 @@ export async function onColumn(
   try {
     const protocol = await catalog.openProtocol(column.protocol ?? scenario.protocol, kind);
     requireSpoken(scenario, kind);
-    if (isRunDatabase(kind)) requireOwnDatabase(scenario, live !== undefined);
+    if (isRunDatabase(kind)) requireRunDatabase(scenario, live !== undefined);
     const support = catalog.supportOf(kind);
     requireFaults(scenario, { support, protocol, kind, live }, catalog.findFault);
     return {
@@ -103,7 +103,7 @@ function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
   });
 }
 
-function requireOwnDatabase({ name, worker }: Scenario, live: boolean): void {
+function requireRunDatabase({ name, worker }: Scenario, live: boolean): void {
   if (worker === undefined && !live) return;
   const why = live ? 'only --lab has it' : 'its worker cannot reach it';
   throw new UsageError(`scenario ${name} cannot use the run's own database: ${why}`, {

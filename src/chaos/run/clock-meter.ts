@@ -29,7 +29,7 @@ export class ClockMeter {
     return byMs > minMs ? Math.round(byMs) : undefined;
   }
 
-  /** A look in which this process was held up would tell a step that was none. */
+  /** A poll in which this process was held up would tell a step that was none. */
   #poll(): void {
     for (;;) {
       const before = performance.now();

@@ -1,7 +1,6 @@
 /**
- * Asks the user's own invariants: before anything is done (then the target must be well, or nothing
- * is), after each step, and at the end, when workers are gone and the ledger has been read. What cannot be
- * asked is inconclusive, never held.
+ * Runs custom checks before the first step, after each step, and after the workers have stopped.
+ * A check that cannot run is inconclusive.
  */
 import { execFile } from 'node:child_process';
 import { FencepostError } from '../../domain/errors.ts';
@@ -24,16 +23,16 @@ export interface CustomCheckContext {
 
 const timeoutMs = 10_000;
 
-/** `undefined`: as it must be. */
+/** Undefined if the check passed. */
 type Answer =
   | undefined
   | { readonly kind: 'wrong'; readonly note: string }
-  | { readonly kind: 'unasked'; readonly note: string };
+  | { readonly kind: 'unchecked'; readonly note: string };
 
 interface Tally {
-  requested: number;
+  runs: number;
   wrong: string | undefined;
-  unasked: string | undefined;
+  unchecked: string | undefined;
 }
 
 type CustomCheckSpec = InvariantSpec & { readonly probe: CustomCheck };
@@ -47,11 +46,11 @@ export class CustomChecks {
     this.#specs = [...invariants, ...reportOnly].filter(isCustomCheck);
     this.#context = context;
     for (const { name } of this.#specs) {
-      this.#tallies.set(name, { requested: 0, wrong: undefined, unasked: undefined });
+      this.#tallies.set(name, { runs: 0, wrong: undefined, unchecked: undefined });
     }
   }
 
-  /** Why the target was not well before anything was done; empty when it was. */
+  /** The checks that fail before the first step. */
   async steadyState(): Promise<readonly string[]> {
     const answers = await this.#queryAll('before');
     return answers.flatMap(({ name, answer }) =>
@@ -60,24 +59,24 @@ export class CustomChecks {
   }
 
   /** @param where `after step B-acquire`, `at the end` */
-  async request(when: 'during' | 'after', where: string): Promise<void> {
+  async run(when: 'during' | 'after', where: string): Promise<void> {
     for (const { name, answer } of await this.#queryAll(when)) {
       const tally = this.#tallies.get(name);
       if (tally === undefined) continue;
-      tally.requested += 1;
+      tally.runs += 1;
       if (answer?.kind === 'wrong') tally.wrong ??= `${where}: ${answer.note}`;
-      if (answer?.kind === 'unasked') tally.unasked ??= `${where}: ${answer.note}`;
+      if (answer?.kind === 'unchecked') tally.unchecked ??= `${where}: ${answer.note}`;
     }
   }
 
   results(): readonly CheckResult[] {
-    return [...this.#tallies].map(([invariant, { requested, wrong, unasked }]) => {
-      const about = { invariant, witness: [], exercised: requested };
+    return [...this.#tallies].map(([invariant, { runs, wrong, unchecked }]) => {
+      const about = { invariant, witness: [], exercised: runs };
       if (wrong !== undefined) return { ...about, verdict: 'violated', note: wrong };
-      if (unasked !== undefined) return { ...about, verdict: 'inconclusive', note: unasked };
-      return requested === 0
+      if (unchecked !== undefined) return { ...about, verdict: 'inconclusive', note: unchecked };
+      return runs === 0
         ? { ...about, verdict: 'not-exercised', note: 'it was not asked after anything was done' }
-        : { ...about, verdict: 'held', note: `asked ${requested}x, as it must be each time` };
+        : { ...about, verdict: 'held', note: `asked ${runs}x, as it must be each time` };
     });
   }
 
@@ -89,7 +88,7 @@ export class CustomChecks {
   }
 }
 
-/** A user's own invariant: no checker knows it, and no history can be judged by it. */
+/** A custom invariant: no checker knows it, and no history can be judged by it. */
 export function isCustomCheck(spec: InvariantSpec): spec is CustomCheckSpec {
   return spec.probe !== undefined;
 }
@@ -99,21 +98,27 @@ function queryOne(probe: CustomCheck, context: CustomCheckContext): Promise<Answ
   return probe.kind === 'command' ? runCommand(probe, context) : queryHttp(probe, context);
 }
 
+/** Compares the number of rows if `rows` is given, and otherwise the first value. */
+export function isExpectedResult(
+  found: readonly object[],
+  rows?: number,
+  value?: unknown,
+): boolean {
+  return rows === undefined ? Object.values(found[0] ?? {})[0] === value : found.length === rows;
+}
+
 async function querySql(
   { query, rows, value }: CustomCheck & { kind: 'sql' },
   context: CustomCheckContext,
 ): Promise<Answer> {
   try {
     const found = await context.query(query);
-    if (rows !== undefined) {
-      return found.length === rows ? undefined : wrong(`${found.length} rows, not ${rows}`);
-    }
-    const [first] = found;
-    if (first === undefined) return wrong(`no row, not ${shown(value)}`);
-    const got = Object.values(first)[0];
-    return got === value ? undefined : wrong(`${shown(got)}, not ${shown(value)}`);
+    if (isExpectedResult(found, rows, value)) return undefined;
+    if (rows !== undefined) return wrong(`${found.length} rows, not ${rows}`);
+    const actual = found[0] === undefined ? 'no row' : shown(Object.values(found[0])[0]);
+    return wrong(`${actual}, not ${shown(value)}`);
   } catch (error) {
-    if (error instanceof FencepostError) return unasked(error.message);
+    if (error instanceof FencepostError) return unchecked(error.message);
     throw error;
   }
 }
@@ -134,7 +139,7 @@ function runCommand(
     execFile(file, args, options, (error, _stdout, stderr) => {
       const code = error === null ? 0 : error.code;
       if (code === exit) resolve(undefined);
-      else if (typeof code !== 'number') resolve(unasked(`${file} ended ${whyEnded(error)}`));
+      else if (typeof code !== 'number') resolve(unchecked(`${file} ended ${whyEnded(error)}`));
       else resolve(wrong(`exit ${code}, not ${exit}${lastLine(stderr)}`));
     });
   });
@@ -163,7 +168,7 @@ export async function queryHttp(
   } catch (error) {
     const { cause } = error instanceof Error ? error : {};
     const why = cause instanceof Error ? cause.message : 'no answer in time';
-    return unasked(`${origin}${pathname}: ${stringToText(why)}`);
+    return unchecked(`${origin}${pathname}: ${stringToText(why)}`);
   }
 }
 
@@ -171,8 +176,8 @@ function wrong(note: string): Answer {
   return { kind: 'wrong', note };
 }
 
-function unasked(note: string): Answer {
-  return { kind: 'unasked', note };
+function unchecked(note: string): Answer {
+  return { kind: 'unchecked', note };
 }
 
 function shown(value: string | null | undefined): string {

@@ -51,7 +51,7 @@ export class EarlyEnd {
   }
 
   /** Undefined while nothing has ended the run. */
-  get told(): ReportedEnd | undefined {
+  get result(): ReportedEnd | undefined {
     if (!this.signal.aborted) return undefined;
     if (this.signal.reason === 'permission') {
       const problem =

@@ -53,7 +53,7 @@ export interface Environment {
   endWorkers(): Promise<void>;
   /** Reads every attempt that reached the resource into the history. */
   recordLedger(): Promise<readonly LedgerRow[]>;
-  /** The user's own invariants. */
+  /** The custom invariants. */
   readonly customChecks: CustomChecks;
 }
 
@@ -66,26 +66,26 @@ const watchEvery = { share: 80, minMs: 10, maxMs: 100 } as const;
  * @throws {TargetError} when service or resource cannot be reached, or a worker does not start
  * @throws {UsageError} the user's worker cannot do what a step needs
  */
-export async function setUpEnvironment(
-  requested: ExecutionRequest,
+export async function prepareEnvironment(
+  original: ExecutionRequest,
   context: ExecutionContext,
   undoing: Undoing,
 ): Promise<Environment> {
-  const own = isRunDatabase(requested.target.kind)
-    ? await openResource(requested, undoing)
+  const database = isRunDatabase(original.target.kind)
+    ? await openResource(original, undoing)
     : undefined;
   const request =
-    own === undefined ? requested : { ...requested, target: runDatabaseAt(own.endpoint) };
+    database === undefined ? original : { ...original, target: runDatabaseAt(database.endpoint) };
   const { scenario } = request;
   // Random: runs never share a key, also with what an earlier one left.
   const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
   const lock = `${prefix}/${scenario.lock.name}`;
   const route = await findRoute(request, prefix);
-  const execution = { request, context, undoing, lock, prefix, way: route };
+  const execution = { request, context, undoing, lock, prefix, route };
   await queryWorker(execution);
   const observer = await openObserver(request, prefix, undoing);
   const notes = await steadyState(request, observer, `${prefix}/steady-state`);
-  const resource = own ?? (await openResource(request, undoing));
+  const resource = database ?? (await openResource(request, undoing));
   const originNs = process.hrtime.bigint();
   const recorder = new Recorder(headerOf(request), originNs);
   const watch = watchOf(request, { observer, lock, recorder });

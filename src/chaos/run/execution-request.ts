@@ -10,8 +10,7 @@ import type { ChaosCatalog } from '../catalog.ts';
 
 export interface ExecutionRequest {
   readonly scenario: Scenario;
-  /** `main`, or the mutation role of a control. */
-  readonly arm: string;
+  /** The mutation of a control. Undefined in the main execution. */
   readonly mutation: string | undefined;
   readonly protocol: LockProtocol;
   readonly target: Target;

@@ -1,27 +1,21 @@
-/**
- * One execution of a scenario: as it is, or with one safety swapped out (a control). Phases only:
- * steady state, set-up, script, quiescence, observations, undo, judgement.
- */
+/** One execution of a scenario: unchanged, or as a control with one safeguard removed. */
 import { hostname } from 'node:os';
 import { judge } from '../../history/invariants/judge.ts';
 import { FencepostError } from '../../domain/errors.ts';
 import type { History } from '../../domain/run/event.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type { ExecutionReport } from '../../domain/run/run-report.ts';
-import type { CheckResult } from '../../domain/run/verdict.ts';
 import type { LedgerRow } from '../resource/resource.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import { missingEvidence } from './evidence.ts';
 import { eventText } from '../../history/timeline/event-text.ts';
 import { withGranularity } from './granularity.ts';
-import type { FaultLog } from './fault-log.ts';
 import { ClockMeter } from './clock-meter.ts';
 import { LagMeter, type SilentTime } from './lag-meter.ts';
-import type { Recorder } from '../../history/recorder.ts';
 import { isCustomCheck } from './custom-checks.ts';
 import { coded, withProblems, type Problem } from './problems.ts';
 import { runScript, scriptNotRun, type ScriptResult } from './script.ts';
-import { setUpEnvironment, type Environment } from './environment.ts';
+import { prepareEnvironment, type Environment } from './environment.ts';
 import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from './timing.ts';
 import { Undoing } from '../recovery/undoing.ts';
@@ -35,83 +29,119 @@ export interface ExecutionResult {
 }
 
 /**
- * Runs one execution and undoes everything it did, whatever happens. One that the signal cuts short tells what
- * it saw by then, and is not judged.
- * @throws {TargetError} the service or resource could not be reached at the start
+ * Prepares, executes, checks, undoes and reports. The undo always runs. It precedes the report,
+ * so that servers are restored first and the report covers the complete history.
+ * @throws {TargetError} if the lock service or the resource is unreachable at the start
  */
 export async function runExecution(
   request: ExecutionRequest,
   context: ExecutionContext,
 ): Promise<ExecutionResult> {
   const undoing = new Undoing(context.journal);
-  let observed: Observed | undefined;
-  let undoFailures: readonly string[] = [];
+  let observed: Observed;
+  let undoFailures: readonly string[];
   try {
-    observed = await observe(request, context, undoing);
+    const environment = await prepareEnvironment(request, context, undoing);
+    const executed = await execute(request, context, environment);
+    observed = await check(request, environment, executed);
   } finally {
     undoFailures = await undoing.run();
   }
-  const cutShort = context.whyEnded();
-  if (cutShort === undefined) return { ...conclude(request, observed), undoFailures };
-  const report: ExecutionReport = {
-    ...seenIn(request, observed),
-    invariants: [],
-    problems: [cutShort],
-    reasons: ['ended-early'],
-    cutShort,
-  };
-  return { report, history: observed.recorder.history(), undoFailures };
+  const history = observed.environment.recorder.history();
+  return { report: report(request, observed, history, context.whyEnded()), history, undoFailures };
 }
 
-/** Everything that was seen, before it is judged. */
-interface Observed {
-  readonly recorder: Recorder;
+interface Executed {
   readonly script: ScriptResult;
-  readonly faults: FaultLog;
-  readonly ledger: readonly LedgerRow[] | undefined;
-  readonly grantOwners: readonly OwnerToken[] | undefined;
-  readonly expiredOwners: readonly OwnerToken[];
+  /** Custom checks that failed before the first step. If there are any, no step ran. */
+  readonly initialFailures: readonly string[];
   readonly schedulerLagMs: number;
   readonly totalLagMs: number;
   readonly clockStepMs: number | undefined;
-  readonly notes: readonly Problem[];
-  readonly own: readonly CheckResult[];
 }
 
-async function observe(
+interface Observed extends Executed {
+  readonly environment: Environment;
+  readonly ledger: readonly LedgerRow[] | undefined;
+  readonly grantOwners: readonly OwnerToken[] | undefined;
+  readonly expiredOwners: readonly OwnerToken[];
+  readonly notes: readonly Problem[];
+}
+
+/** Runs the steps and ends their faults. Measures scheduler lag and clock steps meanwhile. */
+async function execute(
   request: ExecutionRequest,
   context: ExecutionContext,
-  undoing: Undoing,
-): Promise<Observed> {
-  const environment = await setUpEnvironment(request, context, undoing);
+  environment: Environment,
+): Promise<Executed> {
   await context.onReady();
   const lag = new LagMeter(environment.actors.values(), heartbeatEveryMs);
   const clock = new ClockMeter();
-  const unwell = await environment.customChecks.steadyState();
+  const initialFailures = await environment.customChecks.steadyState();
   const script =
-    unwell.length > 0
+    initialFailures.length > 0
       ? scriptNotRun(request.scenario)
-      : await playScript(request, context, environment);
+      : await runSteps(request, context, environment);
   await environment.faults.endAll();
   await environment.routes.atEnd();
   const schedulerLagMs = lag.stop(silentTimes(environment));
-  const clockStepMs = clock.stop();
-  const seenWrong =
-    unwell.length > 0 ? coded('no-steady-state', unwell) : notesOf(environment, request);
+  const totalLagMs = lag.totalWithin(script.leaseMs);
+  return { script, initialFailures, schedulerLagMs, totalLagMs, clockStepMs: clock.stop() };
+}
+
+/** Reads the final state of the lock and the resource, and runs the last custom checks. */
+async function check(
+  request: ExecutionRequest,
+  environment: Environment,
+  executed: Executed,
+): Promise<Observed> {
+  const { initialFailures } = executed;
+  const ran = initialFailures.length === 0;
+  const problems = ran ? notesOf(environment, request) : coded('no-steady-state', initialFailures);
   const unread: string[] = [];
   const { ledger, grantOwners } = await readWitnesses(environment, unread);
-  const notes = [...environment.notes, ...seenWrong, ...coded('evidence-missing', unread)];
-  if (unwell.length === 0) await environment.customChecks.request('after', 'at the end');
-  const own = environment.customChecks.results();
+  const notes = [...environment.notes, ...problems, ...coded('evidence-missing', unread)];
+  if (ran) await environment.customChecks.run('after', 'at the end');
   const expiredOwners = (grantOwners ?? []).filter(
     (owner) => environment.watch.endOf(owner)?.cause === 'expired',
   );
-  const { recorder, faults } = environment;
-  const machine = { totalLagMs: lag.totalWithin(script.leaseMs), schedulerLagMs, clockStepMs };
-  return { recorder, script, faults, ledger, grantOwners, expiredOwners, ...machine, notes, own };
+  return { ...executed, environment, ledger, grantOwners, expiredOwners, notes };
 }
 
-function playScript(
+/** Evaluates the invariants and the evidence, unless the execution was cut short. */
+function report(
+  request: ExecutionRequest,
+  observed: Observed,
+  history: History,
+  cutShort: string | undefined,
+): ExecutionReport {
+  const { scenario, protocol } = request;
+  const { environment, script, schedulerLagMs, clockStepMs } = observed;
+  const faults = environment.faults.reports();
+  const facts = {
+    arm: request.mutation ?? 'main',
+    folder: request.folderName,
+    tookMs: environment.recorder.reportMs(),
+    steps: script.steps,
+    faults,
+    timeline: timelineOf(script.steps, faults),
+    schedulerLagMs,
+    clockStepMs,
+  };
+  if (cutShort !== undefined)
+    return { ...facts, invariants: [], problems: [cutShort], reasons: ['ended-early'], cutShort };
+  const specs = [...scenario.invariants, ...scenario.reportOnly].filter(
+    (spec) => !isCustomCheck(spec),
+  );
+  const builtIn = judge(history, withGranularity(specs, protocol));
+  const results = [...builtIn, ...environment.customChecks.results()];
+  const invariants = invariantReports(scenario, results, eventDescriber(observed, history));
+  const shortfalls = shortfallsIn(history, protocol.shortfallCodes);
+  const gaps = missingEvidence({ ...observed, ...script, scenario, faults, machine: hostname() });
+  return withProblems({ ...facts, invariants, problems: [], shortfalls }, gaps);
+}
+
+function runSteps(
   { scenario, protocol }: ExecutionRequest,
   context: ExecutionContext,
   environment: Environment,
@@ -119,22 +149,17 @@ function playScript(
   const limit = AbortSignal.timeout(scenario.limits.runMs);
   return runScript({
     scenario,
-    actors: environment.actors,
-    watch: environment.watch,
-    others: environment.others,
-    recorder: environment.recorder,
-    faults: environment.faults,
-    routes: environment.routes,
+    ...environment,
     granularityMs: protocol.expiryGranularityMs,
     signal: AbortSignal.any([context.signal, limit]),
     onStep: context.onStep,
-    afterStep: ({ id }) => environment.customChecks.request('during', `after step ${id}`),
+    afterStep: ({ id }) => environment.customChecks.run('during', `after step ${id}`),
   });
 }
 
 const settlingNs = 1_000_000_000n;
 
-/** Around a fault its worker may be late for good reason. */
+/** The periods in which a fault explains the late heartbeats of a worker. */
 function silentTimes({ faults, recorder }: Environment): readonly SilentTime[] {
   return faults.reports().map(({ target, beganAtMs, endedAtMs }) => ({
     worker: target,
@@ -158,7 +183,7 @@ function notesOf(
   ];
 }
 
-/** Workers are ended first: what is still on its way must have arrived, or never will. */
+/** Stops the workers first, so that no request arrives after the final reads. */
 async function readWitnesses(
   environment: Environment,
   notes: string[],
@@ -188,73 +213,20 @@ function messageOf(error: unknown): string {
   throw error;
 }
 
-/** What an execution's report says whether or not it is judged. */
-function seenIn(
-  { arm: execution, folderName }: ExecutionRequest,
-  { recorder, script, faults: log, schedulerLagMs, clockStepMs }: Observed,
-): Omit<ExecutionReport, 'invariants' | 'problems'> {
-  const { steps } = script;
-  const faults = log.reports();
-  return {
-    arm: execution,
-    folder: folderName,
-    tookMs: recorder.reportMs(),
-    steps,
-    faults,
-    timeline: timelineOf(steps, faults),
-    schedulerLagMs,
-    clockStepMs,
-  };
-}
-
-function conclude(
-  request: ExecutionRequest,
-  observed: Observed,
-): { readonly report: ExecutionReport; readonly history: History } {
-  const { scenario, protocol } = request;
-  const { recorder, script, schedulerLagMs, clockStepMs } = observed;
-  const history = recorder.history();
-  const seen = seenIn(request, observed);
-  const specs = [...scenario.invariants, ...scenario.reportOnly].filter(
-    (spec) => !isCustomCheck(spec),
-  );
-  const results = [...judge(history, withGranularity(specs, protocol)), ...observed.own];
-  const ops = new Map(script.performed.map(({ op, step }) => [op.id, step.id]));
-  const describe = (seq: number): string => {
+function eventDescriber(
+  { script, environment }: Observed,
+  history: History,
+): (seq: number) => string {
+  const steps = new Map(script.performed.map(({ op, step }) => [op.id, step.id]));
+  const stepOf = (op: string): string => steps.get(op)?.replace(/^[^-]*-/, '') ?? op;
+  return (seq) => {
     const event = history.events[seq];
-    return event === undefined
-      ? `event ${seq}`
-      : eventText(
-          event,
-          recorder.reportMs(event.atNs),
-          (op) => ops.get(op)?.replace(/^[^-]*-/, '') ?? op,
-        );
+    if (event === undefined) return `event ${seq}`;
+    return eventText(event, environment.recorder.reportMs(event.atNs), stepOf);
   };
-  const problems = missingEvidence({
-    scenario,
-    steps: script.steps,
-    faults: seen.faults,
-    performed: script.performed,
-    ledger: observed.ledger,
-    grantOwners: observed.grantOwners,
-    expiredOwners: observed.expiredOwners,
-    schedulerLagMs,
-    clockStepMs,
-    totalLagMs: observed.totalLagMs,
-    leaseMs: script.leaseMs,
-    machine: hostname(),
-    notes: observed.notes,
-  });
-  const report = {
-    ...seen,
-    invariants: invariantReports(scenario, results, describe),
-    problems: [],
-    shortfalls: shortfallsIn(history, protocol.shortfallCodes),
-  };
-  return { report: withProblems(report, problems), history };
 }
 
-/** Counted in the history: renewals by a worker's own timer are no steps. */
+/** Counts in the history, because automatic renewals are not steps. */
 function shortfallsIn(
   { events }: History,
   codes: readonly string[] | undefined,

@@ -5,7 +5,7 @@ import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts
 import type { Step } from '../../domain/run/scenario.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { BypassCheck } from '../workers/bypass-check.ts';
-import type { ActiveFault, Fault, FaultContext, FaultLogContext } from '../faults/fault.ts';
+import type { ActiveFault, Fault, FaultContext, SharedFaultContext } from '../faults/fault.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import type { FindFault } from '../catalog.ts';
@@ -26,7 +26,7 @@ export interface FaultLogOptions {
   readonly recorder: Recorder;
   readonly journal: UndoJournal;
   readonly findFault: FindFault;
-  readonly context: FaultLogContext;
+  readonly context: SharedFaultContext;
   readonly bypass?: BypassCheck;
   readonly signal: AbortSignal;
 }
@@ -213,10 +213,10 @@ export class FaultLog {
 
 /** Passes an abort on until the fault has begun: its end must not be cut short. */
 class Beginning {
-  readonly #own = new AbortController();
+  readonly #controller = new AbortController();
   readonly #run: AbortSignal;
   readonly #pass = (): void => {
-    this.#own.abort(this.#run.reason);
+    this.#controller.abort(this.#run.reason);
   };
 
   constructor(run: AbortSignal) {
@@ -226,7 +226,7 @@ class Beginning {
   }
 
   get signal(): AbortSignal {
-    return this.#own.signal;
+    return this.#controller.signal;
   }
 
   isOver(): void {

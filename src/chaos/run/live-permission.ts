@@ -41,7 +41,7 @@ const manyRecords = 1000;
  * @param context name of the context that allows chaos
  * @throws {TargetError | PermissionError} it cannot be read
  */
-export async function askPermission(
+export async function queryPermission(
   systems: ChaosSystems,
   target: Target,
   context: string,
@@ -103,7 +103,7 @@ function leftMsOf({ until, nowMs }: PermissionKey): number {
   return (until?.getTime() ?? 0) - nowMs;
 }
 
-/** What a service does not tell counts as a refusal that may be overridden. */
+/** What a service does not report counts as a refusal that may be overridden. */
 function nothingReported(error: unknown): Surroundings {
   if (error instanceof FencepostError) return { clients: undefined, records: undefined };
   throw error;

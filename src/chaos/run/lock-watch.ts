@@ -21,7 +21,7 @@ export interface WatchedLock {
   readonly everyMs: number;
 }
 
-/** The hold that a look saw last. */
+/** The hold that a poll saw last. */
 export type SeenHold = Extract<ObservedState, { kind: 'held' }>;
 
 export class LockWatch {
@@ -40,9 +40,9 @@ export class LockWatch {
     this.#watched = watched;
   }
 
-  /** Begins to look regularly. A failing look ends the watch and is told by `failure`. */
+  /** Begins polling. A failing poll ends the watch and is reported by `failure`. */
   start(): void {
-    this.#loop = this.#lookOn();
+    this.#loop = this.#pollLoop();
   }
 
   async stop(): Promise<void> {
@@ -60,12 +60,12 @@ export class LockWatch {
     return this.#ends.get(owner);
   }
 
-  /** The hold that a look saw last, also when it has ended since. */
+  /** The hold that a poll saw last, also when it has ended since. */
   get lastHold(): SeenHold | undefined {
     return this.#lastHold;
   }
 
-  /** The last look at a hold of `owner`. */
+  /** The last poll at a hold of `owner`. */
   holdOf(owner: OwnerToken | undefined): SeenHold | undefined {
     return owner === undefined ? undefined : this.#holds.get(owner);
   }
@@ -75,24 +75,24 @@ export class LockWatch {
   }
 
   /**
-   * One look now, recorded even if nothing changed when `always` is set.
+   * One poll now, recorded even if nothing changed when `always` is set.
    * @throws {TargetError} `observation-failed`
    */
   look(always = false): Promise<ObservedState> {
     const mine = this.#polls.then(() => this.#pollOnce(always));
-    // The next look begins whatever became of this one; its own caller sees the error.
+    // The next poll begins whatever became of this one; its own caller sees the error.
     this.#polls = mine.catch(() => undefined);
     return mine;
   }
 
-  /** Does `work` while nobody looks. It must not look itself. */
+  /** Does `work` while polling is suspended. It must not poll itself. */
   withoutPolling<T>(work: () => Promise<T>): Promise<T> {
     const mine = this.#polls.then(work);
     this.#polls = mine.catch(() => undefined);
     return mine;
   }
 
-  /** Looks until `wanted` is true; undefined when `withinMs` is over first. */
+  /** Polls until `wanted` is true; undefined when `withinMs` is over first. */
   async until(
     wanted: (state: ObservedState) => boolean,
     withinMs: number,
@@ -122,7 +122,7 @@ export class LockWatch {
     });
   }
 
-  async #lookOn(): Promise<void> {
+  async #pollLoop(): Promise<void> {
     try {
       while (!this.#stopped) {
         await this.look();

@@ -51,7 +51,7 @@ export interface CellPlan {
   readonly fence?: 'resource';
   readonly granularityMs: number;
   readonly workers: readonly string[];
-  /** The user's own worker program, as the scenario says it. */
+  /** The custom worker program, as the scenario says it. */
   readonly workerCommand?: readonly string[];
   readonly steps: readonly PlannedStep[];
   readonly invariants: readonly string[];

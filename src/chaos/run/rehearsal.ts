@@ -1,6 +1,6 @@
 /**
  * What a dry run asks before anybody relies on its plan: does the target answer our reads, and can
- * the user's own worker do what the scenario needs. Reads one lock that does not exist; only the worker may write.
+ * the custom worker do what the scenario needs. Reads one lock that does not exist; only the worker may write.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -31,9 +31,9 @@ export async function rehearse(
   for (const cell of cells) {
     const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
     await readTarget(cell, target, `${prefix}/nothing`);
-    const requested = cell.scenario.worker !== undefined;
-    if (requested) await queryOnce(cell, request, target, prefix, env, signal);
-    const worker = requested ? ', and the worker honours what it needs' : '';
+    const hasCustomWorker = cell.scenario.worker !== undefined;
+    if (hasCustomWorker) await queryOnce(cell, request, target, prefix, env, signal);
+    const worker = hasCustomWorker ? ', and the worker honours what it needs' : '';
     found.push(`${cell.scenario.name}: ${displayTarget(target)} can be read${worker}`);
   }
   return found;
@@ -67,7 +67,6 @@ async function queryOnce(
     await queryWorker({
       request: {
         scenario,
-        arm: 'main',
         mutation: undefined,
         protocol,
         target,
@@ -93,7 +92,7 @@ async function queryOnce(
       undoing,
       lock: `${prefix}/${scenario.lock.name}`,
       prefix,
-      way: route,
+      route,
     });
   } finally {
     await undoing.run();

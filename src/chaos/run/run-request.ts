@@ -43,7 +43,7 @@ export interface RunContext {
 export interface Progress {
   readonly scenario: string;
   readonly column: string;
-  readonly arm: string;
+  readonly execution: string;
   readonly done: number;
   readonly total: number;
   readonly step: StepReport;

@@ -1,4 +1,9 @@
-/** Plans a run, opens its journal, runs its cells and combines their results. */
+/**
+ * Runs scenarios. A run consists of cells: one scenario on one column of the matrix. A cell has a
+ * main execution and one for each control (cell-runner.ts). execution.ts performs one execution.
+ *
+ * Every change is first written to an undo journal. If this process dies, a watchdog undoes them.
+ */
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { CellRunner } from './cell-runner.ts';
 import { chooseCells, type CellRequest } from './cells.ts';
@@ -10,7 +15,7 @@ import { UndoJournal } from '../recovery/undo-journal.ts';
 import { joinOutcomes, runExitCode } from './verdicts.ts';
 import { startWatchdog } from '../recovery/watchdog.ts';
 
-/** What the run would do. Touches nothing. @throws {UsageError} as `chooseCells` */
+/** Describes the run without contacting a server. @throws {UsageError} if no cell can run */
 export async function planScenarios(
   request: CellRequest & Pick<RunRequest, 'seed' | 'varySeed'>,
 ): Promise<RunPlan> {
@@ -25,14 +30,15 @@ export async function planScenarios(
 }
 
 /**
- * Runs everything and undoes everything; never throws for what a target or scenario did.
- * @throws {UsageError} of a worker that cannot be used, when nothing else has a verdict
+ * Failures of a target or a scenario are part of the report.
+ * @throws {UsageError} if every cell was rejected because of its input
  */
 export async function runScenarios(
   request: RunRequest,
   plan: RunPlan,
   context: RunContext,
 ): Promise<RunReport> {
+  // Prepare.
   const startedAt = new Date();
   const { cells, notApplicable } = await chooseCells(request);
   const journal = await UndoJournal.open(context.env, context.runId, context.folder);
@@ -45,17 +51,19 @@ export async function runScenarios(
   try {
     marker =
       context.target && (await markTarget(request.catalog, context.target, context.runId, journal));
+    // Execute and check each cell.
     reports = await run.runAll(cells);
     const [refusal] = run.refusals;
     if (refusal !== undefined && run.refusals.length === cells.length) throw refusal;
   } finally {
+    // Undo.
     end.close();
     await marker?.release();
     if (marker?.doubt !== undefined) context.onNote?.(marker.doubt);
     clean = journal.close();
     if (clean) watchdog.stop();
   }
-  // An arm that was interrupted tells no failures of its own, but the journal keeps what is left.
+  // Report. An interrupted execution reports no undo failures, but they remain in the journal.
   const undoFailed = !clean || run.undoFailures.length > 0;
   const outcome = joinOutcomes(reports);
   return {

@@ -38,7 +38,7 @@ export interface ScriptContext {
   /** Aborted by Ctrl-C and by the limit of the run. */
   readonly signal: AbortSignal;
   readonly onStep: (report: StepReport) => void;
-  /** Asks the user's own invariants once `step` is over. */
+  /** Asks the custom invariants once `step` is over. */
   readonly afterStep: (step: Step) => Promise<void>;
 }
 
@@ -150,7 +150,7 @@ class Script {
   async #operate(step: WorkerStep): Promise<Outcome> {
     const actor = this.#actor(step.worker);
     const park = parkPoints.find((point) => point === step.park);
-    await this.#lookAround(step);
+    await this.#pollLocks(step);
     const sent = actor.send(step.id, this.#order(step), park);
     if (step.kind === 'acquire' && step.later === true) {
       this.#parked.set(step.worker, { sent, step });
@@ -191,7 +191,7 @@ class Script {
     if (parked === undefined) return { status: 'failed', note: `${step.worker} is not parked` };
     this.#parked.delete(step.worker);
     const actor = this.#actor(step.worker);
-    await this.#lookAround(parked.step);
+    await this.#pollLocks(parked.step);
     actor.handle.go(parked.sent.id);
     return this.#finish(parked.step, step.expect ?? parked.step.expect, actor, parked.sent);
   }
@@ -207,7 +207,7 @@ class Script {
     if (step.kind === 'acquire' && result.outcome === 'ok') {
       this.leaseMs = (result.grantedTtlMs ?? this.leaseMs) + this.#context.granularityMs;
     }
-    await this.#lookAround(step);
+    await this.#pollLocks(step);
     if (result.code === 'worker-exited' || result.code === 'worker-protocol') {
       return { status: 'failed', note: `worker ${actor.id}: ${result.code}` };
     }
@@ -269,7 +269,7 @@ class Script {
   }
 
   /** The observer reads the record right before and after whatever could take it away. */
-  async #lookAround(step: WorkerStep): Promise<void> {
+  async #pollLocks(step: WorkerStep): Promise<void> {
     if (step.kind === 'business') return;
     const { watch, others } = this.#context;
     await (step.lock === undefined ? watch : others.get(step.lock))?.look(true);

@@ -110,12 +110,12 @@ export function judgeCell(
   controls: readonly ControlReport[],
   ended: ReportedEnd | undefined,
 ): Pick<CellReport, 'outcome' | 'problems'> {
-  const own = main?.problems ?? [];
+  const mainProblems = main?.problems ?? [];
   if (ended === undefined) {
-    const problems = [...own, ...controlProblems(main, controls)];
+    const problems = [...mainProblems, ...controlProblems(main, controls)];
     return { outcome: main === undefined ? 'inconclusive' : cellOutcome(main, problems), problems };
   }
-  const problems = [...new Set([ended.problem, ...own])];
+  const problems = [...new Set([ended.problem, ...mainProblems])];
   const counts = main !== undefined && ended.outcome !== 'interrupted';
   return { outcome: counts ? cellOutcome(main, problems) : ended.outcome, problems };
 }

@@ -1,4 +1,4 @@
-/** The user's own invariants in a scenario file: `- sql: { … }`, `- command: { … }`, `- http: { … }`. */
+/** The custom invariants in a scenario file: `- sql: { … }`, `- command: { … }`, `- http: { … }`. */
 import { z } from 'zod';
 import type { CustomCheck, CustomCheckTime } from '../../domain/run/scenario.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
@@ -53,9 +53,9 @@ export function parseCustomCheck(
     const parsed = checkShape(shapes.sql, value, place.path, problems);
     if (parsed === undefined) return undefined;
     const { name, when, query, rows, value: wanted } = parsed;
-    const requested =
+    const expected =
       rows === undefined ? { value: wanted === null ? null : String(wanted) } : { rows };
-    return { name, probe: { kind, when, query, ...requested } };
+    return { name, probe: { kind, when, query, ...expected } };
   }
   if (kind === 'command') {
     const parsed = checkShape(shapes.command, value, place.path, problems);

@@ -90,11 +90,11 @@ function customInvariant(
   known: InvariantNames,
   problems: Problem[],
 ): InvariantSpec | undefined {
-  const own = parseCustomCheck(kind, detail, place, problems);
-  if (own === undefined || !Object.hasOwn(known, own.name)) {
-    return own === undefined ? undefined : { ...own, options: {} };
+  const custom = parseCustomCheck(kind, detail, place, problems);
+  if (custom === undefined || !Object.hasOwn(known, custom.name)) {
+    return custom === undefined ? undefined : { ...custom, options: {} };
   }
-  const message = `"${own.name}" is an invariant that comes with this program`;
+  const message = `"${custom.name}" is an invariant that comes with this program`;
   problems.push({ path: [...place.path, 'name'], message, hint: 'give yours another name' });
   return undefined;
 }

@@ -27,7 +27,7 @@ export interface ListedScenario {
   readonly allow: readonly string[];
   /** Fewest servers that a fault or the protocol needs there; 1: whatever the target has. */
   readonly servers: number;
-  /** The user's own worker program. */
+  /** The custom worker program. */
   readonly worker?: readonly string[];
   /** Of one run on throwaway Redis servers or the first kind it runs on, controls beside it. */
   readonly typicalMs: number;

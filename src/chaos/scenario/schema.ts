@@ -202,8 +202,8 @@ function checkWorkers(
 }
 
 function checkCustomNames(specs: readonly InvariantSpec[], problems: Problem[]): void {
-  const own = specs.filter(({ probe }) => probe !== undefined).map(({ name }) => name);
-  const twice = own.find((name, index) => own.indexOf(name) !== index);
+  const custom = specs.filter(({ probe }) => probe !== undefined).map(({ name }) => name);
+  const twice = custom.find((name, index) => custom.indexOf(name) !== index);
   if (twice === undefined) return;
   problems.push({ path: ['invariants'], message: `two invariants have the name "${twice}"` });
 }

@@ -332,13 +332,14 @@ function stepId(
   path: Path,
   problems: Problem[],
 ): string {
-  const own = typeof raw === 'object' && raw !== null && 'id' in raw ? raw.id : undefined;
-  if (own !== undefined) {
+  const customId = typeof raw === 'object' && raw !== null && 'id' in raw ? raw.id : undefined;
+  if (customId !== undefined) {
     const at = { path: [...path, 'id'] };
-    if (typeof own !== 'string' || !idShape.test(own)) {
+    if (typeof customId !== 'string' || !idShape.test(customId)) {
       problems.push({ ...at, message: 'an id is made of letters, digits, ".", "-" and "_"' });
-    } else if (taken.has(own)) problems.push({ ...at, message: `the id "${own}" is taken` });
-    else return own;
+    } else if (taken.has(customId))
+      problems.push({ ...at, message: `the id "${customId}" is taken` });
+    else return customId;
   }
   const base = defaultId(draft);
   for (let number = 1; ; number += 1) {

@@ -1,6 +1,6 @@
 /**
  * `plan.json`: the plan of a run together with the scenarios that it came from, so that one file
- * plays the run again. Equal input gives an equal file on every machine; only a user's own worker
+ * plays the run again. Equal input gives an equal file on every machine; only a custom worker
  * brings the folder along in which it runs.
  */
 import { existsSync } from 'node:fs';
@@ -46,12 +46,12 @@ export function planFileText(
   columns: readonly Column[],
   sources: readonly ScenarioSource[],
 ): string {
-  const reported = sources.map(({ scenario, text }) => ({
+  const stored = sources.map(({ scenario, text }) => ({
     name: scenario.name,
     text,
     ...(scenario.worker === undefined ? {} : { folder: scenario.worker.folder }),
   }));
-  return `${JSON.stringify({ ...plan, columns, sources: reported }, undefined, 2)}\n`;
+  return `${JSON.stringify({ ...plan, columns, sources: stored }, undefined, 2)}\n`;
 }
 
 /**

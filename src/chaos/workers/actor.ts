@@ -47,7 +47,7 @@ export type Order =
       readonly bypass?: boolean;
     };
 
-/** An operation on its way. */
+/** An operation in flight. */
 export interface Sent {
   readonly id: string;
   readonly op: OpMessage;

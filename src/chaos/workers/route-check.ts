@@ -44,7 +44,7 @@ export class RouteCheck {
     await this.#check(true);
   }
 
-  /** At the end, when servers may be gone and connections closed: only wrong ways count. */
+  /** At the end, when servers may be gone and connections closed: only wrong routes count. */
   async atEnd(): Promise<void> {
     await this.#check(!this.#early);
   }

@@ -9,7 +9,7 @@ import { callerOf } from '../scenario/policy.ts';
 import { brokenRule } from '../scenario/schema.ts';
 import { heartbeatEveryMs, requestTimeoutMs } from '../run/timing.ts';
 import type { Undoing } from '../recovery/undoing.ts';
-import { requireHonoured } from './worker-demands.ts';
+import { requireCapabilities } from './worker-demands.ts';
 import { createWorkerPool } from './worker-pool.ts';
 import { workerProtocolVersion, type InitMessage } from './worker-protocol.ts';
 import { startWorkerProxies, type WorkerProxies } from './worker-proxies.ts';
@@ -28,10 +28,10 @@ export interface WorkersOfExecution {
   readonly context: ExecutionContext;
   readonly undoing: Undoing;
   readonly lock: string;
-  /** No other arm and no other run has it. */
+  /** No other execution and no other run has it. */
   readonly prefix: string;
   /** How workers reach the lock service. */
-  readonly way: ServiceRoute;
+  readonly route: ServiceRoute;
 }
 
 /** Asks the service for servers that it sends clients to. @param prefix of the run's keys and names */
@@ -39,16 +39,16 @@ export async function findRoute(
   { protocol, target, folder }: Pick<ExecutionRequest, 'protocol' | 'target' | 'folder'>,
   prefix: string,
 ): Promise<ServiceRoute> {
-  const asking = { target, requestTimeoutMs, clientName: `${prefix}-probe` };
+  const context = { target, requestTimeoutMs, clientName: `${prefix}-probe` };
   return {
-    servers: await protocol.servers?.(asking),
+    servers: await protocol.servers?.(context),
     workerTls: await issueWorkerTls(target, folder),
   };
 }
 
-/** Starts a user's own worker once to learn what it honours, and ends it. */
+/** Starts a custom worker once to learn what it supports, and ends it. */
 export async function queryWorker(execution: WorkersOfExecution): Promise<void> {
-  const { request, context, undoing, way: route } = execution;
+  const { request, context, undoing, route } = execution;
   const { scenario, protocol, target } = request;
   if (scenario.worker === undefined) return;
   const id = scenario.workers[0] ?? 'worker';
@@ -65,7 +65,13 @@ export async function queryWorker(execution: WorkersOfExecution): Promise<void> 
       context.adopt(group);
     });
     await pool.close();
-    requireHonoured(scenario, protocol, ready.honours, request.controls, context.catalog.findFault);
+    requireCapabilities(
+      scenario,
+      protocol,
+      ready.honours,
+      request.controls,
+      context.catalog.findFault,
+    );
   } catch (error) {
     rethrowAfterStart(error);
   }
@@ -94,16 +100,7 @@ interface Context extends WorkersOfExecution {
 
 /** @throws {TargetError} when the worker does not come up */
 export async function startActor(id: string, sharedContext: Context): Promise<Actor> {
-  const {
-    request,
-    context,
-    undoing,
-    pool,
-    resource,
-    recorder,
-    originNs,
-    way: route,
-  } = sharedContext;
+  const { request, context, undoing, pool, resource, recorder, originNs, route } = sharedContext;
   const { lock, prefix } = sharedContext;
   const { scenario, protocol, target } = request;
   const { endpoint } = resource;

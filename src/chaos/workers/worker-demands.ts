@@ -1,6 +1,6 @@
 /**
- * What a scenario needs of a user's own worker, and the question to that worker before the first
- * step: it is started once, says in `ready` what it honours, and is ended again.
+ * What a scenario needs of a custom worker, and the question to that worker before the first
+ * step: it is started once, says in `ready` what it supports, and is ended again.
  */
 import { UsageError } from '../../domain/errors.ts';
 import type { Scenario, Step } from '../../domain/run/scenario.ts';
@@ -8,18 +8,18 @@ import type { LockProtocol } from '../protocol/protocol.ts';
 import { planControl } from '../run/plan.ts';
 import type { FindFault } from '../catalog.ts';
 
-/** Something a worker must honour, and the part of the scenario that needs it. */
+/** Something a worker must support, and the part of the scenario that needs it. */
 interface Demand {
-  readonly honour: string;
+  readonly capability: string;
   readonly neededBy: string;
 }
 
 /**
- * Refuses a scenario that needs what its worker does not honour.
+ * Refuses a scenario that needs what its worker does not support.
  * @param controls whether they are run; without them no broken variant is asked for
  * @throws {UsageError} `worker-lacks` with every step that cannot be done, and why
  */
-export function requireHonoured(
+export function requireCapabilities(
   scenario: Scenario,
   protocol: LockProtocol,
   capabilities: readonly string[],
@@ -27,11 +27,12 @@ export function requireHonoured(
   findFault: FindFault,
 ): void {
   const lacking = demandsOf(scenario, protocol, controls, findFault).filter(
-    ({ honour }) => !capabilities.includes(honour),
+    ({ capability }) => !capabilities.includes(capability),
   );
   if (lacking.length === 0) return;
   const reasons = lacking.map(
-    ({ honour, neededBy }) => `${neededBy} needs "${honour}", which the worker does not honour`,
+    ({ capability, neededBy }) =>
+      `${neededBy} needs "${capability}", which the worker does not honour`,
   );
   throw new UsageError(`scenario ${scenario.name}: ${reasons.join('; ')}`, {
     code: 'worker-lacks',
@@ -48,28 +49,28 @@ function demandsOf(
 ): readonly Demand[] {
   const demands = scenario.steps.flatMap((step) => stepDemands(step, findFault));
   if (scenario.lock.renewEveryMs !== undefined) {
-    demands.push({ honour: 'renew-timer', neededBy: 'lock.renew' });
+    demands.push({ capability: 'renew-timer', neededBy: 'lock.renew' });
   }
   if (scenario.lock.renewals !== undefined) {
-    demands.push({ honour: 'renew-limit', neededBy: 'lock.renewals' });
+    demands.push({ capability: 'renew-limit', neededBy: 'lock.renewals' });
   }
   if (scenario.lock.fence !== undefined) {
-    demands.push({ honour: 'drawn-fence', neededBy: 'lock.fence' });
+    demands.push({ capability: 'drawn-fence', neededBy: 'lock.fence' });
   }
-  if (protocol.fenced) demands.push({ honour: 'fence', neededBy: `protocol ${protocol.id}` });
+  if (protocol.fenced) demands.push({ capability: 'fence', neededBy: `protocol ${protocol.id}` });
   for (const control of controls ? scenario.controls : []) {
     const { how } = planControl(control, protocol);
     if (how !== 'protocol' && how !== 'worker') continue;
-    demands.push({ honour: 'mutation', neededBy: `control ${control.mutate}` });
+    demands.push({ capability: 'mutation', neededBy: `control ${control.mutate}` });
   }
   return demands;
 }
 
 /** Whether a step has this worker ask the lock service for anything. */
 export function usesLock({ steps }: Scenario, worker: string): boolean {
-  const asks = ['acquire', 'release', ...lockActions];
+  const actions = ['acquire', 'release', ...lockActions];
   return steps.some(
-    (step) => asks.includes(step.kind) && 'worker' in step && step.worker === worker,
+    (step) => actions.includes(step.kind) && 'worker' in step && step.worker === worker,
   );
 }
 
@@ -86,8 +87,8 @@ function stepDemands(step: Step, findFault: FindFault): Demand[] {
   }
   if ('park' in step) capabilities.push(step.park);
   if ('lock' in step) capabilities.push('other-lock');
-  const honour = step.kind === 'fault' ? findFault(step.fault)?.honour : undefined;
-  if (honour !== undefined) capabilities.push(honour);
+  const capability = step.kind === 'fault' ? findFault(step.fault)?.capability : undefined;
+  if (capability !== undefined) capabilities.push(capability);
   const neededBy = `line ${step.line}, step ${step.id}`;
-  return capabilities.map((honour) => ({ honour, neededBy }));
+  return capabilities.map((capability) => ({ capability, neededBy }));
 }

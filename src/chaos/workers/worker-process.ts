@@ -37,7 +37,7 @@ export class WorkerProcess implements WorkerHandle {
   readonly id: string;
   readonly exit: Promise<WorkerExit>;
   readonly #program: string;
-  readonly #own: boolean;
+  readonly #isCustom: boolean;
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #spawned: Promise<void>;
   /** Until it is identified, and if it has ended by then, no process has this start time. */
@@ -55,9 +55,14 @@ export class WorkerProcess implements WorkerHandle {
   #nonce = 0;
 
   /** @param own it is the user's own program */
-  constructor(id: string, program: string, child: ChildProcessWithoutNullStreams, own: boolean) {
+  constructor(
+    id: string,
+    program: string,
+    child: ChildProcessWithoutNullStreams,
+    isCustom: boolean,
+  ) {
     this.id = id;
-    this.#own = own;
+    this.#isCustom = isCustom;
     this.#program = program;
     this.#child = child;
     this.#spawned = new Promise((resolve, reject) => {
@@ -127,7 +132,7 @@ export class WorkerProcess implements WorkerHandle {
     const how =
       this.#ended === undefined ? `was not ready within ${timeoutMs} ms` : endText(this.#ended);
     // Ours lacks nothing but a server that it can reach.
-    throw new (this.#own ? UsageError : TargetError)(`worker ${this.id} ${how}`, {
+    throw new (this.#isCustom ? UsageError : TargetError)(`worker ${this.id} ${how}`, {
       code: 'worker-not-ready',
       hint: stderr === '' ? 'it wrote nothing on stderr' : `its last words:\n${stderr}`,
       definite: true,

@@ -146,7 +146,7 @@ const pingMessage = z.object({ type: z.literal('ping'), nonce: z.int() });
 
 /**
  * Do nothing else, neither renewals nor heartbeats, while the process lives and uses its processor:
- * until this file is gone, and at most so long. Sent only to a worker that honours `starve`.
+ * until this file is gone, and at most so long. Sent only to a worker that supports `starve`.
  */
 const starveMessage = z.object({
   type: z.literal('starve'),
@@ -157,13 +157,13 @@ export type StarveMessage = z.infer<typeof starveMessage>;
 
 /**
  * Set the wall clock of the process so many ms ahead of the machine's, or behind; 0 sets it right.
- * Sent only to a worker that honours `clock-jump`, which then tells its clock in every heartbeat.
+ * Sent only to a worker that supports `clock-jump`, which then tells its clock in every heartbeat.
  */
 const setClockMessage = z.object({ type: z.literal('set-clock'), byMs: z.int() });
 
 /**
  * Behave as if all connections to the lock service were in use, or free again: what the worker wants of
- * it waits in the process meanwhile, `invoked` is sent all the same. Only to one that honours `exhaust-pool`.
+ * it waits in the process meanwhile, `invoked` is sent all the same. Only to one that supports `exhaust-pool`.
  */
 const exhaustPoolMessage = z.object({ type: z.literal('exhaust-pool'), exhausted: z.boolean() });
 

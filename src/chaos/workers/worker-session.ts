@@ -43,7 +43,7 @@ export class WorkerSession {
   #renewals = 0;
   /** By the timer, since the latest grant. */
   #renewalsOfGrant = 0;
-  /** The renewal that is on its way: by the timer or as told, one at a time. */
+  /** The renewal that is in flight: by the timer or as told, one at a time. */
   #renewing: Promise<void> | undefined;
 
   constructor(
@@ -59,7 +59,7 @@ export class WorkerSession {
     this.#mutation = workerMutationOf(init.mutation);
     this.#caller = new CallerDeadline(init.caller);
     client.onLost((lock, reason) => {
-      if (lock === init.lock) this.#tellLost(reason);
+      if (lock === init.lock) this.#reportLost(reason);
     });
   }
 
@@ -117,7 +117,7 @@ export class WorkerSession {
     const reply = await this.#client.release(this.#init.lock, grant);
     if (reply.outcome === 'ok') this.#lost = 'released';
     this.#result(op.id, op.action, false, invokedAtNs, { ...failure(reply), ...tokens(grant) });
-    if (isNotOwner(reply)) this.#tellLost('the release was refused: not-owner');
+    if (isNotOwner(reply)) this.#reportLost('the release was refused: not-owner');
   }
 
   async #take(op: OpMessage & { action: 'acquire' | 'confirm' }): Promise<void> {
@@ -250,7 +250,7 @@ export class WorkerSession {
       body = { ...body, grantedTtlMs, validUntilNs: String(validUntilNs) };
     }
     this.#result(id, 'renew', automatic, invokedAtNs, body);
-    if (current && isNotOwner(reply)) this.#tellLost('the renewal was refused: not-owner');
+    if (current && isNotOwner(reply)) this.#reportLost('the renewal was refused: not-owner');
   }
 
   #startTimer(): void {
@@ -280,7 +280,7 @@ export class WorkerSession {
     await this.#renew(`${this.#init.workerId}/renew-${this.#renewals}`, this.#grant, true);
   }
 
-  #tellLost(reason: string): void {
+  #reportLost(reason: string): void {
     if (this.#lost !== undefined) return;
     this.#lost = reason;
     this.#stopTimer();

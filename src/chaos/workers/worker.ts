@@ -15,7 +15,7 @@ import type {
 } from './worker-protocol.ts';
 
 export interface WorkerCommand {
-  /** Program and arguments of a user's own worker; undefined: the default worker. */
+  /** Program and arguments of a custom worker; undefined: the default worker. */
   readonly argv?: readonly [string, ...string[]];
   /** Where it runs; undefined: where this program runs. */
   readonly folder?: string;
@@ -58,11 +58,11 @@ export interface WorkerHandle {
   send(op: OpMessage): Promise<ResultMessage>;
   /** Resolves when operation `id` parks; undefined when its result came instead. */
   parked(id: string): Promise<ParkedMessage | undefined>;
-  /** Has the event loop blocked; the worker must honour `starve`. */
+  /** Has the event loop blocked; the worker must support `starve`. */
   starve(untilGone: string, atMostMs: number): void;
-  /** Sets its wall clock ahead or behind, 0: right; the worker must honour `clock-jump`. */
+  /** Sets its wall clock ahead or behind, 0: right; the worker must support `clock-jump`. */
   setClock(byMs: number): void;
-  /** Has its requests to the lock service wait; the worker must honour `exhaust-pool`. */
+  /** Has its requests to the lock service wait; the worker must support `exhaust-pool`. */
   exhaustPool(exhausted: boolean): void;
   /** Lets a parked operation continue. Its result arrives on the promise that `send` returned. */
   go(id: string): void;

@@ -10,7 +10,7 @@ import { endStopped, healJournal, secretsFrom } from '../../chaos/recovery/heal.
 import { ownerOf, readJournal } from '../../chaos/recovery/undo-journal.ts';
 import { chaosSystems } from '../../systems/registry.ts';
 
-/** The pipe tells of the run's end; a stop is seen by looking. */
+/** The pipe tells of the run's end; a stop is seen by polling. */
 const pollIntervalMs = 500;
 /** Once the pipe is closed the run is about to be gone: its files close before it ends. */
 const pollSoonMs = 50;
@@ -33,7 +33,7 @@ async function main(file: string): Promise<void> {
     if (journal === undefined) return;
     const owner = await ownerOf(journal);
     if (owner === 'gone') break;
-    // Counted in looks, not by the clock: when the whole machine slept, we slept as well.
+    // Counted in polls, not by the clock: when the whole machine slept, we slept as well.
     stoppedForMs = owner === 'stopped' ? stoppedForMs + pauseMs : 0;
     if (stoppedForMs > mayBeStoppedForMs) {
       await endStopped(journal);

@@ -53,7 +53,7 @@ const attribute = wholeWord(`reason timeout ttl duration count counter attempt v
 const otherSubject = wholeWord(`yarn cargo gemfile composer poetry pipfile pnpm caps scroll screen
   door smart bike orientation`);
 
-function hasLockWord(name: Text, supported = false): boolean {
+export function hasLockWord(name: Text, supported = false): boolean {
   if (!stem.test(name)) return false;
   if (lockSegment.test(name)) return true;
   const words = wordsOf(name);

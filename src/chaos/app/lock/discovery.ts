@@ -1,12 +1,14 @@
 /** Identifies the lock among the records that a program wrote, by how the program used them. */
 import { globMatcher, isWholeName } from '../../../domain/glob.ts';
-import { parseText } from '../../../domain/text.ts';
+import { parseText, stringToText } from '../../../domain/text.ts';
 import { maskName } from '../../../proxy/mask.ts';
 import type { LockStore } from '../services.ts';
 import { lockInUse, type Grant, type LockScope } from './tracker.ts';
+import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 
 /** Only a hint: a record must also expire or be released. */
-const lockWord = /(?<![bc])lock|mutex|(?<!re)lease|leader(?!board)|semaphore/i;
+const hasLockName = (record: string): boolean =>
+  hasLockWord(stringToText(record), true) || /semaphore/i.test(record);
 
 export interface IdentifiedLock {
   readonly scope: LockScope;
@@ -87,7 +89,7 @@ function score({ record, releasedBy, leaseMs, acquiredBy }: Grant): number {
   return (
     (releasedBy === undefined ? 0 : 2.5) +
     (leaseMs === undefined ? 0 : 2) +
-    (lockWord.test(record) ? 2 : 0) +
+    (hasLockName(record) ? 2 : 0) +
     (acquiredBy?.request.unconditional === true ? 0 : 3)
   );
 }

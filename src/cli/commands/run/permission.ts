@@ -4,7 +4,11 @@
  */
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
 import { serverFaults } from '../../../chaos/faults/require-faults.ts';
-import { askPermission, liveGuards, type LiveFinding } from '../../../chaos/run/live-permission.ts';
+import {
+  queryPermission,
+  liveGuards,
+  type LiveFinding,
+} from '../../../chaos/run/live-permission.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
 import type { RunPlan } from '../../../chaos/run/plan.ts';
 import { GuardRefused, UsageError } from '../../../domain/errors.ts';
@@ -101,7 +105,7 @@ export async function queryTarget(
     .flatMap((scenario) => serverFaults(scenario, catalog));
   const faults = [...new Set(all)];
   if (target === undefined || means?.context === undefined || faults.length === 0) return undefined;
-  const { findings, until } = await askPermission(catalog, target, means.context, overrides);
+  const { findings, until } = await queryPermission(catalog, target, means.context, overrides);
   io.err(`fencepost: ${faults.join(', ')} will act on the servers of ${displayTarget(target)}\n`);
   for (const line of findings.flatMap(linesOf)) io.err(`${printable(line)}\n`);
   const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');

@@ -39,7 +39,7 @@ function whyNotWritable(file: string): string | undefined {
 }
 
 /** Writes `run.json`. @returns the report as it is there, and why it is not */
-export function keepReport(
+export function saveReport(
   folder: string,
   ran: RunReport,
 ): { readonly report: RunReport; readonly lost: readonly string[] } {
@@ -66,7 +66,7 @@ export function writeReports(
 }
 
 /** Says where the run is, and what of it is not; `latest` names it from then on. */
-export function tellFiles(folder: string, unwritten: readonly string[], io: Io): void {
+export function printFiles(folder: string, unwritten: readonly string[], io: Io): void {
   const page = join(folder, 'report.html');
   if (existsSync(page)) io.err(`fencepost: report in ${page}\n`);
   // Found by that name or not, the run is there.

@@ -18,7 +18,7 @@ import { renderPlan } from '../../../reports/run/plan.ts';
 import { version } from '../../version.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
-import { exitOf, keepReport, tellFiles, writeReports } from './places.ts';
+import { exitOf, saveReport, printFiles, writeReports } from './places.ts';
 import { printRun } from './output.ts';
 import type { RunOptions } from './options.ts';
 import { queryTarget, type Permitted } from './permission.ts';
@@ -55,8 +55,8 @@ export async function run(
   const runId = newRunId(new Date());
   const folder = makeRunFolder(options.out, runId);
   writeRunFile(folder, 'plan.json', planFileText(plan, request.columns, sources));
-  keepPermission(folder, permitted);
-  tellBegin(runId, plan, io);
+  savePermission(folder, permitted);
+  printStart(runId, plan, io);
   const progress = progressOn(io);
   const letExit = io.holdExit();
   const context = {
@@ -71,15 +71,15 @@ export async function run(
     ...(permitted === undefined || target === undefined
       ? {}
       : { permittedMs: () => permittedMs(catalog, target) }),
-    ...tellingOn(progress, io, sources.length > 1),
+    ...progressHandlers(progress, io, sources.length > 1),
   };
   try {
     const ran = await runScenarios(request, plan, context);
     progress.clear();
-    const { report, lost } = keepReport(folder, ran);
+    const { report, lost } = saveReport(folder, ran);
     await printRun({ folder, report }, options.output, io);
     const unwritten = [...lost, ...writeReports({ folder, report }, options)];
-    tellFiles(folder, unwritten, io);
+    printFiles(folder, unwritten, io);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);
     return exitOf(report, unwritten);
   } finally {
@@ -107,19 +107,19 @@ async function dryRun(
 }
 
 /** Who allowed what, and what was overridden, stays with the run. */
-function keepPermission(folder: string, permitted: Permitted | undefined): void {
+function savePermission(folder: string, permitted: Permitted | undefined): void {
   if (permitted === undefined) return;
   writeRunFile(folder, 'permission.json', `${toJsonText({ schemaVersion: 1, ...permitted })}\n`);
 }
 
-function tellingOn(
+function progressHandlers(
   progress: ReturnType<typeof progressOn>,
   io: Io,
   several: boolean,
 ): Pick<RunContext, 'onProgress' | 'onNote'> {
   return {
     onProgress: (step) => {
-      tell(step, nameOf(step, several), progress, io);
+      showProgress(step, nameOf(step, several), progress, io);
     },
     onNote: (note) => {
       progress.clear();
@@ -162,7 +162,7 @@ function resourceOf(options: RunOptions, io: Io): string | undefined {
 }
 
 /** Before anything is run, what will not be. */
-function tellBegin(runId: string, { seed, notApplicable }: RunPlan, io: Io): void {
+function printStart(runId: string, { seed, notApplicable }: RunPlan, io: Io): void {
   io.err(`fencepost: run ${runId}, seed ${seed}\n`);
   for (const { scenario, column, reason } of notApplicable) {
     io.err(`fencepost: not run: ${scenario} on ${column}: ${reason}\n`);
@@ -170,12 +170,12 @@ function tellBegin(runId: string, { seed, notApplicable }: RunPlan, io: Io): voi
 }
 
 /** Of several scenarios each line says which. */
-function nameOf({ scenario, column, arm: execution }: Progress, several: boolean): string {
+function nameOf({ scenario, column, execution }: Progress, several: boolean): string {
   const cell = several ? `${scenario} on ${column}` : column;
   return execution === 'main' ? cell : `${cell}, control ${execution}`;
 }
 
-function tell(
+function showProgress(
   { done, total, step }: Progress,
   name: string,
   line: ReturnType<typeof progressOn>,

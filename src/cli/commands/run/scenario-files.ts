@@ -32,7 +32,7 @@ export function readScenarios(
 ): readonly ScenarioSource[] {
   const files = paths.flatMap(filesOf);
   const scenarios = files.map((file) => readScenario(catalog, file));
-  requireOwnNames(scenarios, files);
+  requireUniqueNames(scenarios, files);
   if (filter === undefined) return scenarios;
   const wanted = globMatcher([stringToText(filter)]);
   const chosen = scenarios.filter(({ scenario: { name } }) => wanted(stringToText(name)));
@@ -46,7 +46,7 @@ export function readScenarios(
 }
 
 /** What a run keeps of a scenario is under its name. */
-function requireOwnNames(scenarios: readonly ScenarioSource[], files: readonly string[]): void {
+function requireUniqueNames(scenarios: readonly ScenarioSource[], files: readonly string[]): void {
   const byName = new Map<string, string>();
   scenarios.forEach(({ scenario: { name } }, at) => {
     const file = files[at] ?? '';

@@ -15,7 +15,7 @@ import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
 import { targetFlag } from '../../target-options.ts';
 import { version } from '../../version.ts';
-import { exitOf, requirePlaces, tellFiles } from '../run/places.ts';
+import { exitOf, requirePlaces, printFiles } from '../run/places.ts';
 import { chooseLockService, requireWriteConsent } from './consent.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 import { printAppReport, writeAppReports } from './output.ts';
@@ -80,7 +80,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
     progress.clear();
     const unwritten = writeAppReports(report, folder, options);
     await printAppReport(report, options.output, io);
-    tellFiles(folder, unwritten, io);
+    printFiles(folder, unwritten, io);
     return exitOf(report, unwritten);
   } finally {
     progress.clear();

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Fault, FaultContext } from '../../../../src/chaos/faults/fault.ts';
 import { createLoseReply } from '../../../../src/chaos/faults/lose-reply.ts';
 import { createLoseRequest } from '../../../../src/chaos/faults/lose-request.ts';
-import type { Swallower } from '../../../../src/chaos/faults/drop.ts';
+import type { Dropper } from '../../../../src/chaos/faults/drop.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
@@ -11,7 +11,7 @@ import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
 type Operation = 'acquire' | 'release';
 const create = { request: createLoseRequest, reply: createLoseReply };
 
-const mutants: Readonly<Record<string, Partial<Swallower>>> = {
+const mutants: Readonly<Record<string, Partial<Dropper>>> = {
   'does nothing': {
     arm: () => ({ hit: Promise.resolve(undefined), disarm: () => undefined }),
   },

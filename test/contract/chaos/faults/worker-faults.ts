@@ -12,7 +12,7 @@ import { starve } from '../../../../src/chaos/faults/starve.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { describeFault } from './fault.contract.ts';
-import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
+import { openFaultStage, played, unproven, type FaultStage } from './fault-stage.ts';
 import {
   clockMutants,
   delayMutants,
@@ -81,6 +81,16 @@ function describeCrash(lab: LabHandle, protocol: LockProtocol): void {
       stage = await openFaultStage(protocol, lab.target, {});
     });
     afterEach(() => stage.close());
+
+    test('needs no worker channel, like pause and unlike starve', async () => {
+      const context = { ...stage.context, worker: { ...stage.context.worker, channel: undefined } };
+      await expect(starve.begin(context)).rejects.toMatchObject({ code: 'fault-not-applied' });
+      for (const fault of [pause, crash]) {
+        const evidence = await played(fault, context, () => Promise.resolve());
+        expect(evidence.length).toBeGreaterThan(1);
+        expect(unproven(evidence)).toEqual([]);
+      }
+    });
 
     test('is proven from outside, once, and leaves the hold to its lease', async () => {
       const taken = stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined);

@@ -50,7 +50,7 @@ function customChecks(invariant: string): CustomChecks {
 
 async function verdictOf(invariant: string): Promise<string> {
   const asked = customChecks(invariant);
-  await asked.request('after', 'at the end');
+  await asked.run('after', 'at the end');
   return asked.results().map(({ verdict, note }) => `${verdict}: ${note}`)[0] ?? 'none';
 }
 
@@ -82,8 +82,8 @@ describe("an invariant of the user's own", () => {
 
   test('is violated by one wrong answer on the way, wherever it was', async () => {
     const one = customChecks('sql: { name: x, query: some, rows: 0, when: [during] }');
-    await one.request('during', 'after step A-acquire');
-    await one.request('after', 'at the end');
+    await one.run('during', 'after step A-acquire');
+    await one.run('after', 'at the end');
     expect(one.results()).toMatchObject([
       { verdict: 'violated', exercised: 1, note: 'after step A-acquire: 2 rows, not 0' },
     ]);

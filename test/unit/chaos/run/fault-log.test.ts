@@ -5,7 +5,11 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Actor } from '../../../../src/chaos/workers/actor.ts';
 import { FaultLog } from '../../../../src/chaos/run/fault-log.ts';
-import { endOnce, type Fault, type FaultLogContext } from '../../../../src/chaos/faults/fault.ts';
+import {
+  endOnce,
+  type Fault,
+  type SharedFaultContext,
+} from '../../../../src/chaos/faults/fault.ts';
 import { untilTrue } from '../../../../src/chaos/faults/until-true.ts';
 import { Recorder } from '../../../../src/history/recorder.ts';
 import { readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
@@ -25,7 +29,7 @@ const group = { pid: 1, startTime: 'never' };
 const undo = { type: 'kill-group', group } as const;
 /** The log hands worker, proxies and scene on to the fault, and needs nothing of them. */
 const actor = { handle: { id: 'A' }, proxies: {}, owner: undefined } as unknown as Actor;
-const context = {} as unknown as FaultLogContext;
+const context = {} as unknown as SharedFaultContext;
 
 function faultNamed(name: string, end: () => Promise<readonly []>): Fault {
   return {

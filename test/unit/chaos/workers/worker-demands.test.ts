@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { checkers } from '../../../../src/history/invariants/registry.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/schema.ts';
-import { requireHonoured } from '../../../../src/chaos/workers/worker-demands.ts';
+import { requireCapabilities } from '../../../../src/chaos/workers/worker-demands.ts';
 import { openProtocol } from '../../../../src/systems/registry.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
@@ -15,7 +15,7 @@ describe('a scenario with a worker of the user', () => {
   test('may run when the worker honours every step, the fence and the controls', async () => {
     const protocol = await openProtocol('redis-fenced', 'redis');
     expect(() => {
-      requireHonoured(scenario, protocol, all, true, catalog.findFault);
+      requireCapabilities(scenario, protocol, all, true, catalog.findFault);
     }).not.toThrow();
   });
 
@@ -24,11 +24,11 @@ describe('a scenario with a worker of the user', () => {
     ['renew', /line \d+, step A-renew needs "renew", which the worker does not honour/],
     ['fence', /protocol redis-fenced needs "fence"/],
     ['mutation', /control release-without-owner-check needs "mutation"/],
-  ])('is refused with step and reason without "%s"', async (honour, says) => {
+  ])('is refused with step and reason without "%s"', async (capability, says) => {
     const protocol = await openProtocol('redis-fenced', 'redis');
-    const capabilities = all.filter((each) => each !== honour);
+    const capabilities = all.filter((each) => each !== capability);
     expect(() => {
-      requireHonoured(scenario, protocol, capabilities, true, catalog.findFault);
+      requireCapabilities(scenario, protocol, capabilities, true, catalog.findFault);
     }).toThrow(says);
   });
 
@@ -36,7 +36,7 @@ describe('a scenario with a worker of the user', () => {
     const protocol = await openProtocol('redis-set-nx', 'redis');
     const drawn = { ...scenario, lock: { ...scenario.lock, fence: 'resource' as const } };
     expect(() => {
-      requireHonoured(drawn, protocol, all, true, catalog.findFault);
+      requireCapabilities(drawn, protocol, all, true, catalog.findFault);
     }).toThrow(/lock\.fence needs "drawn-fence", which the worker does not honour/);
   });
 
@@ -44,11 +44,11 @@ describe('a scenario with a worker of the user', () => {
     const capabilities = all.filter((each) => each !== 'mutation');
     const redis = await openProtocol('redis-fenced', 'redis');
     expect(() => {
-      requireHonoured(scenario, redis, capabilities, false, catalog.findFault);
+      requireCapabilities(scenario, redis, capabilities, false, catalog.findFault);
     }).not.toThrow();
     const zookeeper = await openProtocol('zookeeper-sequential', 'zookeeper');
     expect(() => {
-      requireHonoured(scenario, zookeeper, capabilities, true, catalog.findFault);
+      requireCapabilities(scenario, zookeeper, capabilities, true, catalog.findFault);
     }).not.toThrow();
   });
 });

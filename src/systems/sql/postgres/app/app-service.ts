@@ -1,5 +1,5 @@
 /** PostgreSQL as a dependency in an application test. */
-import pg from 'pg';
+import type pg from 'pg';
 import {
   endpointOf,
   serviceTimeoutMs,
@@ -9,6 +9,7 @@ import {
 import { systemCode, TargetError, UsageError } from '../../../../domain/errors.ts';
 import { displayEndpoint } from '../../../../domain/target.ts';
 import { stringToText } from '../../../../domain/text.ts';
+import { createPool, withClient } from '../../../../chaos/resource/postgres-pool.ts';
 
 const dropSchemas = `DO $$ DECLARE name text; BEGIN
   FOR name IN SELECT nspname FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)' LOOP
@@ -23,7 +24,7 @@ export async function openPostgresService(url: string): Promise<ServerConnection
   const endpoint = endpointOf(new URL(url), 5432);
   const pool = openPool(url);
   const use = <T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> =>
-    withClient(pool, work, displayEndpoint(endpoint));
+    withTargetErrors(pool, work, displayEndpoint(endpoint));
   const execute = (script: string): Promise<void> =>
     use(async (client) => {
       await client.query(script);
@@ -70,7 +71,7 @@ function openPool(url: string): pg.Pool {
     });
   }
   address.searchParams.set('sslmode', 'disable');
-  const pool = new pg.Pool({
+  return createPool({
     connectionString: address.href,
     max: 1,
     application_name: 'fencepost test',
@@ -78,28 +79,24 @@ function openPool(url: string): pg.Pool {
     query_timeout: 3 * serviceTimeoutMs,
     types: { getTypeParser: () => (text: string) => text },
   });
-  // The pool discards a broken connection, and the query that uses it reports the error.
-  pool.on('connect', (client) => client.on('error', () => undefined));
-  return pool.on('error', () => undefined);
 }
 
-async function withClient<T>(
+async function withTargetErrors<T>(
   pool: pg.Pool,
   work: (client: pg.PoolClient) => Promise<T>,
   server: string,
 ): Promise<T> {
-  let client: pg.PoolClient | undefined;
+  const state = { connected: false };
   try {
-    client = await pool.connect();
-    const result = await work(client);
-    client.release();
-    return result;
+    return await withClient(pool, (client) => {
+      state.connected = true;
+      return work(client);
+    });
   } catch (cause) {
-    client?.release(true);
     const reason = stringToText(
       (cause instanceof Error && cause.message) || systemCode(cause, 'unknown error'),
     );
-    throw client === undefined
+    throw !state.connected
       ? new TargetError(`cannot connect to PostgreSQL at ${server}: ${reason}`, {
           code: 'target-unreachable',
           cause,
