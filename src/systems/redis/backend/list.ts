@@ -222,7 +222,7 @@ class Chooser {
   }
 
   #judge(record: RedisRecord): Candidate | undefined {
-    // It went away between SCAN and the read of it.
+    // The key was removed between SCAN and the read.
     if (record.type === 'none') return undefined;
     const helper = ownerOfHelper(record.key, this.#conventions);
     if (helper !== undefined) {

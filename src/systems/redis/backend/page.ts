@@ -60,7 +60,7 @@ export function parsePage(reply: unknown): Page {
   };
 }
 
-/** Parts of one read, read from several nodes; the clock is the first one's. */
+/** Merges the pages of several nodes, using the clock of the first. */
 export function joined(pages: readonly Page[]): Page {
   return {
     cursor: '0',

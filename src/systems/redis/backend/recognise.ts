@@ -83,7 +83,7 @@ const unnamedOwnerMaxTtlMs = 120_000;
 type ByType = Partial<Record<RedisType, readonly RedisConvention[]>>;
 const indexes = new WeakMap<readonly RedisConvention[], ByType>();
 
-/** Those that can be of this type. Sorted out once: a listing requests each of a million keys. */
+/** Those that can be of this type. Cached, because a listing needs them for every key. */
 function ofType(
   conventions: readonly RedisConvention[],
   type: RedisType,
@@ -134,7 +134,7 @@ function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confide
   return record.ttlMs !== undefined && looksLikeOwner(value) ? 'medium' : 'low';
 }
 
-/** Whether a listing shows the record without being requested everything. */
+/** Whether a listing shows the record without `--all`. */
 export function isLock(
   record: RedisRecord,
   recognised: Recognised | undefined,
