@@ -2,7 +2,7 @@
  * What the README and the pages under docs/ show can be used as it stands: every block is of a kind that
  * some test reads, files are valid, links lead somewhere, and options are those of the program.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
@@ -133,4 +133,10 @@ describe('a command in a sentence', () => {
     const commands = named.filter((code) => !/^fencepost (?:COMMAND )?--help$/.test(code));
     expect(commands.filter((code) => !isUnderstood(code))).toEqual([]);
   });
+});
+
+test('every path in CONTRIBUTING.md exists', () => {
+  const paths = read('CONTRIBUTING.md').match(/\b(?:src|test|docs)\/[\w./-]*[\w/]/g) ?? [];
+  expect(paths).toContain('src/systems/registry.ts');
+  expect(paths.filter((path) => !existsSync(new URL(path, root)))).toEqual([]);
 });
