@@ -87,11 +87,6 @@ function joined(nodes: readonly OnNode[]): Judgement {
     case 'fail':
       return { ...judgement, found: words((one) => ('found' in one ? one.found : '')), evidence };
     case 'unknown':
-      return {
-        ...judgement,
-        reason: words((one) => ('reason' in one ? one.reason : '')),
-        evidence,
-      };
     case 'not-applicable':
       return {
         ...judgement,
