@@ -12,7 +12,7 @@ export interface TlsFiles {
 }
 
 /**
- * Reads and checks them at once, so that a wrong one is told before anything is sent.
+ * Reads and checks them at once, so that a wrong one is reported before anything is sent.
  * @throws {UsageError} `bad-tls-file`, naming the file and what is wrong with it
  */
 export function readTlsFiles({ caFile, certFile, keyFile }: TlsOptions): TlsFiles {

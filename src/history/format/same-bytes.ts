@@ -18,7 +18,7 @@ export function sameBytes(
     }
     return true;
   }
-  // The last four may have been looked at in part.
+  // The last four may have been examined in part.
   const last = length - 4;
   for (let at = 0; at < last; at += 4) {
     if (known.getInt32(knownFrom + at, true) !== other.getInt32(otherFrom + at, true)) return false;

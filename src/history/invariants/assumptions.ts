@@ -26,7 +26,7 @@ interface Break {
 /** Longest history in which instants are exact numbers: 2^53 ns, 104 days. */
 const longestNs = 2 ** 53;
 
-/** Looks at one lock after the other, and concludes at the end. */
+/** Checks the assumptions one lock at a time. */
 export class AssumptionsCheck {
   readonly #facts: HistoryFacts;
   readonly #brokenLocks = new Map<string, string>();

@@ -1,4 +1,4 @@
-/** No work counts whose worker had no grant at the time: never asked, not yet granted, or released. */
+/** No work counts whose worker had no grant at the time: never requested, not yet granted, or released. */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { Attempt, LockHistory, Operation } from '../model/history.ts';

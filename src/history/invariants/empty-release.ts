@@ -1,5 +1,5 @@
 /**
- * A release that matched nothing tells its worker that the lock was no longer its own. Each is told
+ * A release that matched nothing tells its worker that the lock was no longer its own. Each is reported
  * with its cause; and none may be taken for a failure of the work, which is then done a second time.
  */
 import type { ObservationRow } from '../model/event-rows.ts';

@@ -1,7 +1,7 @@
 /**
  * Fairness: a waiter is overtaken at most `bound` times (0: first come, first served). Nobody outside
  * the service knows when a request joined the queue, so only those count as overtaking that were
- * asked for `graceMs` after the waiter asked, and were granted before it.
+ * requested `graceMs` after the waiter sent its request, and were granted before it.
  */
 import { UsageError } from '../../domain/errors.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
@@ -76,9 +76,9 @@ function waitsOf(history: HistoryIndex, lock: LockHistory, graceNs: number): rea
   });
 }
 
-/** For each wait, how many grants were asked for after it was queued and given before it ended. */
+/** For each wait, how many grants were requested after it was queued and given before it ended. */
 function overtakings(waits: readonly Wait[], grants: readonly Grant[]): readonly number[] {
-  // From the last wait to the first, grants asked for later than it are all in the tree.
+  // From the last wait to the first, grants requested later than it are all in the tree.
   const order = waits.map((_, at) => at).sort((a, b) => queued(waits, b) - queued(waits, a));
   const byStart = [...grants].sort((a, b) => b.startNs - a.startNs);
   const given = new CountBelow(grants.map(({ grantedNs }) => grantedNs));

@@ -1,7 +1,7 @@
 /**
  * A refused try ("busy") needs somebody who may have held the lock meanwhile: a known grant, from
  * its acquire's invocation to its release's reply, an acquire whose reply was lost, or one that took
- * the lock and gave it back before it failed. A false refusal costs availability, not safety, so this is judged only when asked for.
+ * the lock and gave it back before it failed. A false refusal costs availability, not safety, so this is judged only when requested.
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';

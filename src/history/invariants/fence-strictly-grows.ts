@@ -1,6 +1,6 @@
 /**
  * Fencing tokens grow strictly along the grants of a lock: in real time, along disjoint holds, and
- * in the service's own order where it told one. A renewal keeps its token.
+ * in the service's own order where it reported one. A renewal keeps its token.
  */
 import { fields } from '../model/event-fields.ts';
 import type { ObservationRow } from '../model/event-rows.ts';

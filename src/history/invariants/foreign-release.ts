@@ -76,7 +76,7 @@ function firstReleaseNs({ release }: Grant): number {
 
 /**
  * A plain deletion leaves no trace of who made it. The holder's own release found its record and
- * removed it, the other one says that it did nothing: what was told after both is no third thing.
+ * removed it, the other one says that it did nothing: what was reported after both is no third thing.
  */
 function isOwnDoing(victim: Grant, release: Operation, loss: Loss): boolean {
   const own = victim.release;
@@ -125,7 +125,7 @@ interface Fact {
   readonly atNs: number;
 }
 
-/** Reads the facts of each victim's hold once, whoever asks about it. */
+/** Caches the facts about each victim's hold. */
 class SightingsReader {
   readonly #lock: LockHistory;
   readonly #facts: readonly Fact[];
@@ -194,7 +194,7 @@ class SightingsReader {
 }
 
 /**
- * Until when the victim's record should have stayed. Being told of the loss ends its belief, but
+ * Until when the victim's record should have stayed. Being notified of the loss ends its belief, but
  * is itself an effect of the removal: what an observer reads after it still counts.
  */
 function recordEndNs(victim: Grant): number {
@@ -227,7 +227,7 @@ function lossOf(
   observed: Loss | undefined,
 ): Loss | undefined {
   if (observed !== undefined && observed.atNs >= release.startNs) return observed;
-  // Granted to a third party: asked for and answered inside the victim's hold.
+  // Granted to a third party: requested and answered inside the victim's hold.
   const next = lock.grants[victim.index + 1];
   if (next === undefined || next.grantedNs >= victim.endNs) return undefined;
   if (next.worker === victim.worker && next.sharing !== undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
  * Judges a history: our own assumptions first, then each invariant, each on its own. Locks are
- * independent of each other, and looked at one after the other.
+ * independent of each other, and examined one after the other.
  */
 import type { History } from '../../domain/run/event.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';

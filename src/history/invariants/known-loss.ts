@@ -1,5 +1,5 @@
 /**
- * No new step is begun after the holder was told that it lost the lock, or after its own deadline.
+ * No new step is begun after the holder was notified that it lost the lock, or after its own deadline.
  * A holder that outlives its lease and begins nothing is a remark, not a test.
  */
 import { isBusiness } from '../model/attempts.ts';

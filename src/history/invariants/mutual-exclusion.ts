@@ -66,7 +66,7 @@ function judgeService(lock: LockHistory, history: HistoryIndex): Findings {
   };
 }
 
-/** What workers thought: from the reply until they released or were told of the loss. */
+/** What workers thought: from the reply until they released or were notified of the loss. */
 function judgeBelief(lock: LockHistory): Findings {
   if (lock.shared) return judgeShared(lock, beliefEnd, 'believed that they held the lock at once');
   const beliefs = lock.grants.map((grant) => holdOf(grant, beliefEnd(grant)));
@@ -193,7 +193,7 @@ function workerName({ operation }: Attempt): string {
   return grant === undefined ? invoke.worker : grantName(grant);
 }
 
-/** Whether the older grant was surely there before the newer one was asked for. */
+/** Whether the older grant was surely there before the newer one was requested. */
 function inOrder({ newer, older }: Inversion): boolean {
   const later = newer.operation.grant?.startNs ?? 0;
   return (older.operation.grant?.grantedNs ?? Infinity) < later;

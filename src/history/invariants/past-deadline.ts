@@ -53,7 +53,7 @@ function judge(lock: LockHistory, marginNs: number): Findings {
   };
 }
 
-/** What the holder may count from: answered before the step began, and asked for last. */
+/** What the holder may count from: answered before the step began, and requested last. */
 function latestSource(grant: Grant, renewals: readonly Operation[], startNs: number): Operation {
   return renewals.findLast(({ replyNs }) => replyNs <= startNs) ?? grant.proof;
 }

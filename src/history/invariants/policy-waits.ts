@@ -12,7 +12,7 @@ import { bothSeqs, lastSeq } from './witness.ts';
 const promptNs = 250e6;
 /** One request may take as long: clients give it up then. */
 const requestNs = 2e9;
-/** Who asks so soon after a release may have been woken by it. */
+/** A request this soon after a release may have been triggered by it. */
 const herdNs = 100e6;
 
 /** An acquire that found the lock busy: refused, or held up while somebody else had it. */
@@ -86,7 +86,7 @@ export function judgeWaiters(history: HistoryIndex, lock: LockHistory, max: numb
   };
 }
 
-/** How many waited at once, each from `arrivedNs` after it asked, and the first beyond `most`. */
+/** How many waited at once, each from `arrivedNs` after it sent its request, and the first beyond `max`. */
 function crowdOf(
   waits: readonly Try[],
   arrivedNs: number,

@@ -60,19 +60,19 @@ const byName: ReadonlyMap<string, Checker> = new Map(
   checkers.map((checker) => [checker.name, checker]),
 );
 
-/** The checker of that name, or undefined (a scenario's own SQL or command invariant). */
+/** Returns undefined if the name is not built in, e.g. a custom SQL or command invariant. */
 export function findChecker(name: string): Checker | undefined {
   return byName.get(name);
 }
 
-/** Every name that may be written, levels included: `mutual-exclusion:effect`. */
+/** All valid names, including levels: `mutual-exclusion:effect`. */
 export function invariantNames(): readonly string[] {
   return checkers.flatMap(({ name, levels }) =>
     levels === undefined ? [name] : levels.map((level) => `${name}:${level}`),
   );
 }
 
-/** Levels of each invariant, by name; empty where it has none. What a scenario may ask for. */
+/** The levels of each invariant, used to validate scenarios. Empty if it has no levels. */
 export const invariantLevels: Readonly<Record<string, readonly string[]>> = Object.fromEntries(
   checkers.map(({ name, levels }) => [name, levels ?? []]),
 );
@@ -109,7 +109,7 @@ export function expandInvariant(text: string): readonly InvariantSpec[] {
   return checker === undefined ? [one] : specsOf(checker);
 }
 
-/** What `check` judges when nothing is named: everything but what must be asked for. */
+/** The invariants that `check` uses by default: all except those marked `onRequest`. */
 export function defaultInvariants(): readonly InvariantSpec[] {
   return checkers.filter(({ onRequest }) => onRequest !== true).flatMap(specsOf);
 }

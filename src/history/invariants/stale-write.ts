@@ -152,7 +152,7 @@ function explainRefusals(row: readonly Attempt[]): { stale: number; unexplained:
   return { stale, unexplained };
 }
 
-/** Number of its owner's name, or of its worker's where nobody told it. */
+/** Number of its owner's name, or of its worker's where it was not reported. */
 function owner({ ownerId, operation }: Attempt): number {
   return ownerId === 0 ? operation.invoke.id(fields.worker) : ownerId;
 }

@@ -1,7 +1,7 @@
 /**
- * Takeover: after a holder stopped or died, the next one is granted the lock within a bound. Told
+ * Takeover: after a holder stopped or died, the next one is granted the lock within a bound. Reported
  * in three parts: until the old lease ended, until the new grant, until the new holder's first
- * accepted work. Bounds count from the lease that was granted, never from the one asked for.
+ * accepted work. Bounds count from the lease that was granted, never from the one requested.
  */
 import type { FaultRow } from '../model/event-rows.ts';
 import type { InvariantSpec, Span } from '../../domain/run/scenario.ts';

@@ -213,7 +213,7 @@ class GrantBuilder {
     }
   }
 
-  /** A holder counts its lease from before it asked: the server's cannot end earlier. */
+  /** A holder counts its lease from before it sent its request: the server's cannot end earlier. */
   #validUntil(operation: Operation, grant: Pick<Grant, 'leaseMs'>): number {
     const { invoke, complete } = operation;
     if (complete?.validUntilNs !== undefined) {
@@ -250,7 +250,7 @@ class GrantBuilder {
   }
 }
 
-/** What an acquire asks for; undefined for an exclusive lock. */
+/** The sharing mode of an acquire; undefined for an exclusive lock. */
 export function sharingOf({ mode, limit, permits }: InvokeRow): Sharing | undefined {
   if (limit !== undefined) return { permits: permits ?? 1, limit };
   return mode === 'shared' ? { permits: 1, limit: Infinity } : undefined;

@@ -47,7 +47,7 @@ export interface OpenIndex {
   readonly visitLocks: VisitLocks;
 }
 
-/** What is known before any lock is looked at, and the locks one by one. */
+/** Returns the facts about the whole history, and a visitor for its locks. */
 export function openIndex(history: TableHistory, options: IndexOptions = {}): OpenIndex {
   const { header, table } = history;
   const { completions, problem: pairingProblem } = pairRows(table);

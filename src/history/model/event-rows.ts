@@ -1,6 +1,6 @@
 /**
  * Rows of an event table, read as the events they are. Each is two words in memory; its fields are
- * looked up when somebody asks.
+ * looked up on demand.
  */
 import type {
   Action,

@@ -52,15 +52,15 @@ export interface Grant {
   readonly grantedNs: number;
   /** The holder's own deadline, renewals included; Infinity without a lease. */
   readonly validUntilNs: number;
-  /** The lease granted (or asked, where the history does not tell), in ms. */
+  /** The lease granted (or requested, where the history does not tell), in ms. */
   readonly leaseMs: number | undefined;
   /** Renewals answered ok, in order. */
   readonly renewals: readonly Operation[];
   readonly release: Operation | undefined;
-  /** When the holder was told that it had lost the lock; Infinity if never. */
+  /** When the holder was notified that it had lost the lock; Infinity if never. */
   readonly lossNs: number;
   readonly lossSeq: number | undefined;
-  /** End of what was surely held: release invoked, loss told, or validity over. */
+  /** End of what was surely held: release invoked, loss reported, or validity over. */
   readonly endNs: number;
   /** The service or an operator ended the record by this fact, which the lease did not foresee. */
   readonly endedBy: ObservationRow | undefined;
@@ -79,7 +79,7 @@ export interface Attempt {
   readonly fate: Fate;
   /** Its fencing token, for comparing. */
   readonly token: ExactNumber | undefined;
-  /** Number of its owner's name; 0 where nobody told it. */
+  /** Number of its owner's name; 0 where it was not reported. */
   readonly ownerId: number;
   /** Resource and subject, as one number: a fenced row. */
   readonly row: number;
@@ -98,9 +98,9 @@ export interface LockHistory {
   readonly renewals: readonly Operation[];
   readonly releases: readonly Operation[];
   readonly grants: readonly Grant[];
-  /** When each exclusive one was surely held; made when a checker first asks. */
+  /** When each exclusive one was surely held; made on first use. */
   readonly exclusiveHolds: () => IntervalList<Grant>;
-  /** Read locks or permits were asked for: their grants may overlap, and have no order. */
+  /** Read locks or permits were requested: their grants may overlap, and have no order. */
   readonly shared: boolean;
   /** Writes, effects and checkpoints among the operations. */
   readonly attempts: readonly Attempt[];

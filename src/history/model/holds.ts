@@ -34,7 +34,7 @@ export function exclusiveHolds(grants: readonly Grant[]): IntervalList<Grant> {
 
 /**
  * Whether all holds of these grants, which are in the order of their replies, lie one after the other:
- * the usual case, told by a look at each. Where it says no, `findOverlap` decides.
+ * the usual case, found in one pass. Where it says no, `findOverlap` decides.
  */
 export function areApart(grants: readonly Grant[]): boolean {
   let latestEndNs = -Infinity;

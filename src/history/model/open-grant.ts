@@ -1,4 +1,4 @@
-/** A grant while it is being built. What its holder is called is looked up only when somebody asks. */
+/** A grant under construction. The holder's name is decoded on demand. */
 import { fields } from './event-fields.ts';
 import type { ObservationRow } from './event-rows.ts';
 import type { ExactNumber } from './event-table.ts';

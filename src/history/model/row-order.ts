@@ -75,7 +75,7 @@ class Span {
 
 /**
  * Instants count from the earliest event of each clock, so that they are small and exact. False: the rows
- * are not in order, and have none yet. One look at each row for both: there are many.
+ * are not in order, and have none yet. One pass over the rows for both: there are many.
  */
 function giveTimes(table: EventTable, compare: Compare): boolean {
   const times = new Float64Array(table.length);

@@ -1,6 +1,6 @@
 /**
  * Numbers for texts, equal for equal ones: a history of a million operations has few names and many
- * mentions. Texts are kept as bytes and made into strings only when somebody asks for one.
+ * mentions. Texts are kept as bytes and made into strings on demand.
  */
 import { Buffer } from 'node:buffer';
 import { sameBytes, viewOf } from '../format/same-bytes.ts';
@@ -33,7 +33,7 @@ export function countedBy(id: number): number {
 export class TextIds {
   /** How many ids there are; all are smaller. Id 0 is no text. */
   #size = 1;
-  /** By id; a hole where nobody asked yet. */
+  /** Decoded strings by id, filled on demand. */
   readonly #texts: (string | undefined)[] = [];
   #bytes: Uint8Array = new Uint8Array(16 * initialCapacity);
   #view = viewOf(this.#bytes);

@@ -1,5 +1,5 @@
 /**
- * What the books of a resource say beside the answers that its callers had: a reply that was lost is
+ * What the ledger of a resource shows beside the answers that its callers had: a reply that was lost is
  * settled by them, and an attempt of which no caller wrote stands in them alone.
  */
 import { fields } from '../model/event-fields.ts';
@@ -84,7 +84,7 @@ export function grantOfRow({ fence, owner }: ObservationRow, lock: LockHistory):
   );
 }
 
-/** What became of an attempt, by its answer or else by the books. */
+/** What became of an attempt, by its answer or else by the ledger. */
 export function fateIn({ rowOf }: Ledger, { operation, fate }: Attempt): Fate {
   const row = fate === 'maybe' ? rowOf.get(operation) : undefined;
   if (row === undefined) return fate;

@@ -38,7 +38,7 @@ const maxOverlaps = 1000;
 
 /**
  * Tells the lock. Times beyond the last event end with it.
- * @param seen what others saw of it, to be told in its place
+ * @param seen what others saw of it, to be reported in its place
  */
 export function tellLock(
   lock: LockHistory,
@@ -157,7 +157,7 @@ interface WorkFacts {
 }
 
 /**
- * How long the attempt of a grant worked: until it let go or was told of the loss, else until its own
+ * How long the attempt of a grant worked: until it let go or was notified of the loss, else until its own
  * deadline, for it may be dead by then; and as long as something shows it at work.
  */
 function workOf(grant: Grant, lock: LockHistory, { endNs, alone }: WorkFacts): Work {

@@ -36,7 +36,7 @@ export class Lanes {
         if (fact === 'effect-row') this.#add('resource', resource ?? unnamedResource);
       }
     }
-    // Notices may name workers that never asked for anything.
+    // Notices may name workers that never requested anything.
     for (const lock of index.locks.values()) {
       for (const { worker } of lock.notices) this.#add('worker', worker);
     }

@@ -27,7 +27,7 @@ const count = z.int().nonnegative();
 const reasons = { reason: text, remedy: text.exactOptional() };
 const unknownShape = z.object({ kind: z.literal('unknown'), ...reasons });
 
-/** A fact with its holes. */
+/** A value that may be unknown. */
 export function knownShape<T>(value: z.ZodType<T>): z.ZodType<Known<T>> {
   return z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('known'), value }),

@@ -114,7 +114,7 @@ function parseHeader(line: Line | undefined, file: string): CaptureFacts {
 
 const tailBytes = 1024 * 1024;
 
-/** Looks at the last line of a regular file before anything is printed; a pipe shows it at its end. */
+/** Checks the last line of a regular file before anything is printed; a pipe shows it at its end. */
 async function checkEnd(file: string): Promise<void> {
   const found = await stat(file);
   if (!found.isFile()) return;

@@ -1,4 +1,4 @@
-/** When somebody looked at a lock, and when nobody did. */
+/** Computes the periods in which a lock was observed, and the gaps between them. */
 import { globMatcher } from '../../domain/glob.ts';
 import type { Text } from '../../domain/text.ts';
 import type { RecorderLines, Recording } from './read-recording.ts';
@@ -9,13 +9,13 @@ export interface Stretch {
   readonly to: string;
 }
 
-/** Nobody looked, and why. */
+/** A period in which no recorder observed the lock, with the reason. */
 export interface RecordedGap extends Stretch {
   readonly reason: string;
 }
 
 export interface Coverage {
-  /** From the first look of any recorder to the last one; undefined when nobody looked. */
+  /** From the first poll of any recorder to the last; undefined if there were none. */
   readonly whole: Stretch | undefined;
   /** Within it. */
   readonly gaps: readonly RecordedGap[];
@@ -28,7 +28,7 @@ interface Covered {
   readonly reason: string;
 }
 
-/** Who looked at `lock`, on any target: what one recorder missed another may have seen. */
+/** Combines the coverage of `lock` by all recorders, on any target. */
 export function coverageOf(recording: Recording, lock: Text): Coverage {
   const covered = recording.recorders
     .filter(({ header }) => watches(header.pattern, lock))

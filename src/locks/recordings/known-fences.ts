@@ -1,6 +1,6 @@
 /**
  * The last tokens that a recording tells of one target, as a watch remembers them: a recorder that
- * starts again then sees what was put back while nobody looked.
+ * starts again then sees what was put back while no recorder was running.
  */
 import type { Text } from '../../domain/text.ts';
 import type { LastFence } from '../watch/observation.ts';

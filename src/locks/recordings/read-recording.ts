@@ -19,7 +19,7 @@ import {
 export interface RecorderLines {
   readonly recorder: string;
   readonly header: Extract<RecordingLine, { readonly kind: 'recorder' }>;
-  /** What it saw of the locks that were asked for. */
+  /** What it saw of the locks that were requested. */
   readonly locks: readonly RecordedLockLine[];
   readonly gaps: readonly Extract<RecordingLine, { readonly kind: 'gap' }>[];
   readonly dropped: readonly Extract<RecordingLine, { readonly kind: 'dropped' }>[];
@@ -165,7 +165,7 @@ class RecordingReader {
   }
 }
 
-/** Of locks that were not asked for only this is kept: that somebody looked. */
+/** Reduces a line about an unselected lock to evidence that the recorder was running. */
 function aliveOf({ recorder, seq, at }: RecordedLockLine): RecordingLine {
   return { kind: 'alive', recorder, seq, at };
 }

@@ -25,18 +25,18 @@ export interface RecordedHold {
   readonly convention: ConventionId;
   readonly owner: Text;
   readonly fence: FencingToken | undefined;
-  /** First look that saw it, RFC 3339. */
+  /** First poll that saw it, RFC 3339. */
   readonly seenAt: string;
-  /** Its grant fell between two looks; else it was there when the recorder began. */
+  /** Its grant fell between two polls; else it was there when the recorder began. */
   readonly sawGrant: boolean;
-  /** First look that saw it no more, and what was left of its lease then. */
+  /** First poll that saw it no more, and what was left of its lease then. */
   readonly end: { readonly at: string; readonly how: Ended; readonly by: EndedBy } | undefined;
-  /** Somebody looked until then, and saw no end before. */
+  /** The hold was observed until this time without ending. */
   readonly watchedUntil: string;
   readonly lowest: LowestTtl | undefined;
 }
 
-/** What the look saw instead: nobody, another owner, or another grant of the same one. */
+/** What the poll saw instead: nobody, another owner, or another grant of the same one. */
 export type EndedBy = 'freed' | 'handed-over' | 'retaken';
 
 /** A token that fell, came again under another owner, or jumped. */

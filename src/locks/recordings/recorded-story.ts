@@ -7,7 +7,7 @@ import { lowestSentence } from './recorded-grants.ts';
 import type { RecordedHold, RecordedLock } from './recorded-holds.ts';
 
 export interface SeenEvent {
-  /** RFC 3339, by the clock of the recorder: what it tells was so when it looked. */
+  /** Time of the observation on the recorder's clock, RFC 3339. */
   readonly at: string;
   readonly what: string;
   readonly flag: boolean;

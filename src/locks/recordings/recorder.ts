@@ -20,7 +20,7 @@ import {
 export interface RecorderOptions {
   /** Of the file and the one before it together. */
   readonly limitBytes?: number;
-  /** Told once when lines cannot be written, and again when they can. */
+  /** Called once when lines cannot be written, and again when they can. */
   readonly onProblem?: (problem: string | undefined) => void;
 }
 
@@ -31,7 +31,7 @@ interface LineFields {
 }
 
 const flushEveryMs = 500;
-/** A silent recorder says at least so often that it looked. */
+/** Heartbeat interval of a recorder that has no changes to write. */
 const aliveEveryMs = 30_000;
 /** Lines that wait for a disk that is full; more are dropped, the oldest first, and counted. */
 const maxPending = 20_000;
@@ -79,7 +79,7 @@ export class Recorder {
     return recorder;
   }
 
-  /** Takes what a look showed. `at` is when it ended, RFC 3339. */
+  /** Takes what a poll showed. `at` is when it ended, RFC 3339. */
   add(changes: readonly Change[], at: string): void {
     for (const change of changes) {
       if (!isKept(change) || !this.#carried.isNews(change)) continue;

@@ -17,7 +17,7 @@ export interface RecorderFacts {
   readonly targets: readonly string[];
   /** Glob over the names that it watches; left out, every lock. */
   readonly pattern?: string;
-  /** Longest time between two looks, where it looks and is not told. */
+  /** Maximum interval between polls, if the recorder polls instead of receiving events. */
   readonly everyMs?: number;
 }
 
@@ -50,7 +50,7 @@ const header = z.object({
   pattern: text.exactOptional(),
   everyMs: milliseconds.exactOptional(),
 });
-/** Nothing happened since the last line, and somebody looked. */
+/** A heartbeat: the recorder observed no change since its last line. */
 const alive = z.object({ ...line, kind: z.literal('alive') });
 /** The recorder stopped in good order. */
 const stopped = z.object({ ...line, kind: z.literal('stopped') });
@@ -139,7 +139,7 @@ export function recordedKey(found: Pick<LockChange, 'target' | 'lock' | 'convent
   return `${found.target}\n${found.convention}\n${found.lock}`;
 }
 
-/** Whether both, as `displayTarget` shows them, are the same servers: asked by whichever account. */
+/** Whether two `displayTarget` strings name the same servers, ignoring the account. */
 export function isSameTarget(one: string, other: string): boolean {
   const servers = (url: string): string => url.replace(/:\/\/[^/@]*@/, '://');
   return servers(one) === servers(other);

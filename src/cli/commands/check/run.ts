@@ -75,7 +75,7 @@ export async function checkHistories(
   return exitCode(judged.map(({ verdict }) => verdict));
 }
 
-/** What somebody asked for by one name: an invariant, or several levels of one. */
+/** A requested name and the invariant levels that it selects. */
 interface RequestedInvariant {
   readonly requested: string;
   readonly specs: readonly InvariantSpec[];
@@ -181,7 +181,7 @@ function describer(table: EventTable): (seq: number) => string {
   let known: ReturnType<typeof readOnce> | undefined;
   return (seq) => {
     if (seq >= table.length) return `event ${seq}`;
-    // Most histories have no witness: what describes one is read when the first is asked for.
+    // Most histories have no witness: what describes one is read when the first is requested.
     known ??= readOnce(table);
     const { originNs, operations } = known;
     const event = rowOf(table, seq);
