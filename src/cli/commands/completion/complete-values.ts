@@ -8,7 +8,7 @@ import type { LabRecord } from '../../../lab/records.ts';
 import type { Wanted } from './complete.ts';
 import type { Io } from '../../io.ts';
 import { openTarget } from '../../target-options.ts';
-import { auditSuites, chaosCatalog, chaosSystems, systems } from '../../../systems/registry.ts';
+import { auditSuites, chaosCatalog, chaosSystems, targetKinds } from '../../../systems/registry.ts';
 
 /** Nobody waits longer for a Tab; what was found by then is offered. */
 const timeoutMs = 1000;
@@ -44,9 +44,7 @@ const sources: Readonly<Record<Exclude<Wanted, 'lock'>, Source>> = {
   lab: async (_words, io) => (await ownLabs(io)).map(({ id }) => id),
   target: async (_words, io) =>
     (await ownLabs(io))
-      .filter(({ spec }) =>
-        systems.some(({ schemes }) => schemes.some(({ kind }) => kind === spec.system)),
-      )
+      .filter(({ spec }) => targetKinds().includes(spec.system))
       .map(({ target }) => target),
   column: async () => {
     const chaos = await chaosSystems();
