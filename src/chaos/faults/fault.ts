@@ -15,12 +15,12 @@ import type { DeploymentServers } from '../drivers/driver.ts';
 import type { LiveMeans } from '../drivers/live-means.ts';
 import type { NewEvent } from '../../history/recorder.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
-import type { ChaosSupport } from '../support.ts';
+import type { SystemTraits } from './system-traits.ts';
 import type { Participant } from './participant.ts';
 
 /** The context that all faults of one execution share. */
 export interface SharedFaultContext {
-  readonly support: ChaosSupport;
+  readonly support: SystemTraits;
   readonly protocol: LockProtocol;
   /** The direct address of the lock service, without proxies. */
   readonly target: Target;
@@ -42,7 +42,7 @@ export interface SharedFaultContext {
 
 /** What is known about the target when a run is planned. */
 export interface FaultPlace {
-  readonly support: ChaosSupport;
+  readonly support: SystemTraits;
   readonly protocol: LockProtocol;
   readonly kind: TargetKind;
   /** What the user permits on a live target. Undefined in the lab. */

@@ -3,8 +3,8 @@ import type { Endpoint, Target } from '../../domain/target.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
-import type { MemberAccess, MemberRole } from '../support.ts';
 import { notApplied } from './not-applied.ts';
+import type { MemberAccess, MemberRole } from './system-traits.ts';
 
 export interface Member {
   readonly name: string;

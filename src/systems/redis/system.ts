@@ -1,6 +1,6 @@
 import type { LockSystem } from '../system.ts';
 import { redisSchemes } from './target.ts';
-import type { RedisBackend } from './backend/open.ts';
+import type { RedisBackend } from './backend/types.ts';
 
 export const redis: LockSystem<RedisBackend> = {
   id: 'redis',

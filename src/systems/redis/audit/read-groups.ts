@@ -20,8 +20,8 @@ import { isRefusal, tolerated } from '../client/errors.ts';
 import { asArray, asBuffer } from '../client/replies.ts';
 import type { Sentinels } from '../client/sentinel.ts';
 import type { FactRequest } from '../../../audit/suite.ts';
-import type { RedisBackend } from '../backend/open.ts';
 import { firstGrant } from '../backend/topologies/redlock-release.ts';
+import type { RedisBackend } from '../backend/types.ts';
 
 export async function readTopologyFacts(
   { servers }: RedisBackend,

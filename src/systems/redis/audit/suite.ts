@@ -14,9 +14,9 @@ import * as redlock from './redlock.ts';
 import * as sentinels from './sentinels.ts';
 import * as server from './server.ts';
 import * as users from './users.ts';
-import type { RedisBackend } from '../backend/open.ts';
 import type { TopologyFacts } from './group-facts.ts';
 import { onEveryNode, onlyFor, requireWholeDeployment } from './group.ts';
+import type { RedisBackend } from '../backend/types.ts';
 
 const serverChecks = [
   locks.immortalLocks,

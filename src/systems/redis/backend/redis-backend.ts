@@ -22,7 +22,6 @@ import { refused, releaseLock, type ReleaseContext } from './release/release.ts'
 import { Sentinels } from '../client/sentinel.ts';
 import { readServerFacts, toServerView, oneNode } from './server-view.ts';
 import { sampleLease } from './sample.ts';
-import type { RedisBackend } from './open.ts';
 import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './release/preflight.ts';
 import { noteOtherDatabases } from './databases.ts';
@@ -34,6 +33,7 @@ import {
   stillPrimary,
   type SentinelView,
 } from '../client/sentinel-view.ts';
+import type { RedisBackend } from './types.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
 export function openRedisBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {

@@ -1,7 +1,7 @@
 /** Reads the role of a ZooKeeper member with the `srvr` command. */
 import { connect } from 'node:net';
-import type { MemberRole } from '../../../chaos/support.ts';
 import type { Endpoint } from '../../../domain/target.ts';
+import type { MemberRole } from '../../../chaos/faults/system-traits.ts';
 
 export function memberRole({ host, port }: Endpoint, timeoutMs: number): Promise<MemberRole> {
   return new Promise((resolve) => {

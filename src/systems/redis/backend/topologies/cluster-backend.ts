@@ -16,7 +16,6 @@ import { cleanLeftovers } from '../release/clean.ts';
 import { redisColumns } from '../columns.ts';
 import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
-import type { RedisBackend } from '../open.ts';
 import { differingSlot, type ClusterMap, type ClusterNode } from '../../client/cluster-map.ts';
 import { ClusterSender } from '../../client/cluster-sender.ts';
 import { Cluster } from '../../client/cluster.ts';
@@ -41,6 +40,7 @@ import type { SnapshotContext } from '../snapshot.ts';
 import { preflightClean, preflightRelease } from '../release/preflight.ts';
 import { grantOf } from '../release/grant.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
+import type { RedisBackend } from '../types.ts';
 
 /** Opens nothing yet. @throws {UsageError} when the target names a database, or on a bad TLS file */
 export function openClusterBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {

@@ -20,7 +20,6 @@ import type {
   LockQuery,
 } from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
-import type { RedisBackend } from '../open.ts';
 import { RedisConnection } from '../../client/connection.ts';
 import { tolerated } from '../../client/errors.ts';
 import { toDetail, type InspectContext } from '../inspect.ts';
@@ -62,6 +61,7 @@ import type { Text } from '../../../../domain/text.ts';
 import { preflightRelease } from '../release/preflight.ts';
 import { noteOtherDatabases } from '../databases.ts';
 import { serverTarget } from '../../target.ts';
+import type { RedisBackend } from '../types.ts';
 
 /** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
 export function openRedlockBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
