@@ -185,6 +185,7 @@ async function applyUntil(
 }
 
 async function apply(systems: ChaosSystems, undo: Undo, secrets: HealSecrets): Promise<void> {
+  if (isServerChange(undo)) return revertServer(systems, undo, secrets.password);
   switch (undo.type) {
     case 'kill-group':
       await signalGroup(undo.group, 'SIGKILL', openProcessReader());
@@ -213,9 +214,6 @@ async function apply(systems: ChaosSystems, undo: Undo, secrets: HealSecrets): P
     }
     case 'await-command':
       return awaitCommand(undo);
-    case 'server-change':
-    case 'unpause-writes':
-      return revertServer(systems, undo, secrets.password);
     case 'ends-with-run':
       return;
     case 'not-known':
@@ -229,9 +227,13 @@ function unknownUndo(): UndoFailed {
   });
 }
 
+type ServerChange = Extract<Undo, { target: string; host: string }>;
+
+const isServerChange = (undo: Undo): undo is ServerChange => 'target' in undo && 'host' in undo;
+
 function revertServer(
   systems: ChaosSystems,
-  undo: Extract<Undo, { target: string; host: string }>,
+  undo: ServerChange,
   password: Secret | undefined,
 ): Promise<void> {
   const target = fullTarget(systems, undo.target, password);

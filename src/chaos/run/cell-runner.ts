@@ -1,15 +1,7 @@
 /** Runs each cell with its controls and retries, at most three executions at a time. */
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
-import {
-  failedPath,
-  FencepostError,
-  Interrupted,
-  PermissionError,
-  systemReason,
-  TargetError,
-  UsageError,
-} from '../../domain/errors.ts';
+import { Interrupted, PermissionError, TargetError } from '../../domain/errors.ts';
 import type {
   ExecutionReport,
   CellReport,
@@ -21,7 +13,6 @@ import type { ControlSpec } from '../../domain/run/scenario.ts';
 import { redactUrl } from '../../domain/redact.ts';
 import { displayTarget } from '../../domain/target.ts';
 import type { Cell } from './cells.ts';
-import type { ExecutionRequest } from './execution-request.ts';
 import { runExecution } from './execution.ts';
 import type { Deployment } from '../drivers/driver.ts';
 import { runDatabaseDeployment } from '../drivers/run-database.ts';
@@ -35,7 +26,7 @@ import {
 } from '../store/save-execution.ts';
 import { keepLogs } from '../store/run-folder.ts';
 import type { RunContext, RunRequest } from './run-request.ts';
-import { coded, withProblems } from './problems.ts';
+import { coded, withProblems, isRefusal, whyNot } from './problems.ts';
 import {
   checksUserState,
   hasUnexpectedViolation,
@@ -46,6 +37,7 @@ import { SetUpGate } from './set-up-gate.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import { cellReasons, judgeCell, judgeControl } from './verdicts.ts';
 import { isRunDatabase } from '../resource/run-database.ts';
+import { executionRequest } from './execution-request.ts';
 
 const executionsAtOnce = 3;
 /** For clients of a live service to recover between two faults. */
@@ -271,7 +263,7 @@ export class CellRunner {
       this.#end.signal.throwIfAborted();
       await this.#requirePermission();
       const { folder } = this.#context;
-      const request = this.#executionRequest(cell, deployment, mutation);
+      const request = executionRequest(this.#request, this.#context, cell, deployment, mutation);
       prepareExecutionFolder(request.folder);
       const result = await this.#afterSetUp((onReady) =>
         runExecution(request, {
@@ -341,35 +333,6 @@ export class CellRunner {
     };
   }
 
-  #executionRequest(
-    cell: Cell,
-    deployment: Deployment,
-    mutation: string | undefined,
-  ): ExecutionRequest {
-    const { folder, runId } = this.#context;
-    const { tool, resourceUrl, controls } = this.#request;
-    const { scenario, protocol } = cell;
-    const seed = seedOfRound(this.#request, cell.round);
-    const { target, throwaway, servers } = deployment;
-    const folderName =
-      mutation === undefined ? cell.folderName : `${cell.folderName}/control-${mutation}`;
-    return {
-      scenario,
-      mutation,
-      protocol,
-      target,
-      throwaway,
-      controls,
-      servers,
-      resourceUrl,
-      seed,
-      runId,
-      tool,
-      folder: `${folder}/${folderName}`,
-      folderName,
-    };
-  }
-
   #head(
     cell: Cell,
     deployment: Deployment | undefined,
@@ -417,14 +380,4 @@ export class CellRunner {
     const reasons = outcome === 'inconclusive' ? cellReasons(undefined, [], this.#end.result) : [];
     return { ...head, outcome, problems: [problem], reasons, main: undefined, controls: [] };
   }
-}
-
-/** A fault of one scenario's input, or of a file: it says nothing of the other scenarios. */
-function isRefusal(error: unknown): error is Error {
-  return error instanceof UsageError || failedPath(error) !== undefined;
-}
-
-function whyNot(error: Error): string {
-  if (!(error instanceof FencepostError)) return `a file cannot be used: ${systemReason(error)}`;
-  return error.hint === undefined ? error.message : `${error.message}; ${error.hint}`;
 }

@@ -4,9 +4,12 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import type { Target } from '../../domain/target.ts';
 import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
-import type { DeploymentServers } from '../drivers/driver.ts';
+import type { DeploymentServers, Deployment } from '../drivers/driver.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import type { ChaosCatalog } from '../catalog.ts';
+import type { RunRequest, RunContext } from './run-request.ts';
+import type { Cell } from './cells.ts';
+import { seedOfRound } from './plan.ts';
 
 export interface ExecutionRequest {
   readonly scenario: Scenario;
@@ -41,4 +44,35 @@ export interface ExecutionContext {
   /** Resolves when the script may begin. */
   readonly onReady: () => Promise<void>;
   readonly onStep: (step: StepReport) => void;
+}
+
+export function executionRequest(
+  request: RunRequest,
+  context: RunContext,
+  cell: Cell,
+  deployment: Deployment,
+  mutation: string | undefined,
+): ExecutionRequest {
+  const { folder, runId } = context;
+  const { tool, resourceUrl, controls } = request;
+  const { scenario, protocol } = cell;
+  const seed = seedOfRound(request, cell.round);
+  const { target, throwaway, servers } = deployment;
+  const folderName =
+    mutation === undefined ? cell.folderName : `${cell.folderName}/control-${mutation}`;
+  return {
+    scenario,
+    mutation,
+    protocol,
+    target,
+    throwaway,
+    controls,
+    servers,
+    resourceUrl,
+    seed,
+    runId,
+    tool,
+    folder: `${folder}/${folderName}`,
+    folderName,
+  };
 }

@@ -1,5 +1,6 @@
 /** What makes an execution inconclusive: a code for programs and a message for people. */
 import type { ExecutionReport, ReasonCode } from '../../domain/run/run-report.ts';
+import { failedPath, FencepostError, systemReason, UsageError } from '../../domain/errors.ts';
 
 export interface Problem {
   readonly code: ReasonCode;
@@ -16,4 +17,14 @@ export function withProblems(report: ExecutionReport, added: readonly Problem[])
     problems: [...report.problems, ...added.map(({ message }) => message)],
     reasons: [...new Set([...(report.reasons ?? []), ...added.map(({ code }) => code)])],
   };
+}
+
+/** A fault of one scenario's input, or of a file: it says nothing of the other scenarios. */
+export function isRefusal(error: unknown): error is Error {
+  return error instanceof UsageError || failedPath(error) !== undefined;
+}
+
+export function whyNot(error: Error): string {
+  if (!(error instanceof FencepostError)) return `a file cannot be used: ${systemReason(error)}`;
+  return error.hint === undefined ? error.message : `${error.message}; ${error.hint}`;
 }

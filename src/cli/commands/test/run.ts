@@ -46,14 +46,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
   const plan = planOf(request, options);
   const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;
   if (options.dryRun === true) {
-    const sections = Object.entries(plan).map(
-      ([title, lines]) => `${title}:\n  ${lines.join('\n  ')}\n`,
-    );
-    await io.out(
-      options.output === 'json'
-        ? planJson
-        : `${file.name}: the file is valid\n${sections.join('')}`,
-    );
+    await io.out(options.output === 'json' ? planJson : planText(file.name, plan));
     return 0;
   }
   await requireCleanJournals(io.env);
@@ -116,6 +109,13 @@ function planOf(
       'Data on your own servers is not restored.',
     ],
   };
+}
+
+function planText(name: string, plan: ReturnType<typeof planOf>): string {
+  const sections = Object.entries(plan).map(([title, lines]) =>
+    [`${title}:`, ...lines].join('\n  '),
+  );
+  return `${name}: the file is valid\n${sections.join('\n')}\n`;
 }
 
 function replayCommand(path: string, options: TestOptions): string {
