@@ -1,7 +1,7 @@
-/** Finds the server programs: on PATH first, then among those that `fencepost lab install` unpacked. */
-import { accessSync, constants, existsSync, readFileSync, readdirSync } from 'node:fs';
-import { delimiter, join, sep } from 'node:path';
-import { TargetError } from '../domain/errors.ts';
+/** Finds the server programs: at a configured path, on PATH, or unpacked by `fencepost lab install`. */
+import { accessSync, constants, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { delimiter, join, resolve, sep } from 'node:path';
+import { TargetError, UsageError } from '../domain/errors.ts';
 import { cacheFolder, type Environment } from './folders.ts';
 import { runProgram } from './install/run-program.ts';
 
@@ -9,7 +9,7 @@ import { runProgram } from './install/run-program.ts';
 export interface Program {
   readonly file: string;
   readonly env: Readonly<Record<string, string>>;
-  /** `PATH`, `JAVA_HOME`, `ZOOKEEPER_HOME`, or `installed` when unpacked by us. */
+  /** The environment variable that led to it, or `installed` when unpacked by us. */
   readonly from: string;
   /** Root of the unpacked packages, for a program that needs their data files. */
   readonly tree?: string;
@@ -47,7 +47,38 @@ export function requireProgram<T>(found: T | undefined, what: string, install: s
   });
 }
 
+/** The environment variable that holds the path of a `ServerProgram`. */
+export function programVariable(name: string): string {
+  return `FENCEPOST_LAB_${name.toUpperCase()}`;
+}
+
+/**
+ * The program that the user selected by path. A wrong path never falls back to another version.
+ * @throws {UsageError} `bad-lab-binary`
+ */
+export function configuredProgram(env: Environment, name: string): Program | undefined {
+  const from = programVariable(name);
+  const path = env[from];
+  if (path === undefined || path === '') return undefined;
+  const file = resolve(path);
+  if (isExecutable(file) && statSync(file).isFile()) return { file, env: {}, from };
+  throw badBinary(
+    name,
+    `"${path}" ${existsSync(file) ? 'is not an executable file' : 'does not exist'}`,
+  );
+}
+
+export function badBinary(name: string, problem: string): UsageError {
+  return new UsageError(`cannot start ${name}: ${problem}`, {
+    code: 'bad-lab-binary',
+    hint: `Correct the path in ${programVariable(name)} or in lab up --binary.`,
+    definite: true,
+  });
+}
+
 export function findProgram(env: Environment, tree: string, name: string): Program | undefined {
+  const configured = configuredProgram(env, tree);
+  if (configured !== undefined) return configured;
   const onPath = findOnPath(env, name);
   if (onPath !== undefined) return { file: onPath, env: {}, from: 'PATH' };
   const root = treeFolder(env, tree);

@@ -7,7 +7,8 @@ import type { Program } from './programs.ts';
 export interface LabRecipe {
   /** The argument of `lab install`. */
   readonly id: string;
-  readonly programs: readonly ServerProgram[];
+  /** The first is the server, which `lab up --binary` replaces. */
+  readonly programs: readonly [ServerProgram, ...ServerProgram[]];
   /** If it cannot be installed, a bare `lab install` prints a warning and succeeds. */
   readonly optional?: true;
   /** By the argument of `lab up`, which is also the kind of the resulting target. */

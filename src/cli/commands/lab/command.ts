@@ -18,6 +18,7 @@ import {
 } from '../../../lab/lab-spec.ts';
 import { chooseLabs, labStatus, stopLabs, type LabStatus } from '../../../lab/lab-status.ts';
 import { tidyLabs } from '../../../lab/leftovers.ts';
+import { badBinary, programVariable } from '../../../lab/programs.ts';
 import { startLab } from '../../../lab/start-lab.ts';
 import type { Io } from '../../io.ts';
 import { listValue } from '../../option-values.ts';
@@ -57,6 +58,7 @@ interface OutputOption {
 
 interface UpOptions extends OutputOption {
   readonly members?: string;
+  readonly binary?: string;
   readonly tls?: true;
   readonly option: readonly string[];
 }
@@ -125,6 +127,7 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
       '--members <n>',
       'servers in all: 1 or 3 (redis: a primary with replicas); redlock 3 or 5',
     )
+    .option('--binary <file>', 'server executable to run, such as valkey-server')
     .option('--tls', 'Redis over TLS, with an authority made for this lab')
     .addOption(
       new Option('--option <name=value>', 'a setting of the server; zookeeper also: 4lw=off')
@@ -134,10 +137,15 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
   addOutputOption(command, ['table', 'json']).action(async (system: string, options: UpOptions) => {
     const recipe = recipeByTopology(recipes, system);
     const spec = parseLabSpec(recipe, system, options.members, options.option, options.tls);
+    const [{ name }] = recipe.programs;
+    if (options.binary === '') throw badBinary(name, '--binary is empty');
     await tidy(io);
     const started = await startLab(recipe, spec, {
       owner: 'nobody',
-      env: io.env,
+      env:
+        options.binary === undefined
+          ? io.env
+          : { ...io.env, [programVariable(name)]: options.binary },
       signal: io.signal,
     });
     io.err(`fencepost: lab ${started.id} runs; stop it: fencepost lab down ${started.id}\n`);

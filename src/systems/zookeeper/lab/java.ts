@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Environment } from '../../../lab/folders.ts';
 import {
   childrenOf,
+  configuredProgram,
   findOnPath,
   isExecutable,
   libraryPath,
@@ -39,6 +40,8 @@ function javaHomes(root: string): readonly string[] {
 
 /** Java from JAVA_HOME, from PATH, or unpacked. */
 export function findJava(env: Environment): Program | undefined {
+  const configured = configuredProgram(env, 'java');
+  if (configured !== undefined) return configured;
   const home = env['JAVA_HOME'];
   if (home !== undefined && isExecutable(join(home, 'bin', 'java'))) {
     return { file: join(home, 'bin', 'java'), env: {}, from: 'JAVA_HOME' };

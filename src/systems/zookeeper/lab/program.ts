@@ -1,7 +1,14 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import type { Environment } from '../../../lab/folders.ts';
-import { childrenOf, findOnPath, treeFolder, type Program } from '../../../lab/programs.ts';
+import {
+  badBinary,
+  childrenOf,
+  configuredProgram,
+  findOnPath,
+  treeFolder,
+  type Program,
+} from '../../../lab/programs.ts';
 import type { ServerProgram } from '../../../lab/recipe.ts';
 
 export interface ZooKeeperProgram {
@@ -48,14 +55,22 @@ export const zooKeeperJars: ServerProgram = {
 export function findZooKeeperJars(
   env: Environment,
 ): { readonly classPath: string; readonly from: string } | undefined {
+  const configured = configuredProgram(env, 'zookeeper');
+  if (configured !== undefined) {
+    const lib = jarFolderOf(configured.file);
+    if (lib !== undefined) return { classPath: join(lib, '*'), from: configured.from };
+    throw badBinary(
+      'zookeeper',
+      `"${configured.file}" is not the bin/zkServer.sh of an installation with lib/zookeeper-VERSION.jar`,
+    );
+  }
   const home = env['ZOOKEEPER_HOME'];
   if (home !== undefined && hasServerJar(join(home, 'lib'))) {
     return { classPath: join(home, 'lib', '*'), from: 'ZOOKEEPER_HOME' };
   }
   const script = findOnPath(env, 'zkServer.sh') ?? findOnPath(env, 'zkServer');
   if (script !== undefined) {
-    const above = dirname(dirname(realpathSync(script)));
-    const lib = [join(above, 'lib'), join(above, 'libexec', 'lib')].find(hasServerJar);
+    const lib = jarFolderOf(script);
     if (lib !== undefined) return { classPath: join(lib, '*'), from: 'PATH' };
   }
   const system = '/usr/share/java';
@@ -95,6 +110,11 @@ function debianClassPath(folders: readonly string[]): string | undefined {
   const needed = jars.needed.map(find);
   if (needed.includes(undefined)) return undefined;
   return [...needed, ...jars.wanted.map(find)].filter((file) => file !== undefined).join(delimiter);
+}
+
+function jarFolderOf(script: string): string | undefined {
+  const home = dirname(dirname(realpathSync(script)));
+  return [join(home, 'lib'), join(home, 'libexec', 'lib')].find(hasServerJar);
 }
 
 function serverJar(folder: string): string | undefined {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Environment } from '../../../../lab/folders.ts';
 import {
   childrenOf,
+  configuredProgram,
   findOnPath,
   isExecutable,
   libraryPath,
@@ -30,6 +31,8 @@ export const postgresProgram: ServerProgram = {
 
 /** PostgreSQL from PATH, unpacked, or from a Debian package, which does not put it on PATH. */
 export function findPostgres(env: Environment): Program | undefined {
+  const configured = configuredProgram(env, 'postgres');
+  if (configured !== undefined) return { ...configured, file: realpathSync(configured.file) };
   const onPath = findOnPath(env, 'postgres');
   if (onPath !== undefined) return { file: realpathSync(onPath), env: {}, from: 'PATH' };
   const tree = treeFolder(env, 'postgres');
