@@ -14,6 +14,10 @@ const environment: readonly (readonly [string, string])[] = [
   ['FENCEPOST_PROFILE', 'File of thresholds and lock groups, as --profile of audit.'],
   ['FENCEPOST_WAIVERS', 'File of waivers, as --waivers of audit.'],
   ['FENCEPOST_RESOURCE', 'Database of the business resource in scenarios, as --resource of run.'],
+  [
+    'FENCEPOST_LAB_PROGRAM',
+    'Executable that the lab runs. PROGRAM is REDIS, ETCD, ZOOKEEPER, JAVA or POSTGRES.',
+  ],
   ['FENCEPOST_SERVER', 'Set for the commands of a server in a context: its name.'],
   ['FENCEPOST_ADDRESS', 'Set for the same commands: its host and port.'],
   ['FENCEPOST_LOCK', 'Set for the command of an invariant of your own: the name of the lock.'],
