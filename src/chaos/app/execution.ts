@@ -8,7 +8,7 @@ import type { TestContext } from './context.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { runCommand } from './instance/actions.ts';
 import { Completion } from './instance/completion.ts';
-import { InstanceGate, type GateRules } from './instance/gate.ts';
+import { InstanceGate, type TrialRules } from './instance/gate.ts';
 import { Instance } from './instance/instance.ts';
 import type { Profile } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
@@ -63,10 +63,7 @@ export class Execution {
     }
   }
 
-  async start(
-    name: InstanceName,
-    rules: Pick<GateRules, 'holdAt' | 'onHold' | 'onPoint' | 'standby'> = {},
-  ): Promise<Instance> {
+  async start(name: InstanceName, rules: TrialRules = {}): Promise<Instance> {
     const gate = new InstanceGate(name, this.tracker, {
       ...rules,
       exceedsBound: (exchange) => this.completion.exceedsBound(exchange),

@@ -6,6 +6,8 @@ import {
   type TrialReport,
   type Violation,
 } from '../../domain/run/app-report.ts';
+import { appFaultNames, type AppFaultName } from '../../domain/run/app-faults.ts';
+import { appFaults } from './faults/registry.ts';
 import { violatedInvariants, violates } from './sweep.ts';
 
 const lockFixes: Readonly<Record<string, string>> = {
@@ -20,6 +22,15 @@ const maxRequestChars = 60;
 
 /** @param command the `fencepost test` command line, without `--only` */
 export function findingsOf(trials: readonly TrialReport[], command: string): readonly Finding[] {
+  return appFaultNames.flatMap((fault) =>
+    findingsOfFault(
+      trials.filter((trial) => trial.fault === fault),
+      command,
+    ),
+  );
+}
+
+function findingsOfFault(trials: readonly TrialReport[], command: string): readonly Finding[] {
   return violatedInvariants(trials).flatMap((invariant) => {
     const violating = trials.filter((one) => violates(one, invariant));
     const trial = violating.find(({ expiry }) => expiry !== 'shortened') ?? violating[0];
@@ -27,23 +38,21 @@ export function findingsOf(trials: readonly TrialReport[], command: string): rea
     if (trial === undefined || violation === undefined) return [];
     return {
       ...violation,
+      fault: trial.fault,
       trial: trial.id,
       expiry: trial.expiry,
       confirmed: trial.expiry !== 'shortened',
       interleaving: interleaving(trial.events),
-      fix: `${fixFor(violation)} (docs/fixing-violations.md).`,
+      fix: `${fixFor(violation, trial.fault)} (docs/fixing-violations.md).`,
       replay: `${command} --only ${trial.id}`,
     };
   });
 }
 
-function fixFor({ kind, invariant }: Violation): string {
+function fixFor({ kind, invariant }: Violation, fault: AppFaultName): string {
   if (kind === 'at-most-once')
     return 'Make both instances send the same idempotency key and body, or claim the work with a conditional write first';
-  return (
-    lockFixes[invariant] ??
-    'Make the write conditional on a fencing token, or on the state that was read'
-  );
+  return lockFixes[invariant] ?? appFaults[fault].fix;
 }
 
 /** One sentence for each stretch in which a single instance acts. */
@@ -90,6 +99,7 @@ function phrase({ kind, text, reply = 'not delivered' }: TrialEvent): string {
     hold: `was held before ${short}`,
     blocked: `was blocked by ${text}`,
     resume: 'resumed',
+    fault: text,
   };
   return phrases[kind];
 }

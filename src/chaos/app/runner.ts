@@ -2,7 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import {
   builtInInvariants,
-  pointText,
+  placeText,
   type AppProblem,
   type AppReport,
   type Finding,
@@ -17,14 +17,19 @@ import { startWatchdog } from '../recovery/watchdog.ts';
 import { findBaseline, type Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import { openEnvironment, type EnvironmentRequest } from './environment.ts';
+import type { FaultSelection } from './faults/registry.ts';
 import { invariantName } from './file/schema.ts';
 import { findingsOf } from './findings.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { createRedactor } from './redactor.ts';
-import { Sweep, type SweepOptions } from './sweep.ts';
+import { planTrials, Sweep, type SweepOptions } from './sweep.ts';
 
 export interface TestRequest
-  extends EnvironmentRequest, SweepOptions, Pick<TestContext, 'runId' | 'folder' | 'signal'> {
+  extends
+    EnvironmentRequest,
+    SweepOptions,
+    FaultSelection,
+    Pick<TestContext, 'runId' | 'folder' | 'signal'> {
   /** Find the pause points and run no trial. */
   readonly listOnly: boolean;
   readonly deadlineMs: number | undefined;
@@ -115,7 +120,7 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
     notCovered: [],
   };
   const findings = findingsOf([...trials, ...confirmations], request.command);
-  const problems = problemsOf(state, findings);
+  const problems = problemsOf(request, state, findings);
   const outcome = outcomeOf(request, findings, problems);
   return {
     schemaVersion: 1,
@@ -133,13 +138,25 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
       leaseMs: baseline?.profile.leaseMs,
     },
     invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
-    points: baseline?.points ?? [],
-    background: [...(baseline?.background.values() ?? [])],
+    ...scopeOf(request, baseline),
     findings,
     problems,
     notCovered: [...(baseline?.notCovered ?? []), ...untested(trials), ...notCovered],
     trials,
     confirmations,
+  };
+}
+
+function scopeOf(
+  { faults, skippedFaults }: FaultSelection,
+  baseline: Baseline | undefined,
+): Pick<AppReport, 'faults' | 'skippedFaults' | 'points' | 'planned' | 'background'> {
+  return {
+    faults,
+    skippedFaults,
+    points: baseline?.points ?? [],
+    planned: baseline === undefined ? [] : planTrials(faults, baseline),
+    background: [...(baseline?.background.values() ?? [])],
   };
 }
 
@@ -155,6 +172,7 @@ function outcomeOf(
 }
 
 function problemsOf(
+  { faults }: TestRequest,
   { problems: earlier, baseline, sweep }: TestState,
   findings: readonly Finding[],
 ): readonly AppProblem[] {
@@ -172,8 +190,12 @@ function problemsOf(
     ...trials.map(({ problem }) => problem),
     ...unconfirmed,
   ].filter((problem) => problem !== undefined);
-  const tested = trials.some(({ outcome }) => outcome === 'passed' || outcome === 'violated');
-  if (sweep !== undefined && problems.length === 0 && !tested) return [nothingTested(trials)];
+  if (sweep !== undefined && problems.length === 0 && findings.length === 0) {
+    for (const fault of faults) {
+      const own = trials.filter((trial) => trial.fault === fault);
+      if (!own.some(({ outcome }) => outcome === 'passed')) problems.push(nothingTested(own));
+    }
+  }
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 }
 
@@ -184,20 +206,20 @@ function nothingTested(trials: readonly TrialReport[]): AppProblem {
   if (!trials.some(({ takeover }) => takeover))
     return {
       code: 'no-takeover',
-      message: `no takeover happened in any trial: ${first.note ?? ''}`,
+      message: `no takeover happened in any ${first.fault} trial: ${first.note ?? ''}`,
     };
   return {
     code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
-    message: `no trial tested its point: ${first.note ?? ''}`,
+    message: `no ${first.fault} trial tested its point: ${first.note ?? ''}`,
   };
 }
 
 function untested(trials: readonly TrialReport[]): readonly string[] {
   const pairs = trials.filter(({ pair, note }) => pair !== undefined && note !== undefined);
   return [
-    ...trials.flatMap(({ point, pair, note }) =>
+    ...trials.flatMap(({ fault, point, timing, pair, note }) =>
       pair === undefined && note !== undefined
-        ? `${point.channel} ${pointText(point)}: ${note}.`
+        ? `${fault}, ${point.channel} ${placeText({ point, timing })}: ${note}.`
         : [],
     ),
     ...[...new Set(pairs.map(({ note }) => note ?? ''))].map(

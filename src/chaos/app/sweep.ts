@@ -1,19 +1,24 @@
-/** Runs the trials of a test, one at a time: each point, then the pairs, then the confirmations. */
+/** Runs the trials of a test, one at a time: for each fault, its points, pairs and confirmations. */
 import { amount } from '../../domain/amount.ts';
 import {
+  placeText,
   pointText,
   trialId,
   type PausePoint,
   type TrialReport,
+  type TrialSpec,
 } from '../../domain/run/app-report.ts';
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
+import { appFaults } from './faults/registry.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { limitByRank, priority } from './points.ts';
-import { runTrial, type TrialPlan, type TrialResult } from './trial.ts';
+import { Trial, type TrialPlan, type TrialResult } from './trial.ts';
 
 export interface SweepOptions {
+  readonly faults: readonly AppFaultName[];
   readonly only: string | undefined;
   readonly naturalExpiry: boolean;
   readonly failFast: boolean;
@@ -49,6 +54,16 @@ export function violatedInvariants(trials: readonly TrialReport[]): readonly str
   ];
 }
 
+/** The trials of these faults, without pairs, which depend on what B does. */
+export function planTrials(
+  faults: readonly AppFaultName[],
+  baseline: Baseline,
+): readonly TrialSpec[] {
+  return faults.flatMap((fault) =>
+    appFaults[fault].plan(baseline).map((place) => ({ fault, ...place })),
+  );
+}
+
 /** Its results stay available if `run` is interrupted. */
 export class Sweep {
   readonly trials: TrialReport[] = [];
@@ -65,28 +80,34 @@ export class Sweep {
   }
 
   async run(): Promise<void> {
-    const { only } = this.#options;
-    if (only === undefined) await this.#runAll();
-    else {
-      this.notCovered.push(`Only the trial ${only} was run (--only).`);
-      await this.#runEach('trial', [await this.#findPlan(only)]);
+    const { only, faults } = this.#options;
+    for (const fault of faults) {
+      if (only === undefined) await this.#runAll(fault);
+      else {
+        this.notCovered.push(`Only the trial ${only} was run (--only).`);
+        await this.#runEach('trial', [await this.#findPlan(fault, only)]);
+      }
+      await this.#confirm(fault);
     }
-    await this.#confirm();
   }
 
-  async #runAll(): Promise<void> {
+  async #runAll(fault: AppFaultName): Promise<void> {
     const { naturalExpiry, maxPoints, maxPairs } = this.#options;
-    const points = limitByRank(this.#baseline.points, maxPoints, priority);
-    this.#noteLimit(points.length, this.#baseline.points.length, 'pause point', '--max-points');
+    const planned = planTrials([fault], this.#baseline);
+    const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
+    this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
     const singles = await this.#runEach(
-      'point',
-      points.map((point) => ({ point, naturalExpiry })),
+      `${fault} point`,
+      specs.map((spec) => ({ ...spec, naturalExpiry })),
     );
+    if (!appFaults[fault].pairs) return;
     const pairs = singles
       .filter(({ report }) => report.outcome !== 'inconclusive')
       .flatMap(({ report, pointsOfB }) =>
         pointsOfB.map((pair) => ({
+          fault,
           point: report.point,
+          timing: report.timing,
           pair,
           naturalExpiry,
           standby: allowsStandby(report),
@@ -97,24 +118,26 @@ export class Sweep {
       maxPairs,
       ({ point, pair }) => priority(point) + priority(pair),
     );
-    this.#noteUnreached(singles, points);
-    const ran = await this.#runEach('pair', chosen);
+    this.#noteUnreached(
+      `${fault} pair`,
+      singles,
+      specs.map(({ point }) => point),
+    );
+    const ran = await this.#runEach(`${fault} pair`, chosen);
     if (ran.length === chosen.length)
-      this.#noteLimit(chosen.length, pairs.length, 'pair', '--max-pairs');
+      this.#noteLimit(chosen.length, pairs.length, `${fault} pair`, '--max-pairs');
   }
 
   async #runEach(noun: string, plans: readonly TrialPlan[]): Promise<readonly TrialResult[]> {
     const results: TrialResult[] = [];
     for (const [index, plan] of plans.entries()) {
-      const reason = await this.#reasonToStop();
+      const reason = await this.#reasonToStop(plan.fault);
       if (reason !== undefined) {
         this.notCovered.push(`${amount(plans.length - index, noun)} not run (${reason}).`);
         break;
       }
       const heldAt = plan.pair === undefined ? '' : `; B held before ${pointText(plan.pair)}`;
-      this.#context.onProgress(
-        `${noun} ${index + 1}/${plans.length}: ${pointText(plan.point)}${heldAt}`,
-      );
+      this.#context.onProgress(`${noun} ${index + 1}/${plans.length}: ${placeText(plan)}${heldAt}`);
       const result = await this.#runOne(plan).catch((error: unknown) => {
         this.notCovered.push(
           `${amount(plans.length - index, noun)} not run (the test ended early).`,
@@ -129,24 +152,26 @@ export class Sweep {
 
   /** A program may give up while it is on standby. Then the trial is run in the normal order. */
   async #runOne(plan: TrialPlan): Promise<TrialResult> {
-    const result = await runTrial(this.#context, this.#baseline, plan);
+    const result = await this.#runTrial(plan);
     const missed = ['inconclusive', 'not-reached'].includes(result.report.outcome);
     if (plan.standby !== true || !missed) return result;
     this.#context.onProgress(`repeating ${result.report.id}, with B started after the expiry`);
-    return runTrial(this.#context, this.#baseline, { ...plan, standby: false });
+    return this.#runTrial({ ...plan, standby: false });
   }
 
-  async #reasonToStop(): Promise<string | undefined> {
+  #runTrial(plan: TrialPlan): Promise<TrialResult> {
+    return new Trial(this.#context, this.#baseline, plan).run(appFaults[plan.fault].inject);
+  }
+
+  async #reasonToStop(fault: AppFaultName): Promise<string | undefined> {
     if (this.trials.filter(({ problem }) => problem?.code === 'timeout').length >= maxTimeouts)
       return `${maxTimeouts} trials timed out`;
     if (!this.#options.failFast) return undefined;
-    await this.#confirm();
-    return violatedInvariants(this.trials).some((name) => this.#isConfirmed(name))
-      ? '--fail-fast'
-      : undefined;
+    await this.#confirm(fault);
+    return this.#confirmed().length > 0 ? '--fail-fast' : undefined;
   }
 
-  async #findPlan(id: string): Promise<TrialPlan> {
+  async #findPlan(fault: AppFaultName, id: string): Promise<TrialPlan> {
     const { naturalExpiry } = this.#options;
     const { points } = this.#baseline;
     const unknown = new Inconclusive(
@@ -154,32 +179,35 @@ export class Sweep {
       `the program has no trial ${id}`,
       'An ID changes with its request. List the current IDs with --list.',
     );
-    const point = points.find((one) => trialId(one) === id.split('+')[0]);
-    if (point === undefined) throw unknown;
-    if (trialId(point) === id) return { point, naturalExpiry };
-    const isPair = (one: PausePoint): boolean => trialId(point, one) === id;
+    const spec = planTrials([fault], this.#baseline).find(
+      (one) => trialId(one) === id.split('+')[0],
+    );
+    if (spec === undefined) throw unknown;
+    const plan = { ...spec, naturalExpiry };
+    if (trialId(plan) === id) return plan;
+    if (!appFaults[fault].pairs) throw unknown;
+    const isPair = (pair: PausePoint): boolean => trialId({ ...plan, pair }) === id;
     // After a takeover, B may send requests that no baseline sends.
-    const pair =
-      points.find(isPair) ??
-      (await runTrial(this.#context, this.#baseline, { point, naturalExpiry })).pointsOfB.find(
-        isPair,
-      );
+    const pair = points.find(isPair) ?? (await this.#runTrial(plan)).pointsOfB.find(isPair);
     if (pair === undefined) throw unknown;
-    return { point, pair, naturalExpiry };
+    return { ...plan, pair };
   }
 
   /** A shortened lease does not advance A's clock, so it can defeat a correct deadline check. */
-  async #confirm(): Promise<void> {
+  async #confirm(fault: AppFaultName): Promise<void> {
     const lease = formatDuration(this.#baseline.profile.leaseMs ?? 0);
     for (const invariant of violatedInvariants(this.trials)) {
-      for (const { id, point, pair } of this.#candidates(invariant)) {
-        if (this.#isConfirmed(invariant)) break;
+      for (const { id, point, timing, pair } of this.#candidates(fault, invariant)) {
+        if (this.#confirmed().some((trial) => trial.fault === fault && violates(trial, invariant)))
+          break;
         if (this.confirmations.some((done) => done.id === id)) continue;
         this.#context.onProgress(
           `confirming ${invariant}: waiting for the ${lease} lease to expire`,
         );
-        const { report } = await runTrial(this.#context, this.#baseline, {
+        const { report } = await this.#runTrial({
+          fault,
           point,
+          timing,
           pair,
           naturalExpiry: true,
         });
@@ -189,8 +217,10 @@ export class Sweep {
   }
 
   /** One trial per point before a second. Later points first: fewer checks can follow them. */
-  #candidates(invariant: string): readonly TrialReport[] {
-    const violating = this.trials.filter((trial) => violates(trial, invariant));
+  #candidates(fault: AppFaultName, invariant: string): readonly TrialReport[] {
+    const violating = this.trials.filter(
+      (trial) => trial.fault === fault && violates(trial, invariant),
+    );
     const rank = (trial: TrialReport): number =>
       100 * violating.filter(({ point }) => point.id === trial.point.id).indexOf(trial) +
       (trial.pair === undefined ? 0 : 10) +
@@ -201,9 +231,10 @@ export class Sweep {
       .slice(0, maxConfirmationsPerInvariant);
   }
 
-  #isConfirmed(invariant: string): boolean {
-    return [...this.trials, ...this.confirmations].some(
-      (trial) => trial.expiry !== 'shortened' && violates(trial, invariant),
+  /** The trials whose violations need no further confirmation. */
+  #confirmed(): readonly TrialReport[] {
+    return [...this.trials, ...this.confirmations].filter(
+      ({ expiry, outcome }) => expiry !== 'shortened' && outcome === 'violated',
     );
   }
 
@@ -214,7 +245,11 @@ export class Sweep {
       );
   }
 
-  #noteUnreached(singles: readonly TrialResult[], points: readonly PausePoint[]): void {
+  #noteUnreached(
+    noun: string,
+    singles: readonly TrialResult[],
+    points: readonly PausePoint[],
+  ): void {
     const unreached = singles
       .filter(({ report }) => report.takeover)
       .flatMap(({ pointsOfB }) =>
@@ -222,7 +257,7 @@ export class Sweep {
       );
     if (unreached.length > 0)
       this.notCovered.push(
-        `${amount(unreached.length, 'pair')} not reached: B took another path or was blocked.`,
+        `${amount(unreached.length, noun)} not reached: B took another path or was blocked.`,
       );
   }
 }

@@ -1,4 +1,5 @@
 /** The result of `fencepost test`, as stored in `run.json`. It holds no request values. */
+import type { AppFaultName, SkippedFault } from './app-faults.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -26,6 +27,7 @@ export type ProblemCode =
   | 'invariant-unchecked'
   | 'point-not-reached'
   | 'pause-not-proven'
+  | 'fault-not-proven'
   | 'lease-not-ended'
   | 'no-takeover'
   | 'not-delivered'
@@ -61,8 +63,16 @@ export interface TrialEvent {
   readonly atMs: number;
   readonly instance: InstanceName;
   readonly kind:
-    'request' | 'acquire' | 'release' | 'pause' | 'expire' | 'hold' | 'blocked' | 'resume';
-  /** The request, the lock's name, or what the instance waits for. */
+    | 'request'
+    | 'acquire'
+    | 'release'
+    | 'pause'
+    | 'expire'
+    | 'hold'
+    | 'blocked'
+    | 'resume'
+    | 'fault';
+  /** The request, the lock's name, or what the instance waits for. A `fault` has a phrase: `was killed`. */
   readonly text: string;
   readonly channel?: string;
   readonly writes?: boolean;
@@ -90,12 +100,19 @@ export interface InstanceReport {
 /** `none`: the trial did not end a lease. */
 export type Expiry = 'shortened' | 'natural' | 'none';
 
-export interface TrialReport {
-  /** The value for `--only`. */
-  readonly id: string;
+/** A fault, and where it is injected. */
+export interface TrialSpec {
+  readonly fault: AppFaultName;
   readonly point: PausePoint;
+  /** Set by a fault that can be injected on either side of a request. */
+  readonly timing?: 'before' | 'after' | undefined;
   /** In a pair: where B is held while A resumes. */
   readonly pair?: PausePoint | undefined;
+}
+
+export interface TrialReport extends TrialSpec {
+  /** The value for `--only`. */
+  readonly id: string;
   /** `not-reached` and `not-delivered` did not test the point, and `note` gives the reason. */
   readonly outcome: 'passed' | 'violated' | 'inconclusive' | 'not-reached' | 'not-delivered';
   readonly note?: string | undefined;
@@ -117,8 +134,9 @@ export interface TrialReport {
   readonly tookMs: number;
 }
 
-/** The best evidence for one violated invariant. */
+/** The best evidence for one invariant that one fault violated. */
 export interface Finding extends Violation {
+  readonly fault: AppFaultName;
   readonly trial: string;
   readonly expiry: Expiry;
   /** False if it was seen only with a shortened lease. */
@@ -145,7 +163,12 @@ export interface AppReport {
     readonly leaseMs?: number | undefined;
   };
   readonly invariants: readonly string[];
+  /** The faults that were selected and apply. */
+  readonly faults: readonly AppFaultName[];
+  readonly skippedFaults: readonly SkippedFault[];
   readonly points: readonly PausePoint[];
+  /** The trials of those faults, without pairs and before any limit. */
+  readonly planned: readonly TrialSpec[];
   /** Reads that follow a timer rather than the work. They are not pause points. */
   readonly background: readonly string[];
   readonly trials: readonly TrialReport[];
@@ -156,8 +179,13 @@ export interface AppReport {
   readonly notCovered: readonly string[];
 }
 
-export function trialId(point: PausePoint, pair?: PausePoint): string {
-  return `pause:${point.id}${pair === undefined ? '' : `+${pair.id}`}`;
+export function trialId({ fault, point, timing, pair }: TrialSpec): string {
+  return `${fault}:${point.id}${timing === 'after' ? ':after' : ''}${pair === undefined ? '' : `+${pair.id}`}`;
+}
+
+/** Where a fault is injected, for people. */
+export function placeText({ point, timing }: Pick<TrialSpec, 'point' | 'timing'>): string {
+  return timing === undefined ? pointText(point) : `${timing} ${pointText(point)}`;
 }
 
 /** The request of a point, for people. */

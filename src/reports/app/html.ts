@@ -5,8 +5,8 @@ import { trialPicture } from './picture.ts';
 import {
   coverageLines,
   expiryNote,
+  faultTables,
   headline,
-  pointRows,
   problemText,
   resultOf,
   rowLines,
@@ -14,6 +14,7 @@ import {
   tones,
   trialTitle,
   violationTitle,
+  type FaultTable,
 } from './text.ts';
 
 const legend = [
@@ -23,15 +24,11 @@ const legend = [
   '● accepted',
   '✕ no effect',
   '△ not delivered or blocked',
-  '◇ lease ended',
+  '◇ fault or end of lease',
 ];
 
 export function renderAppHtml(report: AppReport): string {
   const { name, outcome, runId, startedAt, tool, trials } = report;
-  const rows = pointRows(report).map(
-    ({ channel, request, result, tone }) =>
-      `<tr>${element('td', channel)}${element('td', request)}${element('td', result, tone)}</tr>`,
-  );
   const coverage = coverageLines(report);
   return htmlPage(`${name}: ${outcome}`, [
     element('h1', summary(report), tones[outcome]),
@@ -42,11 +39,19 @@ export function renderAppHtml(report: AppReport): string {
     ),
     ...report.problems.map((problem) => element('p', problemText(problem), 'warn')),
     ...report.findings.map((finding) => findingHtml(finding, report)),
-    table('Pause points', ['service', 'A paused before', 'result'], rows),
+    ...faultTables(report).map(tableHtml),
     coverage.length === 0 ? '' : element('h3', 'Not covered') + list('ul', coverage),
     trials.length === 0 ? '' : element('h2', 'Trials'),
     ...[...trials, ...report.confirmations].map((trial) => trialHtml(trial, report)),
   ]);
+}
+
+function tableHtml({ fault, heading, rows }: FaultTable): string {
+  const lines = rows.map(
+    ({ channel, request, result, tone }) =>
+      `<tr>${element('td', channel)}${element('td', request)}${element('td', result, tone)}</tr>`,
+  );
+  return table(`Fault: ${fault}`, ['service', heading, 'result'], lines);
 }
 
 function findingHtml(finding: Finding, { trials, confirmations }: AppReport): string {

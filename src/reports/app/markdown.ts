@@ -4,31 +4,37 @@ import { escapeMarkdown, printable } from '../../platform/terminal/escape.ts';
 import {
   coverageLines,
   expiryNote,
+  faultTables,
   headline,
-  pointRows,
   problemText,
   rowLines,
   summary,
   violationTitle,
+  type FaultTable,
 } from './text.ts';
 
 export function renderAppMarkdown(report: AppReport): string {
-  const rows = pointRows(report).map(
-    ({ channel, request, result }) =>
-      `| ${[channel, request, result].map(escapeMarkdown).join(' | ')} |`,
-  );
   const coverage = list(coverageLines(report));
   const blocks = [
     `# ${escapeMarkdown(summary(report))}`,
     escapeMarkdown(headline(report)),
     list(report.problems.map(problemText)),
-    rows.length === 0
-      ? ''
-      : ['| Service | A paused before | Result |', '| --- | --- | --- |', ...rows].join('\n'),
+    ...faultTables(report).flatMap(tableBlocks),
     ...report.findings.flatMap(findingBlocks),
     ...(coverage === '' ? [] : ['## Not covered', coverage]),
   ];
   return `${blocks.filter((block) => block !== '').join('\n\n')}\n`;
+}
+
+function tableBlocks({ fault, heading, rows }: FaultTable): readonly string[] {
+  const lines = rows.map(
+    ({ channel, request, result }) =>
+      `| ${[channel, request, result].map(escapeMarkdown).join(' | ')} |`,
+  );
+  return [
+    `## Fault: ${fault}`,
+    [`| Service | ${heading} | Result |`, '| --- | --- | --- |', ...lines].join('\n'),
+  ];
 }
 
 function findingBlocks(finding: Finding): readonly string[] {

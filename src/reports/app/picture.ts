@@ -10,6 +10,12 @@ import type {
   RunPicture,
 } from '../../domain/run/run-picture.ts';
 
+const stepMarks: Partial<Record<TrialEvent['kind'], Pick<PictureMark, 'tone' | 'text'>>> = {
+  expire: { tone: 'gone', text: 'lease ended' },
+  fault: { tone: 'gone', text: 'fault' },
+  blocked: { tone: 'unknown', text: 'blocked' },
+};
+
 /** Requests are milliseconds apart and a lease lasts seconds, so events are evenly spaced. */
 export function trialPicture({ events }: TrialReport): RunPicture {
   const channels = [...new Set(events.flatMap(({ channel }) => channel ?? []))];
@@ -49,10 +55,8 @@ export function trialPicture({ events }: TrialReport): RunPicture {
       const to = { ...at, lane: 2 + channels.indexOf(channel) };
       links.push({ from: at, to, tone: mark.tone });
       marks.push({ ...to, ...mark });
-    } else if (kind === 'expire')
-      marks.push({ ...at, tone: 'gone', text: 'lease ended', about: text });
-    else if (kind === 'blocked')
-      marks.push({ ...at, tone: 'unknown', text: 'blocked', about: text });
+    } else if (stepMarks[kind] !== undefined)
+      marks.push({ ...at, ...stepMarks[kind], about: text });
   }
   return {
     ordinal: true,

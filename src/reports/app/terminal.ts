@@ -6,13 +6,14 @@ import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/
 import {
   coverageLines,
   expiryNote,
+  faultTables,
   headline,
-  pointRows,
   problemText,
   rowLines,
   summary,
   tones,
   violationTitle,
+  type FaultTable,
 } from './text.ts';
 
 /** The width of the table when the output is not a terminal. */
@@ -39,7 +40,9 @@ export function renderAppTerminal(
   const coverage = coverageLines(report).map((line) => wrap(`  - ${line}`, 4));
   const blocks = [
     [paint.heading(wrap(headline(report)))],
-    pointTable(report, paint, columns ?? defaultColumns),
+    ...faultTables(report).map((table) =>
+      pointTable(table, report, paint, columns ?? defaultColumns),
+    ),
     ...report.findings.map(findingLines),
     report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
     coverage.length === 0 ? [] : ['Not covered:', ...coverage],
@@ -51,9 +54,12 @@ export function renderAppTerminal(
     .join('\n\n')}\n`;
 }
 
-function pointTable(report: AppReport, paint: Paint, columns: number): readonly string[] {
-  const rows = pointRows(report);
-  if (rows.length === 0) return [];
+function pointTable(
+  { fault, heading, rows }: FaultTable,
+  report: AppReport,
+  paint: Paint,
+  columns: number,
+): readonly string[] {
   const widest = (field: 'channel' | 'request' | 'result'): number =>
     Math.max(...rows.map((row) => displayWidth(row[field])));
   const channelCells = widest('channel') + 2;
@@ -63,7 +69,10 @@ function pointTable(report: AppReport, paint: Paint, columns: number): readonly 
   );
   const left = (text: string): string => `  ${padCells(fitCells(printable(text), cells), cells)}  `;
   return [
-    paint.faint(left('A paused before') + (report.outcome === 'listed' ? 'trial' : 'result')),
+    paint.faint(
+      left(heading.includes(fault) ? heading : `${fault}: ${heading}`) +
+        (report.outcome === 'listed' ? 'trial' : 'result'),
+    ),
     ...rows.flatMap(({ channel, request, result, tone }) =>
       hang(result, 2, Math.max(20, columns - cells - 4)).map(
         (line, index) =>

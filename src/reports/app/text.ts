@@ -1,6 +1,7 @@
 /** The wording that all formats of an application report share. */
 import { amount } from '../../domain/amount.ts';
 import {
+  placeText,
   pointText,
   trialId,
   type AppProblem,
@@ -9,6 +10,7 @@ import {
   type TrialReport,
   type Violation,
 } from '../../domain/run/app-report.ts';
+import { faultHeadings, type AppFaultName } from '../../domain/run/app-faults.ts';
 import { formatDuration } from '../../domain/duration.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'faint';
@@ -38,7 +40,7 @@ export function summary({ outcome, findings, trials, tookMs }: AppReport): strin
   const pairs = tested.filter(({ pair }) => pair !== undefined).length;
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
-    `${outcome.toUpperCase()} ${violated.join(', ')}`.trim(),
+    `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(expiries.has('shortened') ? ['shortened leases'] : []),
     ...(expiries.has('natural') ? ['natural expiry'] : []),
@@ -53,18 +55,26 @@ export interface PointRow {
   readonly tone: Tone;
 }
 
-/** One row per pause point, with the worst result of its trials. */
-export function pointRows(report: AppReport): readonly PointRow[] {
-  return report.points.map((point) => {
-    const row = { channel: point.channel, request: pointText(point) };
-    if (report.outcome === 'listed') return { ...row, result: trialId(point), tone: 'faint' };
-    return {
-      ...row,
-      ...resultOf(
-        report.trials.filter((trial) => trial.point.id === point.id),
-        report,
-      ),
-    };
+export interface FaultTable {
+  readonly fault: AppFaultName;
+  /** The heading of the request column. */
+  readonly heading: string;
+  readonly rows: readonly PointRow[];
+}
+
+/** One table per fault and one row per point, with the worst result of its trials. */
+export function faultTables(report: AppReport): readonly FaultTable[] {
+  return report.faults.flatMap((fault) => {
+    const rows = report.planned
+      .filter((spec) => spec.fault === fault)
+      .map((spec): PointRow => {
+        const id = trialId(spec);
+        const row = { channel: spec.point.channel, request: placeText(spec) };
+        if (report.outcome === 'listed') return { ...row, result: id, tone: 'faint' };
+        const trials = report.trials.filter((trial) => trial.id.split('+')[0] === id);
+        return { ...row, ...resultOf(trials, report) };
+      });
+    return rows.length === 0 ? [] : { fault, heading: faultHeadings[fault], rows };
   });
 }
 
@@ -76,7 +86,10 @@ export function resultOf(
     ...new Set(trials.flatMap(({ violations }) => violations.map(({ invariant }) => invariant))),
   ];
   if (names.length > 0) {
-    return findings.some(({ invariant, confirmed }) => confirmed && names.includes(invariant))
+    return findings.some(
+      ({ fault, invariant, confirmed }) =>
+        confirmed && fault === trials[0]?.fault && names.includes(invariant),
+    )
       ? { result: `VIOLATED ${names.join(', ')}`, tone: 'bad' }
       : { result: `unconfirmed ${names.join(', ')}`, tone: 'warn' };
   }
@@ -88,9 +101,11 @@ export function resultOf(
   };
 }
 
-export function trialTitle({ point, pair }: TrialReport): string {
+export function trialTitle({ fault, point, timing, pair }: TrialReport): string {
   const held = pair === undefined ? '' : `, B held before ${pair.channel} ${pointText(pair)}`;
-  return `A paused before ${point.channel} ${pointText(point)}${held}`;
+  return (
+    [faultHeadings[fault], timing ?? [], point.channel, pointText(point)].flat().join(' ') + held
+  );
 }
 
 export function violationTitle({ invariant, detail }: Violation): string {
@@ -117,6 +132,14 @@ export function problemText({ code, message, hint = '' }: AppProblem): string {
   return `Inconclusive (${code}): ${message}. ${hint}`.trim();
 }
 
-export function coverageLines({ notCovered, background }: AppReport): readonly string[] {
-  return [...notCovered, ...background.map((request) => `${request} is background traffic.`)];
+export function coverageLines({
+  skippedFaults,
+  notCovered,
+  background,
+}: AppReport): readonly string[] {
+  return [
+    ...skippedFaults.map(({ fault, reason }) => `The fault ${fault} was skipped: ${reason}.`),
+    ...notCovered,
+    ...background.map((request) => `${request} is background traffic.`),
+  ];
 }

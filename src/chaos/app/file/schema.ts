@@ -1,5 +1,6 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
 import { z } from 'zod';
+import { appFaultChoices } from '../../../domain/run/app-faults.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { waitShape } from '../../../platform/files/shapes.ts';
 import { type AppSystems, systemsFor } from '../services.ts';
@@ -147,6 +148,13 @@ const baseShape = z.strictObject({
       name: text.optional().describe('A name or glob. By default, it is found in the baseline.'),
     })
     .default({}),
+  faults: z
+    .union(
+      [z.array(z.enum(appFaultChoices)).min(1), z.enum(appFaultChoices).transform((one) => [one])],
+      `write a list of: ${appFaultChoices.join(', ')}`,
+    )
+    .default(['pause'])
+    .describe('The faults to inject, or "all". --fault overrides it.'),
   dependencies: z.record(text, dependency).default({}),
   setup: z
     .array(oneOf(setupStep, 'sql', 'command'))

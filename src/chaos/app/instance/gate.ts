@@ -20,6 +20,9 @@ export interface GateRules {
   readonly onError: (error: unknown) => void;
 }
 
+/** The rules that a baseline or a trial chooses. */
+export type TrialRules = Omit<GateRules, 'exceedsBound' | 'onError'>;
+
 /** Bounds the memory of a trace. */
 const maxRequests = 20_000;
 

@@ -1,17 +1,17 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option } from 'commander';
+import { appFaultChoices, appFaultNames } from '../../../domain/run/app-faults.ts';
 import { choiceListValue, countValue, durationValue, wordsValue } from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
 import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { defaultAppFile, type InitOptions, type TestOptions } from './options.ts';
 
-const faults = ['pause'];
-
 const details = `
 Examples:
   fencepost test init -- python3 close_orders.py
   fencepost test --lab
+  fencepost test --lab --fault all
   fencepost test orders.yaml --lab --junit locks.xml --deadline 10m
   fencepost test --context staging --allow-writes db
 
@@ -26,33 +26,38 @@ Examples:
 
 function trialValue(text: string): string {
   const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?`;
-  if (new RegExp(`^pause:${point}(?:\\+${point})?$`).test(text)) return text;
+  if (new RegExp(`^(?:${appFaultNames.join('|')}):${point}(?::after)?(?:\\+${point})?$`).test(text))
+    return text;
   throw new InvalidArgumentError(
     'write a trial ID from a report or from --list, such as pause:db:3fa2c1',
   );
+}
+
+function faultsValue(text: string, before: readonly string[] | undefined): readonly string[] {
+  const add = choiceListValue(appFaultChoices);
+  return text.split(',').reduce((faults, name) => add(name.trim(), faults), before ?? []);
 }
 
 export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
     .summary('find lock bugs in your own, unmodified program')
-    .description('Pause your program while it holds its lock, and check your invariants.')
+    .description('Inject faults while your program holds its lock, and check your invariants.')
     .argument('[file]', 'application file', defaultAppFile)
     .option('--lab', 'start a temporary lock service')
-    .option('--list', 'run the program without faults and list its pause points')
+    .option('--list', 'run the program without faults and list the trials')
     .addOption(
       new Option('--only <trial>', 'run one trial').argParser(trialValue).conflicts('list'),
     )
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
     .option('--allow-writes <name>', 'allow writes to a dependency that has a url', wordsValue)
     .addOption(
-      new Option('--fault <list>', 'faults to inject')
-        .choices(faults)
-        .argParser(choiceListValue(faults))
-        .default(faults, 'pause'),
+      new Option('--fault <list>', 'faults to inject (default: "faults" in the file, or pause)')
+        .choices(appFaultChoices)
+        .argParser(faultsValue),
     )
-    .option('--max-points <n>', 'maximum number of pause points', countValue, 40)
-    .option('--max-pairs <n>', 'maximum number of pairs of points', countValue, 100)
+    .option('--max-points <n>', 'maximum number of points per fault', countValue, 40)
+    .option('--max-pairs <n>', 'maximum number of pairs of points per fault', countValue, 100)
     .option('--fail-fast', 'stop at the first confirmed violation')
     .option('--deadline <duration>', 'stop and clean up after this time', durationValue)
     .option('--dry-run', 'validate the file and print the plan without starting anything')

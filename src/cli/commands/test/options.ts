@@ -11,6 +11,7 @@ export interface TestOptions
       RunOptions,
       'lab' | 'list' | 'out' | 'junit' | 'summary' | 'failFast' | 'deadline' | 'dryRun' | 'output'
     > {
+  readonly fault?: readonly string[];
   readonly only?: string;
   readonly naturalExpiry?: true;
   readonly allowWrites?: readonly string[];

@@ -1,5 +1,6 @@
 /** The work of `test`: read the file, check consent, run, and write the reports. */
 import { labServers, type EnvironmentRequest } from '../../../chaos/app/environment.ts';
+import { selectFaults, type FaultSelection } from '../../../chaos/app/faults/registry.ts';
 import { readAppFile } from '../../../chaos/app/file/read.ts';
 import { invariantName } from '../../../chaos/app/file/schema.ts';
 import { runAppTest } from '../../../chaos/app/runner.ts';
@@ -34,15 +35,10 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
     if (io.errIsTerminal) progress.show(printable(text));
     else io.err(`fencepost: ${fitCells(printable(text), 160)}\n`);
   };
-  const request = {
-    ...lockService,
-    file,
-    systems,
-    parseTarget,
-    labRecipe,
-    env: io.env,
-    onProgress,
-  };
+  const base = { ...lockService, file, systems, parseTarget, labRecipe, env: io.env, onProgress };
+  // A trial ID begins with its fault.
+  const wanted = options.only?.split(':', 1) ?? options.fault ?? file.faults;
+  const request = { ...base, ...(await selectFaults(wanted, base)) };
   const plan = planOf(request, options);
   const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;
   if (options.dryRun === true) {
@@ -83,7 +79,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
 
 /** Commands and URLs are omitted, because they may contain credentials. */
 function planOf(
-  request: EnvironmentRequest,
+  request: EnvironmentRequest & FaultSelection,
   { maxPoints, maxPairs, naturalExpiry }: TestOptions,
 ): Readonly<Record<string, readonly string[]>> {
   const { file, target } = request;
@@ -99,10 +95,14 @@ function planOf(
           : `${name}: your ${type} server (requires --allow-writes ${name})`,
       ),
     ],
+    faults: [
+      ...request.faults,
+      ...request.skippedFaults.map(({ fault, reason }) => `${fault} is skipped: ${reason}`),
+    ],
     invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
     steps: [
       `Run the ${file.app.mode} without faults to find its pause points.`,
-      `Test up to ${maxPoints} points and ${maxPairs} pairs, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
+      `Test up to ${maxPoints} points and ${maxPairs} pairs per fault, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
     ],
     cleanup: [
       'Kill the instances, end their leases, and remove the temporary servers.',

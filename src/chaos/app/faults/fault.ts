@@ -1,0 +1,22 @@
+/** What a fault of an application test implements. */
+import type { TrialSpec } from '../../../domain/run/app-report.ts';
+import type { Baseline } from '../baseline.ts';
+import type { EnvironmentRequest } from '../environment.ts';
+import type { Trial, Verdict } from '../trial.ts';
+
+export interface AppFault {
+  /** Called before anything is started. @returns why the fault does not apply, if it does not */
+  whyNot?(request: EnvironmentRequest): string | undefined | Promise<string | undefined>;
+  /** Where the fault is injected. Each item is one trial. */
+  plan(baseline: Baseline): readonly Pick<TrialSpec, 'point' | 'timing'>[];
+  /** Each trial is repeated with B held at each point that it reached after its takeover. */
+  readonly pairs: boolean;
+  /**
+   * Runs the instances and injects the fault. A trial passes only if this adds to `trial.evidence`,
+   * and all of it holds.
+   * @throws {Inconclusive}
+   */
+  readonly inject: (trial: Trial) => Promise<Verdict>;
+  /** The usual fix for a business invariant that this fault violates, without a final period. */
+  readonly fix: string;
+}
