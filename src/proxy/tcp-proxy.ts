@@ -9,7 +9,7 @@ import { displayEndpoint } from '../domain/target.ts';
 import { listenOnLoopback } from './listen.ts';
 import { rawFraming } from './framing.ts';
 import { Tap } from './tap.ts';
-import type { WireCodec, OpenWireProxy } from './wire.ts';
+import type { WireCodec, OpenWireProxy, ProxyRoutes } from './wire.ts';
 import { Halves } from './half-open.ts';
 import { ProxyConnection } from './proxy-connection.ts';
 import { ProxyFaults } from './proxy-faults.ts';
@@ -66,8 +66,8 @@ export async function startTcpProxy(
 }
 
 /** The wire proxy of a TCP protocol. Each connection gets a new codec. */
-export function tcpWireProxy(newCodec: () => WireCodec): OpenWireProxy {
-  return ({ endpoint, tls }, gate) =>
+export function tcpWireProxy(newCodec: (routes?: ProxyRoutes) => WireCodec): OpenWireProxy {
+  return ({ endpoint, tls }, gate, routes) =>
     startTcpProxy({
       name: 'application',
       upstream: endpoint,
@@ -75,6 +75,6 @@ export function tcpWireProxy(newCodec: () => WireCodec): OpenWireProxy {
       framing: rawFraming,
       requestAction: () => undefined,
       originNs: process.hrtime.bigint(),
-      tap: (output) => new Tap(newCodec(), gate, output),
+      tap: (output) => new Tap(newCodec(routes), gate, output),
     });
 }

@@ -20,6 +20,8 @@ export interface WireRequest {
   readonly tokens?: readonly string[];
   /** The write replaces any existing value, so it is unlikely to acquire a lock. */
   readonly unconditional?: boolean;
+  /** Independent servers: the same request, which the client sent to another server first. */
+  readonly copyOf?: WireRequest;
   /** The server may delay the reply until another client acts. */
   readonly blocking?: boolean;
   /** Database: it only begins or ends a transaction, locks rows, or changes a setting. */
@@ -51,7 +53,7 @@ export interface WireReply {
   readonly text: string;
   /**
    * - `rejected`: the request had no effect
-   * - `resend`: the server asks for the same request in another form (NOSCRIPT)
+   * - `resend`: the server asks for the same request in another form (NOSCRIPT) or place (MOVED)
    */
   readonly status: 'accepted' | 'rejected' | 'resend';
   /** The session that this reply granted. */
@@ -92,8 +94,17 @@ export interface RequestGate {
   undecodable(reason: string): void;
 }
 
+/** Lets a codec rewrite the addresses that servers announce, so that a client stays on its proxies. */
+export interface ProxyRoutes {
+  /** The server behind this proxy. */
+  readonly server: Endpoint;
+  /** The same client's proxy to a server, if it has one. */
+  readonly proxyOf: (announced: Endpoint) => Endpoint | undefined;
+}
+
 /** Starts a proxy that decodes every request to `server` and passes it to `gate`. */
 export type OpenWireProxy = (
   server: { readonly endpoint: Endpoint; readonly tls?: ConnectionOptions | undefined },
   gate: RequestGate,
+  routes?: ProxyRoutes,
 ) => Promise<Listener>;

@@ -97,8 +97,9 @@ export const openProtocol: ChaosSystems['openProtocol'] = async (name, kind) =>
 
 export async function appSystems(): Promise<AppSystems> {
   const found = new Map<string, AppSystem>();
-  for (const { id, app, wire } of systems) {
-    if ('load' in app) found.set(id, { ...(await app.load()), wire });
+  for (const { id, app, wire, schemes } of systems) {
+    const kinds = schemes.map(({ kind }) => kind);
+    if ('load' in app) found.set(id, { ...(await app.load()), wire, kinds });
   }
   return found;
 }

@@ -12,6 +12,7 @@ import {
   addressVariables,
   environmentVariables,
   expand,
+  lockVariables,
   type Variables,
 } from './file/templates.ts';
 import { httpServer, httpStub } from './http-service.ts';
@@ -57,9 +58,12 @@ export async function openEnvironment(
     services.set(name, service);
     Object.assign(variables, addressVariables(name, service));
   };
-  const lock = await openService(systems.get(lockSystem), ({ openLock }) =>
-    openLock?.(target ?? parseTarget(labUrls.get(lockChannel) ?? '')),
+  const lockTarget = target ?? parseTarget(labUrls.get(lockChannel) ?? '');
+  const lock = await openService(
+    [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
+    ({ openLock }) => openLock?.(lockTarget),
   );
+  Object.assign(variables, lockVariables(lockTarget));
   add(lockChannel, lock);
   for (const [name, dependency] of Object.entries(file.dependencies)) {
     const url =
@@ -102,7 +106,8 @@ async function startLabs(
   if (systems.length > 0) onProgress(`starting ${systems.join(', ')}`);
   const starts = [...servers].map(async ([name, system]) => {
     const recipe = await labRecipe(system);
-    const spec = parseLabSpec(recipe, system, undefined, recipe.applicationOptions ?? []);
+    const members = name === lockChannel ? request.file.lock.members?.toString() : undefined;
+    const spec = parseLabSpec(recipe, system, members, recipe.applicationOptions ?? []);
     const lab = await startLab(recipe, spec, { env, signal });
     undoing.push(`lab ${lab.id}`, () => lab.stop());
     return [name, lab.target] as const;
@@ -134,5 +139,8 @@ async function openService<T extends ServerConnection>(
   const server = system && (await connect(system));
   if (openProxy === undefined || server === undefined)
     throw new InternalError('the file names an unsupported system', { code: 'bug' });
-  return { ...server, openProxy: (gate) => openProxy(server, gate) };
+  return {
+    ...server,
+    openProxy: (gate, routes) => openProxy({ ...server, endpoint: routes.server }, gate, routes),
+  };
 }

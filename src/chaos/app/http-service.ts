@@ -1,5 +1,5 @@
 /** An HTTP dependency: the user's server, or a stub. */
-import { displayEndpoint } from '../../domain/target.ts';
+import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { startHttpProxy, type StubResponse } from '../../proxy/http-proxy.ts';
 import { endpointOf, type Service } from './services.ts';
 
@@ -10,7 +10,7 @@ export function httpServer(url: string): Service {
   return {
     endpoint: endpointOf(upstream, upstream.protocol === 'https:' ? 443 : 80),
     // Edited as text: URL would add a trailing slash, and programs append their own.
-    url: (proxy) =>
+    url: (proxy?: Endpoint) =>
       proxy === undefined
         ? url
         : url.replace(/^https?:\/\/([^/?#]*@)?[^/?#]*/i, `http://$1${displayEndpoint(proxy)}`),
@@ -28,7 +28,7 @@ export async function httpStub(upstream: StubResponse): Promise<Service> {
   });
   return {
     endpoint: direct.endpoint,
-    url: (proxy) => `http://${displayEndpoint(proxy ?? direct.endpoint)}`,
+    url: (proxy?: Endpoint) => `http://${displayEndpoint(proxy ?? direct.endpoint)}`,
     openProxy: (gate) => startHttpProxy({ upstream, gate }),
     erase: nothing,
     close: () => direct.close(),

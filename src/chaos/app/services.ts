@@ -1,25 +1,28 @@
 /** What application tests require of a lock system and of a dependency. `systems/` implements it. */
 import type { ConnectionOptions } from 'node:tls';
 import type { Feature } from '../../domain/feature.ts';
-import type { Endpoint, Target } from '../../domain/target.ts';
+import type { Endpoint, Target, TargetKind } from '../../domain/target.ts';
 import type { Listener } from '../../proxy/listen.ts';
-import type { LockSession, RequestGate, OpenWireProxy } from '../../proxy/wire.ts';
+import type { Topology } from '../../proxy/proxy-group.ts';
+import type { LockSession, ProxyRoutes, RequestGate, OpenWireProxy } from '../../proxy/wire.ts';
 
 /** The timeout of fencepost's own requests to a service. */
 export const serviceTimeoutMs = 10_000;
 
-/** A server that the program reaches through a proxy. */
+/** One or more servers, each of which the program reaches through a proxy. */
 export interface Service extends ServerConnection {
-  openProxy(gate: RequestGate): Promise<Listener>;
+  openProxy(gate: RequestGate, routes: ProxyRoutes): Promise<Listener>;
 }
 
 /** The direct connection that fencepost uses to prepare and inspect a server. */
 export interface ServerConnection {
   readonly tls?: ConnectionOptions | undefined;
-  /** The server's own address. */
+  /** The address of the first server. */
   readonly endpoint: Endpoint;
-  /** The URL that client libraries accept, with credentials: of `proxy`, or else of the server. */
-  url(proxy?: Endpoint): string;
+  /** Absent if there can be only one server. */
+  readonly topology?: Topology;
+  /** The URL that client libraries accept, with credentials: of `proxies`, or else of the servers. */
+  url(...proxies: readonly Endpoint[]): string;
   /** Deletes all data. Called only on lab servers. */
   erase(): Promise<void>;
   close(): Promise<void>;
@@ -42,6 +45,8 @@ export interface LockEntry {
   /** Distinguishes the entries of a record. It may be an owner token, and is never stored. */
   readonly id: string;
   readonly waiting: boolean;
+  /** Independent servers: it is `waiting` because too few of them have it. */
+  readonly minority?: boolean;
   /** `server`: a TTL, lease or session. `client`: a deadline in the value, which clients compare. */
   readonly expiry: 'server' | 'client' | 'never';
   /** Time left, if the server reports it. */
@@ -87,19 +92,27 @@ export interface AppSupport {
   };
 }
 
-export type AppSystem = AppSupport & { readonly wire: Feature<OpenWireProxy> };
+export type AppSystem = AppSupport & {
+  readonly wire: Feature<OpenWireProxy>;
+  /** Its topologies. */
+  readonly kinds: readonly TargetKind[];
+};
 
 /** By system ID. */
 export type AppSystems = ReadonlyMap<string, AppSystem>;
 
-/** The IDs of the systems that can take a role in a test. */
+/** The names that can take a role in a test: topologies for the lock, and otherwise system IDs. */
 export function systemsFor(systems: AppSystems, role: 'lock' | 'dependency' | 'sql'): string[] {
   return [...systems]
     .filter(
       ([, { openLock, dependency }]) =>
         ({ lock: openLock, dependency, sql: dependency?.sql })[role] !== undefined,
     )
-    .map(([id]) => id);
+    .flatMap(([id, { kinds }]) => (role === 'lock' ? kinds : [id]));
+}
+
+export function topologyOf({ topology, endpoint }: ServerConnection): Topology {
+  return topology ?? { seeds: [endpoint] };
 }
 
 /** The host and port of a URL. */

@@ -18,6 +18,7 @@ export function trialEvents(
   const requests = instances
     .flatMap(({ gate: { trace, held } }) =>
       trace.exchanges
+        .filter(({ original }) => original === undefined)
         .filter(
           (one) =>
             one === held ||

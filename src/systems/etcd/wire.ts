@@ -4,11 +4,13 @@
  * @see https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto
  */
 import type { ITxnRequest } from 'etcd3';
-import { decodeFrame } from './client/messages.ts';
+import { decodeFrame, encodeFrame } from './client/messages.ts';
 import { bytesToText } from '../../domain/text.ts';
+import { memberProxy } from '../../proxy/proxy-group.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {
   ClientFrame,
+  ProxyRoutes,
   ServerFrame,
   WireCodec,
   WireReply,
@@ -41,8 +43,10 @@ export class EtcdCodec implements WireCodec {
   readonly serial = false;
   readonly #method: string;
   readonly #pending: WireRequest[] = [];
+  readonly #routes: ProxyRoutes | undefined;
 
-  constructor(path: string) {
+  constructor(path: string, routes?: ProxyRoutes) {
+    this.#routes = routes;
     this.#method = /\w*$/.exec(path)?.[0] ?? '';
   }
 
@@ -53,7 +57,11 @@ export class EtcdCodec implements WireCodec {
     return [{ bytes, request }];
   }
 
-  fromServer(bytes: Buffer): readonly ServerFrame[] {
+  fromServer(frame: Buffer): readonly ServerFrame[] {
+    const bytes =
+      this.#method === 'MemberList' && this.#routes !== undefined
+        ? rewriteMembers(frame, this.#routes)
+        : frame;
     const request = this.#pending.shift();
     return [{ bytes, completed: request === undefined ? [] : [[request, this.#reply(bytes)]] }];
   }
@@ -67,6 +75,18 @@ export class EtcdCodec implements WireCodec {
     const session = { id: BigInt(ID), timeoutMs: Number(TTL) * 1000 };
     return { text: 'ok', status: 'accepted', session };
   }
+}
+
+/** A client with auto-sync replaces its endpoints with the members' client URLs. */
+function rewriteMembers(frame: Buffer, routes: ProxyRoutes): Buffer {
+  const list = decodeFrame('MemberListResponse', frame);
+  // A member that has not started has no URLs.
+  for (const member of list.members?.filter((one) => 'clientURLs' in one) ?? []) {
+    member.clientURLs = member.clientURLs.map(
+      (url) => `http://${memberProxy(routes, url.replace(/^\w+:\/\//, ''))}`,
+    );
+  }
+  return encodeFrame('MemberListResponse', list);
 }
 
 function requestKeys(method: string, frame: Buffer): readonly string[] {

@@ -5,16 +5,18 @@ import { bytesToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {
   ClientFrame,
+  ProxyRoutes,
   ServerFrame,
   WireCodec,
   WireReply,
   WireRequest,
 } from '../../proxy/wire.ts';
+import { redirection, rewriteAddresses } from './app/rewrite-addresses.ts';
 import { respFraming } from './framing.ts';
 import { tcpWireProxy } from '../../proxy/tcp-proxy.ts';
 
 const controlCommands =
-  /^(?:auth|hello|info|client|select|ping|quit|reset|script|command|multi|discard|unwatch)$/;
+  /^(?:auth|hello|info|client|select|ping|quit|reset|script|command|multi|discard|unwatch|cluster|sentinel|role|asking|readonly|readwrite)$/;
 const subscription = /^[ps]?(?:un)?subscribe$/;
 const pushMessage = /^\*\d\r\n\$\d+\r\n[ps]?(?:message|(?:un)?subscribe)\r\n/;
 const scriptCall = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
@@ -34,6 +36,11 @@ export class RedisCodec implements WireCodec {
   #subscribed = false;
   /** The commands since MULTI. */
   #queued: WireRequest[] | undefined;
+  readonly #routes: ProxyRoutes | undefined;
+
+  constructor(routes?: ProxyRoutes) {
+    this.#routes = routes;
+  }
 
   fromClient(chunk: Buffer): readonly ClientFrame[] {
     if (!this.#started && chunk[0] === tlsHandshake) throw new Error('it uses TLS');
@@ -57,7 +64,11 @@ export class RedisCodec implements WireCodec {
       const head = bytes.toString('latin1', 0, 40);
       const pushed = head.startsWith('>') || (this.#subscribed && pushMessage.test(head));
       const request = pushed ? undefined : this.#pending.shift();
-      return { bytes, completed: request === undefined ? [] : [[request, replyOf(head, request)]] };
+      return {
+        bytes:
+          this.#routes === undefined ? bytes : rewriteAddresses(bytes, request?.text, this.#routes),
+        completed: request === undefined ? [] : [[request, replyOf(head, request)]],
+      };
     });
   }
 
@@ -107,7 +118,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
 }
 
 function isRead(command: string): boolean {
-  return hasFlag(command, 'readonly') || /^(?:time|echo|role|watch|pubsub)$/.test(command);
+  return hasFlag(command, 'readonly') || /^(?:time|echo|watch|pubsub)$/.test(command);
 }
 
 /** EVAL and EVALSHA of one script get the same label. */
@@ -139,7 +150,8 @@ function argumentsOf(frame: Buffer): readonly Buffer[] {
 function replyOf(head: string, { text }: WireRequest): WireReply {
   const [, error] = /^-([A-Z]*)/.exec(head) ?? [];
   if (error !== undefined) {
-    return { text: `error ${error}`, status: error === 'NOSCRIPT' ? 'resend' : 'rejected' };
+    const resend = error === 'NOSCRIPT' || redirection.test(head);
+    return { text: `error ${error}`, status: resend ? 'resend' : 'rejected' };
   }
   if (/^(?:[$*]-1|_)/.test(head)) {
     return { text: 'nil', status: /^(?:SET|EXEC) /.test(text) ? 'rejected' : 'accepted' };
@@ -152,4 +164,4 @@ function replyOf(head: string, { text }: WireRequest): WireReply {
   };
 }
 
-export const openProxy = tcpWireProxy(() => new RedisCodec());
+export const openProxy = tcpWireProxy((routes) => new RedisCodec(routes));

@@ -5,9 +5,11 @@
  */
 import { JuteFrames, JuteReader } from './client/jute.ts';
 import { stringToText } from '../../domain/text.ts';
+import { memberProxy } from '../../proxy/proxy-group.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type {
   ClientFrame,
+  ProxyRoutes,
   ServerFrame,
   WireCodec,
   WireReply,
@@ -42,6 +44,8 @@ const errorNames = new Map([
   [-112, 'SESSIONEXPIRED'],
 ]);
 
+const readConfig = 'getData /zookeeper/config';
+
 export const sequenceSuffix = /\d{10}$/;
 
 class ZooKeeperCodec implements WireCodec {
@@ -50,6 +54,11 @@ class ZooKeeperCodec implements WireCodec {
   readonly #replies = new JuteFrames();
   readonly #pending: WireRequest[] = [];
   #connect: WireRequest | undefined;
+  readonly #routes: ProxyRoutes | undefined;
+
+  constructor(routes: ProxyRoutes | undefined) {
+    this.#routes = routes;
+  }
 
   fromClient(chunk: Buffer): readonly ClientFrame[] {
     return this.#requests.push(chunk).map((bytes) => {
@@ -71,9 +80,38 @@ class ZooKeeperCodec implements WireCodec {
       const request = isWatchEvent ? undefined : this.#pending.shift();
       if (request === undefined) return { bytes, completed: [] };
       const reply = request === this.#connect ? connectReply(reader) : decodeReply(reader, request);
-      return { bytes, completed: [[request, reply]] };
+      const isConfig = request.text === readConfig && reply.status === 'accepted';
+      return {
+        bytes: isConfig && this.#routes !== undefined ? rewriteConfig(bytes, this.#routes) : bytes,
+        completed: [[request, reply]],
+      };
     });
   }
+}
+
+/**
+ * Curator replaces its connection string with the client addresses in the ensemble's configuration.
+ * A line is `server.ID=HOST:PORT:PORT:ROLE;CLIENT_HOST:CLIENT_PORT`.
+ */
+function rewriteConfig(frame: Buffer, routes: ProxyRoutes): Buffer {
+  // After the frame length, xid, zxid, error code and data length.
+  const start = 24;
+  const end = start + Math.max(0, frame.readInt32BE(start - 4));
+  const config = frame
+    .toString('latin1', start, end)
+    .replace(
+      /^(server\.\d+=(.*?):\d+:\d+[^;\n]*;)(.+)$/gm,
+      (_, peer: string, host: string, client: string) =>
+        peer + memberProxy(routes, client.replace(/^0\.0\.0\.0/, host)),
+    );
+  const rewritten = Buffer.concat([
+    frame.subarray(0, start),
+    Buffer.from(config, 'latin1'),
+    frame.subarray(end),
+  ]);
+  rewritten.writeInt32BE(rewritten.length - 4, 0);
+  rewritten.writeInt32BE(config.length, start - 4);
+  return rewritten;
 }
 
 function decodeRequest(reader: JuteReader): WireRequest {
@@ -136,4 +174,4 @@ function decodeReply(reader: JuteReader, { text, records = [] }: WireRequest): W
   return aborted ? { text: 'aborted', status: 'rejected' } : { text: 'ok', status: 'accepted' };
 }
 
-export const openProxy = tcpWireProxy(() => new ZooKeeperCodec());
+export const openProxy = tcpWireProxy((routes) => new ZooKeeperCodec(routes));

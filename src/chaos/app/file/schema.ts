@@ -144,7 +144,12 @@ const baseShape = z.strictObject({
   }),
   lock: z
     .strictObject({
-      system: text.optional().describe('redis, etcd or zookeeper. Required with --lab.'),
+      system: text
+        .optional()
+        .describe(
+          'redis, redis-sentinel, redis-cluster, redlock, etcd or zookeeper. Required with --lab.',
+        ),
+      members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
       name: text.optional().describe('A name or glob. By default, it is found in the baseline.'),
     })
     .default({}),

@@ -1,12 +1,14 @@
 /** `${NAME.url}` and the other templates of an application file. `$${` is a literal `${`. */
-import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
-import type { Service } from '../services.ts';
+import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import type { Endpoints } from '../../../proxy/proxy-group.ts';
+import { topologyOf, type Service } from '../services.ts';
 import type { CommandLine } from './schema.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 const template = /\$(\$?)\{\s*([^}]*?)\s*\}/g;
 export const addressFields = ['url', 'hosts', 'host', 'port'] as const;
+export const lockTemplates = ['lock.username', 'lock.password', 'lock.path'] as const;
 
 export function variablesIn(text: string): readonly string[] {
   return [...text.matchAll(template)].flatMap(([, escape, name = '']) =>
@@ -52,12 +54,22 @@ function openQuote(text: string): string {
   return text.replace(/^(?:\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^'"\\])*/s, '').slice(0, 1);
 }
 
-/** @param proxy undefined for the service's direct address */
-export function addressVariables(name: string, service: Service, proxy?: Endpoint): Variables {
-  const endpoint = proxy ?? service.endpoint;
+/** The parts of the target URL that some client libraries take as separate options. */
+export function lockVariables({
+  username,
+  password,
+  path,
+}: Target): Record<(typeof lockTemplates)[number], string | undefined> {
+  return { 'lock.username': username, 'lock.password': password?.reveal(), 'lock.path': path };
+}
+
+/** @param proxies undefined for the service's direct addresses */
+export function addressVariables(name: string, service: Service, proxies?: Endpoints): Variables {
+  const endpoints = proxies ?? topologyOf(service).seeds;
+  const [endpoint] = endpoints;
   return {
-    [`${name}.url`]: service.url(proxy),
-    [`${name}.hosts`]: displayEndpoint(endpoint),
+    [`${name}.url`]: service.url(...(proxies ?? [])),
+    [`${name}.hosts`]: endpoints.map(displayEndpoint).join(','),
     [`${name}.host`]: endpoint.host,
     [`${name}.port`]: String(endpoint.port),
   };

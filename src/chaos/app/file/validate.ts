@@ -7,6 +7,7 @@ import {
   addressFields,
   environmentVariables,
   expand,
+  lockTemplates,
   variablesIn,
   type Variables,
 } from './templates.ts';
@@ -48,7 +49,10 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
 }
 
 function addressesOf(names: readonly string[]): readonly string[] {
-  return names.flatMap((name) => addressFields.map((field) => `${name}.${field}`));
+  return [
+    ...names.flatMap((name) => addressFields.map((field) => `${name}.${field}`)),
+    ...lockTemplates,
+  ];
 }
 
 function* templateProblems(

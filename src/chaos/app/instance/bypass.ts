@@ -2,6 +2,8 @@
 import { lookup } from 'node:dns/promises';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../../domain/target.ts';
 import { outgoingConnections } from '../../../platform/processes/connections.ts';
+import { serversOf } from '../../../proxy/proxy-group.ts';
+import { topologyOf } from '../services.ts';
 import type { AppEnvironment } from '../environment.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import type { Instance } from './instance.ts';
@@ -18,7 +20,10 @@ export async function requireNoBypass(
   connections: readonly Endpoint[],
   { services }: AppEnvironment,
 ): Promise<void> {
-  for (const [name, { endpoint }] of services) {
+  const servers = [...services].flatMap(([name, service]) =>
+    serversOf(topologyOf(service)).map((endpoint) => ({ name, endpoint })),
+  );
+  for (const { name, endpoint } of servers) {
     const samePort = connections.filter(({ port }) => port === endpoint.port);
     if (samePort.length === 0) continue;
     // Nothing can have connected to a name that does not resolve.

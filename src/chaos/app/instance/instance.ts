@@ -1,11 +1,13 @@
-/** One instance of the user's program, with its own proxy to every service. */
+/** One instance of the user's program, with its own proxy to every server. */
 import { createServer } from 'node:net';
 import type { InstanceName, InstanceReport } from '../../../domain/run/app-report.ts';
 import { listenOnLoopback, type Listener } from '../../../proxy/listen.ts';
+import { openProxyGroup } from '../../../proxy/proxy-group.ts';
 import { untilTrue } from '../../faults/until-true.ts';
 import { writeRunFile } from '../../store/run-folder.ts';
 import type { TestContext } from '../context.ts';
 import { addressVariables, type Variables } from '../file/templates.ts';
+import { topologyOf } from '../services.ts';
 import { runAction, type ActionResult } from './actions.ts';
 import type { InstanceGate } from './gate.ts';
 import { Program } from './program.ts';
@@ -33,9 +35,13 @@ export class Instance {
     const variables = { ...direct, instance: name };
     const proxies: Listener[] = [];
     for (const [channel, service] of services) {
-      const proxy = await service.openProxy(gate.forChannel(channel));
-      proxies.push(proxy);
-      Object.assign(variables, addressVariables(channel, service, proxy.endpoint));
+      const { seeds, listeners } = await openProxyGroup(
+        topologyOf(service),
+        gate.forChannel(channel),
+        (...args) => service.openProxy(...args),
+      );
+      proxies.push(...listeners);
+      Object.assign(variables, addressVariables(channel, service, seeds));
     }
     const free = await listenOnLoopback(createServer());
     await free.close();

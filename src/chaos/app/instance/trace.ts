@@ -10,6 +10,8 @@ export interface Exchange {
   readonly request: WireRequest;
   /** The channel and a digest of the text, such as `db:3fa2c1`. */
   readonly signature: string;
+  /** Set if this is a copy for another server. The original represents the operation. */
+  readonly original?: Exchange | undefined;
   readonly arrivedMs: number;
   /** Counted from 1 since the instance started or resumed. */
   readonly repetition: number;
@@ -59,14 +61,17 @@ export class Trace {
 
   add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
     const signature = `${channel}:${createHash('sha256').update(request.text).digest('hex').slice(0, 6)}`;
+    const original =
+      request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
     const exchange = {
+      original,
       instance,
       channel,
       request,
       signature,
       arrivedMs: performance.now(),
-      repetition: count(this.#repetitions, signature, 1),
-      occurrence: holdsLock ? count(this.#occurrences, signature, 1) : 0,
+      repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
+      occurrence: holdsLock && original === undefined ? count(this.#occurrences, signature, 1) : 0,
     };
     this.exchanges.push(exchange);
     this.#touch(exchange);

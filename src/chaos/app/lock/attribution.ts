@@ -37,7 +37,7 @@ function mayHaveExpired({ ttlMs = Infinity }: LockEntry, elapsedMs: number): boo
 
 /** Sessions are renewed by keepalives at any time, so their TTL is no evidence. */
 function isExtended(before: LockEntry, after: LockEntry): boolean {
-  if (before.sessionId !== undefined) return false;
+  if (before.sessionId !== undefined || after.minority === true) return false;
   return (
     (after.expiresAtMs ?? after.ttlMs ?? Infinity) >
     (before.expiresAtMs ?? before.ttlMs ?? Infinity)
@@ -76,7 +76,9 @@ export function effectOn(
   const held = before.filter((entry) => entry.owner === owner && !entry.waiting);
   const [first] = held;
   if (first === undefined || cause === undefined) return undefined;
-  const kept = after.find((entry) => held.some((old) => isSame(old, entry)));
+  const kept = after.find(
+    (entry) => entry.minority !== true && held.some((old) => isSame(old, entry)),
+  );
   const named = cause.request.records?.includes(record) === true;
   const couldBeExpiry = first.ttlMs === undefined ? !named : mayHaveExpired(first, elapsedMs);
   if (owner !== cause.instance && couldBeExpiry) return undefined;

@@ -207,7 +207,7 @@ export class LockTracker {
 
   #updateGrant(owner: InstanceName, change: RecordChange): void {
     const { record } = change;
-    const own = change.cause?.instance === owner ? change.cause : undefined;
+    const own = operationOf(owner, change.cause);
     const entry = this.entriesOf(owner, record).find(({ waiting }) => !waiting);
     const grant = this.grants.findLast(
       (one) => one.owner === owner && one.record === record && one.toMs === undefined,
@@ -220,12 +220,12 @@ export class LockTracker {
       if (own !== undefined) own.lockEffect = 'release';
     } else {
       grant.leaseMs ??= this.#leaseMs(entry);
-      if (own !== undefined && effectOn(owner, change) === 'renew') own.lockEffect = 'renew';
+      if (own !== undefined && effectOn(owner, change) === 'renew') own.lockEffect ??= 'renew';
     }
   }
 
   #beginGrant(owner: InstanceName, record: string, entry: OwnedEntry): void {
-    const acquiredBy = this.#creators.get(owner + record);
+    const acquiredBy = operationOf(owner, this.#creators.get(owner + record));
     if (acquiredBy !== undefined) acquiredBy.lockEffect = 'acquire';
     this.grants.push({
       record,
@@ -259,6 +259,11 @@ export class LockTracker {
   #violate(invariant: string, detail: string): void {
     this.violations.push({ invariant, kind: 'lock', detail });
   }
+}
+
+/** The exchange that represents a request, if `owner` sent it. */
+function operationOf(owner: InstanceName, exchange: Exchange | undefined): Exchange | undefined {
+  return exchange?.instance === owner ? (exchange.original ?? exchange) : undefined;
 }
 
 /** An unanswered request would block every later read. */

@@ -7,7 +7,7 @@ import {
 } from '../../../chaos/app/services.ts';
 import { leaseCall, rangeCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import { dropLease, openEtcdConnection, transact } from '../protocols/client.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
@@ -30,7 +30,9 @@ export async function openEtcd(target: Target): Promise<LockConnection> {
   const directUrl = `${tls === undefined ? 'http' : 'https'}://${displayEndpoint(endpoint)}`;
   return {
     endpoint,
-    url: (proxy) => (proxy === undefined ? directUrl : `http://${displayEndpoint(proxy)}`),
+    topology: { seeds: target.endpoints },
+    url: (proxy?: Endpoint) =>
+      proxy === undefined ? directUrl : `http://${displayEndpoint(proxy)}`,
     tls,
     store: new EtcdLockStore(connection),
     async erase() {

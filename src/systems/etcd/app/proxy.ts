@@ -7,7 +7,7 @@ import { Tap } from '../../../proxy/tap.ts';
 import { describeGatewayRequest, EtcdCodec } from '../wire.ts';
 import type { OpenWireProxy } from '../../../proxy/wire.ts';
 
-export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate) =>
+export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate, routes) =>
   startHttpVersionSwitch(
     await startHttp2Relay({
       name: 'application',
@@ -15,7 +15,7 @@ export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate) =>
       tls,
       originNs: process.hrtime.bigint(),
       requestAction: () => undefined,
-      tap: (output, path) => new Tap(new EtcdCodec(path), gate, output),
+      tap: (output, path) => new Tap(new EtcdCodec(path, routes), gate, output),
     }),
     await startHttpProxy({
       upstream: new URL(`${tls === undefined ? 'http' : 'https'}://${displayEndpoint(endpoint)}`),

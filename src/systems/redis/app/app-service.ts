@@ -1,47 +1,108 @@
-/** A single Redis server in an application test, as the lock service or as a dependency. */
+/** Redis in an application test: any topology as the lock service, or one server as a dependency. */
 import { serviceTimeoutMs, type LockConnection } from '../../../chaos/app/services.ts';
-import { TargetError } from '../../../domain/errors.ts';
-import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
+import {
+  displayEndpoint,
+  reachableAt,
+  type Endpoint,
+  type NatEntry,
+  type Target,
+} from '../../../domain/target.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
-import { RedisLockStore, type SendCommand } from './lock-store.ts';
-import { serverConnection } from '../client/outcomes.ts';
+import { serverConnection, type ClientOptions } from '../client/outcomes.ts';
+import { fieldsOf, items } from '../client/replies.ts';
+import { connectToTarget, sentinelConnection } from '../client/routing.ts';
+import { RedisLockStore } from './lock-store.ts';
+import { majorityStore } from './majority-store.ts';
+
+type Servers = Pick<LockConnection, 'topology' | 'store' | 'erase' | 'close'>;
 
 export async function openRedis(target: Target): Promise<LockConnection> {
-  const [endpoint] = target.endpoints;
+  const options = { target, requestTimeoutMs: serviceTimeoutMs, clientName: 'fencepost-test' };
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
-  const connection = serverConnection(
-    { target, requestTimeoutMs: serviceTimeoutMs, clientName: 'fencepost-test' },
-    endpoint,
-  );
-  const failure = await connection.open();
-  if (failure !== undefined) throw failure;
-  const send: SendCommand = async (...command) => {
-    const reply = await connection.send(...command);
-    if (reply.outcome === 'ok') return reply.value;
-    throw new TargetError(
-      `${command[0]} failed on ${displayTarget(target)}: ${reply.detail ?? reply.code}`,
-      {
-        code: 'observation-failed',
-      },
-    );
-  };
   return {
-    endpoint,
-    url(proxy) {
-      const scheme = proxy === undefined && tls !== undefined ? 'rediss' : 'redis';
-      const url = new URL(`${scheme}://${displayEndpoint(proxy ?? endpoint)}`);
-      url.username = encodeURIComponent(target.username ?? '');
-      url.password = encodeURIComponent(target.password?.reveal() ?? '');
-      return target.path === '' ? url.href : `${url.href}/${target.path}`;
-    },
+    ...(await (target.kind === 'redlock' ? openIndependent(options) : openRouted(options))),
+    endpoint: target.endpoints[0],
     tls,
-    store: new RedisLockStore(send, Number(target.path)),
-    async erase() {
-      await send('FLUSHALL');
-    },
+    url: (...proxies) =>
+      proxies.length > 0
+        ? clientUrl(target, 'redis', proxies)
+        : clientUrl(target, tls === undefined ? 'redis' : 'rediss', target.endpoints),
+  };
+}
+
+/** Only Sentinel clients accept a URL with several hosts. */
+function clientUrl(target: Target, scheme: string, endpoints: readonly Endpoint[]): string {
+  const { kind, username = '', password, path } = target;
+  const secret = password === undefined ? '' : `:${encodeURIComponent(password.reveal())}`;
+  const account = encodeURIComponent(username) + secret;
+  const sentinel = kind === 'redis-sentinel';
+  return [
+    sentinel ? `${scheme}+sentinel://` : `${scheme}://`,
+    account === '' ? '' : `${account}@`,
+    (sentinel ? endpoints : endpoints.slice(0, 1)).map(displayEndpoint).join(','),
+    path === '' ? '' : `/${encodeURIComponent(path)}`,
+  ].join('');
+}
+
+async function openRouted(options: ClientOptions): Promise<Servers> {
+  const { target } = options;
+  const connection = await connectToTarget(options);
+  const store = new RedisLockStore(connection, target);
+  const sentinels = target.kind === 'redis-sentinel' ? await announcedSentinels(options) : [];
+  const discovered = [...(await connection.announced()), ...sentinels];
+  return {
+    topology: { seeds: target.endpoints, discovered },
+    store,
+    erase: () => store.erase(),
     close() {
       connection.close();
       return Promise.resolve();
     },
+  };
+}
+
+/** Clients add the other sentinels to their list, and may connect to any of them. */
+async function announcedSentinels(options: ClientOptions): Promise<readonly NatEntry[]> {
+  const { target } = options;
+  const peersOf = async (sentinel: Endpoint): Promise<readonly NatEntry[]> => {
+    const connection = sentinelConnection(options, sentinel);
+    const reply = await connection.send('SENTINEL', 'SENTINELS', target.path);
+    connection.close();
+    return (reply.outcome === 'ok' ? items(reply.value) : []).map(fieldsOf).map((fields) => {
+      const announced = { host: fields.get('ip') ?? '', port: Number(fields.get('port')) };
+      return { announced, reachable: reachableAt(target, announced) };
+    });
+  };
+  const peers = (await Promise.all(target.endpoints.map(peersOf))).flat();
+  if (target.endpoints.length > 1) return peers;
+  // A sentinel does not list itself, so only its peers know the address that it announces.
+  return peers.concat(...(await Promise.all(peers.map(({ reachable }) => peersOf(reachable)))));
+}
+
+async function openIndependent(options: ClientOptions): Promise<Servers> {
+  const { target } = options;
+  const [seed, ...otherSeeds] = target.endpoints;
+  const first = serverConnection(options, seed);
+  const rest = otherSeeds.map((endpoint) => serverConnection(options, endpoint));
+  const close = (): Promise<void> => {
+    for (const connection of [first, ...rest]) connection.close();
+    return Promise.resolve();
+  };
+  const failure = (await Promise.all([first, ...rest].map((one) => one.open()))).find(Boolean);
+  if (failure !== undefined) {
+    await close();
+    throw failure;
+  }
+  const stores = [
+    new RedisLockStore(first, target),
+    ...rest.map((connection) => new RedisLockStore(connection, target)),
+  ] as const;
+  return {
+    topology: { seeds: target.endpoints, independent: true },
+    store: majorityStore(stores),
+    async erase() {
+      await Promise.all(stores.map((store) => store.erase()));
+    },
+    close,
   };
 }

@@ -1,12 +1,12 @@
 /** Reads any Redis key as a lock: a string has one entry, and a collection has one per member. */
 import type { LockEntry, LockStore } from '../../../chaos/app/services.ts';
+import { TargetError } from '../../../domain/errors.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
 import { isWholeName } from '../../../domain/glob.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import { maxTokenBytes } from '../wire.ts';
 import { items, type RedisValue } from '../client/replies.ts';
-import type { RedisCommand } from '../client/outcomes.ts';
-
-export type SendCommand = (...command: RedisCommand) => Promise<RedisValue>;
+import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';
 
 /** Sets `kind` and `members` for KEYS[1] in database ARGV[1]. Reads one page of a collection. */
 const readMembers = `
@@ -37,14 +37,16 @@ const maxScanPages = 200;
 const dayMs = 86_400_000;
 
 export class RedisLockStore implements LockStore {
-  readonly #send: SendCommand;
+  readonly #connection: TargetConnection;
+  readonly #target: Target;
   readonly #database: number;
   /** Values that were seen to contain a time in the future, with that time. */
   readonly #clientDeadlinesMs = new Map<string, number>();
 
-  constructor(send: SendCommand, database: number) {
-    this.#send = send;
-    this.#database = database;
+  constructor(connection: TargetConnection, target: Target) {
+    this.#connection = connection;
+    this.#target = target;
+    this.#database = target.kind === 'redis-sentinel' ? 0 : Number(target.path);
   }
 
   nameOf(record: string): string {
@@ -53,10 +55,19 @@ export class RedisLockStore implements LockStore {
 
   async find(pattern: string): Promise<readonly string[]> {
     if (isWholeName(pattern)) return [`${this.#database}:${pattern}`];
+    const primaries = await this.#connection.primaries();
+    return (await Promise.all(primaries.map((primary) => this.#scan(primary, pattern)))).flat();
+  }
+
+  async erase(): Promise<void> {
+    for (const primary of await this.#connection.primaries()) await this.#send(primary, 'FLUSHALL');
+  }
+
+  async #scan(primary: RedisSender, pattern: string): Promise<readonly string[]> {
     const keys: RedisValue[] = [];
     for (let page = 0, cursor = '0'; page < maxScanPages; page += 1) {
       const [next, found] = items(
-        await this.#send('SCAN', cursor, 'MATCH', pattern, 'COUNT', 1000),
+        await this.#send(primary, 'SCAN', cursor, 'MATCH', pattern, 'COUNT', 1000),
       );
       keys.push(...items(found));
       cursor = String(next);
@@ -90,7 +101,22 @@ export class RedisLockStore implements LockStore {
   #run(script: string, record: string, args: readonly Uint8Array[]): Promise<RedisValue> {
     const database = Number.parseInt(record, 10);
     const select = database === this.#database ? '' : database;
-    return this.#send('EVAL', script, 1, textToBytes(this.nameOf(record)), select, ...args);
+    return this.#send(
+      this.#connection,
+      'EVAL',
+      script,
+      1,
+      textToBytes(this.nameOf(record)),
+      select,
+      ...args,
+    );
+  }
+
+  async #send(server: RedisSender, ...command: RedisCommand): Promise<RedisValue> {
+    const reply = await server.send(...command);
+    if (reply.outcome === 'ok') return reply.value;
+    const message = `${command[0]} failed on ${displayTarget(this.#target)}: ${reply.detail ?? reply.code}`;
+    throw new TargetError(message, { code: 'observation-failed' });
   }
 
   /** The SETNX and GETSET recipe sets no TTL. It stores the deadline, in seconds or milliseconds. */

@@ -12,6 +12,7 @@ import type { LeanConnection, SessionIdentity } from '../client/lean-connection.
 import { isWholeName } from '../../../domain/glob.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
+import { tlsOptions } from '../../../platform/tls-options.ts';
 import { isNoNode } from '../protocols/client.ts';
 import type { LockSession } from '../../../proxy/wire.ts';
 import { sequenceSuffix } from '../wire.ts';
@@ -20,22 +21,21 @@ const maxChildren = 200;
 const pingEveryMs = 1000;
 
 export async function openZooKeeper(target: Target): Promise<LockConnection> {
-  const [endpoint] = target.endpoints;
+  const { endpoints } = target;
   const chroot = target.path === '' ? '' : `/${target.path}`;
-  // Reads go to the member that the proxies use, so they see the program's writes.
-  const member: Target = { ...target, endpoints: [endpoint], path: '' };
-  const connection = await connect(member, undefined);
-  // A failed ping closes the connection, and the next read reports that.
-  const pings = setInterval(() => void connection.ping().catch(() => undefined), pingEveryMs);
-  const store = new ZooKeeperLockStore(connection, member, chroot);
+  const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
+  const ensemble: Target = { ...target, path: '' };
+  const store = new ZooKeeperLockStore(await connect(ensemble, undefined), ensemble, chroot);
   return {
-    endpoint,
-    url: (proxy) => `zk://${displayEndpoint(proxy ?? endpoint)}${chroot}`,
+    endpoint: endpoints[0],
+    topology: { seeds: endpoints },
+    tls,
+    url: (...proxies) =>
+      `zk://${(proxies.length > 0 ? proxies : endpoints).map(displayEndpoint).join(',')}${chroot}`,
     store,
-    erase: () => store.removeChildren('/'),
+    erase: () => store.erase(),
     close() {
-      clearInterval(pings);
-      connection.drop('the test ended');
+      store.close();
       return Promise.resolve();
     },
   };
@@ -58,13 +58,19 @@ function ignoreMissing(error: unknown): undefined {
 
 /** The ID of an entry is `CZXID:PATH`. */
 class ZooKeeperLockStore implements LockStore {
-  readonly #connection: LeanConnection;
-  readonly #member: Target;
+  #connection: LeanConnection;
+  #reconnecting: Promise<LeanConnection> | undefined;
+  /** A failed ping closes the connection, and the next read opens another. */
+  readonly #pings = setInterval(
+    () => void this.#connection.ping().catch(() => undefined),
+    pingEveryMs,
+  );
+  readonly #ensemble: Target;
   readonly #chroot: string;
 
-  constructor(connection: LeanConnection, member: Target, chroot: string) {
+  constructor(connection: LeanConnection, ensemble: Target, chroot: string) {
     this.#connection = connection;
-    this.#member = member;
+    this.#ensemble = ensemble;
     this.#chroot = chroot;
   }
 
@@ -74,6 +80,7 @@ class ZooKeeperLockStore implements LockStore {
   }
 
   async find(pattern: string): Promise<readonly string[]> {
+    await this.#catchUp();
     const full = posix.join('/', this.#chroot, pattern);
     const paths = isWholeName(pattern)
       ? [full]
@@ -82,6 +89,7 @@ class ZooKeeperLockStore implements LockStore {
   }
 
   async read(record: string): Promise<readonly LockEntry[]> {
+    await this.#catchUp();
     const paths = record.endsWith('/')
       ? (await this.#children(record))
           .filter((path) => sequenceSuffix.test(path))
@@ -117,10 +125,31 @@ class ZooKeeperLockStore implements LockStore {
     }
   }
 
-  async removeChildren(parent: string): Promise<void> {
+  async erase(): Promise<void> {
+    await this.#catchUp();
+    await this.#removeChildren('/');
+  }
+
+  close(): void {
+    clearInterval(this.#pings);
+    this.#connection.drop('the test ended');
+  }
+
+  /** An election closes every connection, and our member may lag behind the program's. */
+  async #catchUp(): Promise<void> {
+    if (this.#connection.closed) {
+      this.#reconnecting ??= connect(this.#ensemble, undefined).finally(() => {
+        this.#reconnecting = undefined;
+      });
+      this.#connection = await this.#reconnecting;
+    }
+    if (this.#ensemble.endpoints.length > 1) await this.#connection.sync('/');
+  }
+
+  async #removeChildren(parent: string): Promise<void> {
     for (const path of await this.#children(parent)) {
       if (path === '/zookeeper') continue;
-      await this.removeChildren(path);
+      await this.#removeChildren(path);
       await this.#connection.remove(path, -1).catch(ignoreMissing);
     }
   }
@@ -133,7 +162,7 @@ class ZooKeeperLockStore implements LockStore {
   /** The caller verifies the result by reading the record. */
   async #closeSession(session: SessionIdentity): Promise<void> {
     try {
-      const connection = await connect(this.#member, session);
+      const connection = await connect(this.#ensemble, session);
       await connection.closeSession();
       connection.drop('the session was closed');
     } catch (error) {

@@ -33,7 +33,7 @@ it.each([
   ['"${db.url}"', '${db.url}', 5, 15],
   ['db.url', 'env.UNSET', 5, 15],
   ['env: { URL', 'trigger: { http', 5, 3],
-  ['redis', 'redlock', 6, 17],
+  ['redis', 'consul', 6, 17],
   ['postgres }', 'postgres, uri: x }', 8, 25],
   ['postgres }', 'postgres, url: "redis://example.com" }', 8, 30],
   ['on: db', 'on: mail', 10, 29],

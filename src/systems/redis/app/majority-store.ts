@@ -1,0 +1,31 @@
+/** Reads a Redlock: its holder is the owner that a majority of the servers have. */
+import type { LockEntry, LockStore } from '../../../chaos/app/services.ts';
+
+/** @param stores one for each server */
+export function majorityStore(stores: readonly [LockStore, ...LockStore[]]): LockStore {
+  const quorum = Math.floor(stores.length / 2) + 1;
+  const fromAll = async <T>(read: (store: LockStore) => Promise<readonly T[]>): Promise<T[]> =>
+    (await Promise.all(stores.map(read))).flat();
+  return {
+    nameOf: (record) => stores[0].nameOf(record),
+    find: async (pattern) => [...new Set(await fromAll((store) => store.find(pattern)))],
+    async read(record) {
+      const all = (await fromAll((store) => store.read(record))).sort(
+        (a, b) => deadlineOf(b) - deadlineOf(a),
+      );
+      return all.flatMap((entry): readonly LockEntry[] => {
+        const copies = all.filter(({ id }) => id === entry.id);
+        if (copies[0] !== entry) return [];
+        // The lock ends when the copy that completes its majority expires.
+        return [copies[quorum - 1] ?? { ...entry, waiting: true, minority: true }];
+      });
+    },
+    async end(...args) {
+      await Promise.all(stores.map((store) => store.end(...args)));
+    },
+  };
+}
+
+function deadlineOf({ expiresAtMs, ttlMs }: LockEntry): number {
+  return expiresAtMs ?? ttlMs ?? Number.MAX_SAFE_INTEGER;
+}
