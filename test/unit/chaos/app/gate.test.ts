@@ -1,10 +1,14 @@
 import { expect, it } from 'vitest';
 import { InstanceGate } from '../../../../src/chaos/app/instance/gate.ts';
 import { LockTracker } from '../../../../src/chaos/app/lock/tracker.ts';
-import { RedisLockStore } from '../../../../src/systems/redis/app/lock-store.ts';
 
 it('counts a lost request as delivered once the client has retried it', async () => {
-  const store = new RedisLockStore(() => Promise.resolve([]), 0);
+  const store = {
+    nameOf: String,
+    find: () => Promise.resolve([]),
+    read: () => Promise.resolve([]),
+    end: () => Promise.resolve(),
+  };
   const tracker = new LockTracker(
     store,
     { records: [], includes: () => true, isLock: () => true },
