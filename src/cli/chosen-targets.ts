@@ -5,8 +5,9 @@
 import { contextNamed, type ContextsFile } from './config/contexts-file.ts';
 import type { Context } from './config/contexts-schema.ts';
 import { UsageError, type FencepostError } from '../domain/errors.ts';
-import { displayEndpoint, type Target } from '../domain/target.ts';
+import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../domain/target.ts';
 import { contextPassword, contextsOf, type ConfigOption } from './contexts.ts';
+import { clientVariableHints } from './client-variables.ts';
 import type { Io } from './io.ts';
 import { givenPassword, withPassword, type PasswordOptions } from './passwords.ts';
 import { parseTarget } from '../systems/registry.ts';
@@ -60,10 +61,17 @@ export async function eachChosen(
   io: Io,
 ): Promise<readonly (ChosenTarget | FailedTarget)[]> {
   const chosen = await named(options, io);
+  for (const one of chosen) if ('target' in one) warnIfUnverified(one.target, io);
   const password = await givenPassword(options, io);
   return chosen.map((one) =>
     'failure' in one ? one : { ...one, target: withPassword(one.target, password) },
   );
+}
+
+function warnIfUnverified(target: Target, io: Io): void {
+  if (target.tls?.verify === undefined) return;
+  const what = target.tls.verify === 'none' ? 'certificate' : 'host name in the certificate';
+  io.err(`fencepost: warning: the ${what} of ${displayTarget(target)} is not verified\n`);
 }
 
 async function named(
@@ -82,7 +90,7 @@ async function named(
   if (urls !== undefined) return urls.map(ofUrl);
   const all = await contextsOf(options, io);
   const names = context ?? (all.current === undefined ? [] : [all.current]);
-  if (names.length === 0) throw noTarget(all);
+  if (names.length === 0) throw noTarget(all, io);
   return ofContexts(
     names.map((name) => contextNamed(name, all)),
     all,
@@ -127,7 +135,7 @@ async function ofContexts(
 /**
  * The context whose rules a target has: its own, or for one that was named by its URL the production
  * context that has one of its servers: its rules are not passed by leaving its name out. Hosts are
- * compared as they are written.
+ * compared without resolving them.
  */
 export async function rulingContext(
   { target: { endpoints }, context }: ChosenTarget,
@@ -136,23 +144,32 @@ export async function rulingContext(
 ): Promise<Context | undefined> {
   if (context !== undefined) return context;
   const { byName } = await contextsOf(options, io);
-  const requested = endpoints.map(displayEndpoint);
+  const requested = endpoints.map(comparable);
   return [...byName.values()].find(
     ({ production, target }) =>
-      production && target.endpoints.some((one) => requested.includes(displayEndpoint(one))),
+      production && target.endpoints.some((one) => requested.includes(comparable(one))),
   );
+}
+
+/** DNS ignores case and a final dot. */
+function comparable({ host, port }: Endpoint): string {
+  return displayEndpoint({ host: host.toLowerCase().replace(/\.$/, ''), port });
 }
 
 /** Those of FENCEPOST_TARGET; undefined: it names none. */
 export function urlsOfEnvironment(io: Io): readonly string[] | undefined {
   const text = io.env['FENCEPOST_TARGET']?.trim() ?? '';
-  return text === '' ? undefined : text.split(/\s+/);
+  return text === '' ? undefined : text.split(/(?<![,\s])\s+/);
 }
 
-function noTarget({ byName, file }: ContextsFile): UsageError {
+function noTarget({ byName, file }: ContextsFile, io: Io): UsageError {
   const hint =
     byName.size === 0
       ? 'add --target redis://HOST:PORT or set FENCEPOST_TARGET; `fencepost lab up redis` starts a throwaway server'
       : `add --target redis://HOST:PORT or --context NAME (${file} has ${[...byName.keys()].join(', ')})`;
-  return new UsageError('no target given', { code: 'no-target', hint, definite: true });
+  return new UsageError('no target given', {
+    code: 'no-target',
+    hint: [...clientVariableHints(io.env), hint].join('; or '),
+    definite: true,
+  });
 }

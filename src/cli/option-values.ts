@@ -2,6 +2,8 @@
 import { InvalidArgumentError } from 'commander';
 import { parseWait } from '../domain/duration.ts';
 import { FencepostError, UsageError } from '../domain/errors.ts';
+import { findScheme } from '../domain/target.ts';
+import { urlSchemes } from '../systems/registry.ts';
 
 /** `2s`, `500ms` … as milliseconds, at most as long as a timer can wait. */
 export function durationValue(text: string): number {
@@ -48,11 +50,10 @@ export function addressValue(text: string): {
   return { host: host === '' ? undefined : host, port };
 }
 
-const targetScheme = /^\s*(?:redis|valkey|redlock|etcd|zk|zookeeper)s?(?:[+-][a-z]+)?:\/\//i;
-
 /** A glob over names; a word that ends where a part of a name does is the beginning of many. */
 export function patternValue(text: string): string {
-  if (targetScheme.test(text)) {
+  const [, scheme = ''] = /^[\s"']*([\w:+-]+):\/\//.exec(text) ?? [];
+  if (findScheme(scheme, urlSchemes()) !== undefined) {
     // The URL is not repeated, because it can contain a password.
     throw new UsageError('the argument is a server URL, but a pattern of lock names is expected', {
       code: 'url-as-pattern',

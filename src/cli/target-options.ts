@@ -6,6 +6,7 @@ import { loadConventions } from './config/conventions-file.ts';
 import type { CustomConventions } from '../locks/conventions/convention-set.ts';
 import { exactDuration } from '../domain/duration.ts';
 import { UsageError } from '../domain/errors.ts';
+import { urlWithoutPassword } from '../domain/full-url.ts';
 import { redactSecrets } from '../domain/redact.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import type { Context } from './config/contexts-schema.ts';
@@ -19,7 +20,7 @@ import {
 import type { Io } from './io.ts';
 import { durationValue, listValue, wordsValue } from './option-values.ts';
 import type { PasswordOptions } from './passwords.ts';
-import { openBackend } from '../systems/registry.ts';
+import { openBackend, parseTarget } from '../systems/registry.ts';
 
 /** What commander hands to the action of a command with target options. */
 export interface TargetOptions extends ChoiceOptions {
@@ -159,7 +160,7 @@ export function targetFlag(options: TargetOptions): readonly string[] {
   const { passwordFile, askPassword }: PasswordOptions = options.passwordIsReadOnly ? {} : options;
   const hidden = passwordFile === undefined && target.some((url) => withoutPassword(url) !== url);
   return [
-    ...target.flatMap((url) => ['--target', shellQuote(typedUrl(url, options))]),
+    ...target.flatMap((url) => ['--target', shellQuote(typedUrl(url.trim(), options))]),
     ...context.flatMap((name) => ['--context', shellQuote(name)]),
     ...(config === undefined ? [] : ['--config', shellQuote(config)]),
     ...(conventions === undefined ? [] : ['--conventions', shellQuote(conventions)]),
@@ -181,9 +182,13 @@ function typedUrl(url: string, options: TargetOptions): string {
 
 /** `redis://:secret@host` becomes `redis://host`, `redis://me:secret@host` becomes `redis://me@host`. */
 function withoutPassword(url: string): string {
-  return url.replace(/:\/\/([^/:@]*):.*@/, (_match, user: string) =>
+  const rest = url.replace(/:\/\/([^/:@]*):.*@/, (_match, user: string) =>
     user === '' ? '://' : `://${user}@`,
   );
+  if (!rest.includes('?')) return rest;
+  // The password may also be a query option.
+  const target = parseTarget(rest);
+  return target.password === undefined ? rest : urlWithoutPassword(target);
 }
 
 async function oneTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> {

@@ -9,6 +9,27 @@ const unitsMs: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 const shape = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$/;
+/** A capital M alone is not accepted, because it often means months. */
+const unitSpellings: readonly (readonly [string, RegExp])[] = [
+  ['ms', /^(?:ms|msecs?|millis|milliseconds?)$/i],
+  ['s', /^(?:s|secs?|seconds?)$/i],
+  ['m', /^(?:mins?|minutes?)$/i],
+  ['h', /^(?:h|hrs?|hours?)$/i],
+  ['d', /^(?:d|days?)$/i],
+];
+/** ISO 8601, without years and months, whose length varies. */
+const isoShape = /^P(?:\d+D)?(?:T(?=\d)(?:[\d.]+H)?(?:[\d.]+M)?(?:[\d.]+S)?)?$/i;
+
+/** Rewrites `1 min 30 sec` and `PT1M30S` as `1m30s`. */
+function shortForm(text: string): string {
+  if (isoShape.test(text)) return text.toLowerCase().replace(/[pt]/g, '');
+  return text
+    .replace(/^\./, '0.')
+    .replace(
+      /(?<=\d)\s*([a-z]+)(?:\s+(?=\d))?/gi,
+      (_, word: string) => unitSpellings.find(([, spelling]) => spelling.test(word))?.[0] ?? word,
+    );
+}
 
 /**
  * Parses a duration with its unit.
@@ -16,7 +37,7 @@ const shape = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$/;
  * @throws {UsageError} when the unit is missing or unknown
  */
 export function parseDuration(text: string): number {
-  const trimmed = text.trim();
+  const trimmed = shortForm(text.trim());
   if (!shape.test(trimmed)) {
     const bare = /^\d+(\.\d+)?$/.test(trimmed);
     throw new UsageError(bare ? `duration "${text}" has no unit` : `"${text}" is not a duration`, {

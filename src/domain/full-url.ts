@@ -11,6 +11,7 @@ export function urlWithoutPassword(target: Target): string {
     const value = target.tls?.[field];
     if (value !== undefined) options.set(name, value);
   }
+  if (target.tls?.verify !== undefined) options.set('verify', target.tls.verify);
   for (const { announced, reachable } of target.natMap) {
     options.append('nat', `${displayEndpoint(announced)}~${displayEndpoint(reachable)}`);
   }

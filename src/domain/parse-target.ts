@@ -1,12 +1,18 @@
 /** Parses target URLs for any set of schemes. No error message contains a password. */
+import { findClientOption } from './client-options.ts';
+import { suggestTargetUrl } from './suggest-target.ts';
 import { UsageError } from './errors.ts';
 import { blot, redactUrl } from './redact.ts';
 import {
+  findScheme,
   Secret,
+  type ClientSetting,
+  type UrlProblem,
   tlsParams,
   type Endpoint,
   type NatEntry,
   type Target,
+  type TlsOptions,
   type UrlScheme,
 } from './target.ts';
 
@@ -19,30 +25,28 @@ const toleratedOption = 'admin';
  * `/`, and part of that password would be printed as a port and a path.
  * @throws {UsageError} `bad-target`
  */
-export function parseTargetUrl(url: string, schemes: readonly UrlScheme[]): Target {
-  const { scheme, usesTls, rest } = splitScheme(url, schemes);
-  const match = /^(?:([^/?#]*)@)?([^/?#@]*)(?:\/([^?#@]*))?(?:\?([^#@]*))?$/.exec(rest);
-  if (match === null) {
-    throw bad(
-      `"${redactUrl(url)}" has a character that must be escaped`,
-      'in a user name or password write / ? # @ % as %2F %3F %23 %40 %25, behind the host # and @ as %23 and %40; or give the password by --password-file',
-    );
-  }
-  const [, credentials, hosts = '', path = '', query = ''] = match;
-  const [username, password] = splitCredentials(credentials, url);
+export function parseTargetUrl(text: string, schemes: readonly UrlScheme[]): Target {
+  // Values from .env files may keep their quotes and a carriage return.
+  const url = text.trim().replace(/^(["'])(.*)\1$/s, '$2');
+  const match = splitScheme(url, schemes);
+  const { scheme } = match;
+  const { credentials, hosts, path, query } = splitUrl(match);
+  if (/[;=]|:$/.test(hosts))
+    throw bad(`"${redactUrl(url)}" has no valid host`, suggestion(url, schemes) ?? hostHint);
   const [firstHost = '', ...otherHosts] = hosts.split(',');
-  const endpoint = (host: string): Endpoint => parseEndpoint(host, scheme.defaultPort, url);
+  const endpoint = (host: string): Endpoint => parseEndpoint(host.trim(), scheme.defaultPort, url);
+  const { settings, ...options } = parseQuery(query, match, schemes);
   const target: Target = {
     scheme,
     kind: scheme.kind,
     endpoints: [endpoint(firstHost), ...otherHosts.map(endpoint)],
-    username,
-    password,
-    path: decode(path, url),
-    ...parseQuery(query, { url, scheme, usesTls }, schemes),
+    ...resolveAccount(credentials, settings, url),
+    path: resolvePath(decode(path, url), settings, match),
+    tls: resolveTls(settings, match),
+    ...options,
   };
-  const invalid = scheme.validate?.(target);
-  if (invalid !== undefined) throw bad(`"${redactUrl(url)}" ${invalid.problem}`, invalid.hint);
+  const problem = scheme.validate?.(target);
+  if (problem !== undefined) throw invalid(url, problem);
   return target;
 }
 
@@ -50,23 +54,55 @@ interface SchemeMatch {
   readonly url: string;
   readonly scheme: UrlScheme;
   readonly usesTls: boolean;
+  /** The text after `://`. */
+  readonly rest: string;
 }
 
-function splitScheme(
-  url: string,
-  schemes: readonly UrlScheme[],
-): SchemeMatch & { readonly rest: string } {
-  const [, name = '', rest = ''] = /^([a-z][a-z\d_+]*):\/\/(.*)$/s.exec(url) ?? [];
-  const scheme = schemes.find((one) => one.name === name || one.tlsName === name);
-  if (scheme === undefined) throw unknownScheme(url, schemes);
+interface UrlParts {
+  readonly credentials: string | undefined;
+  readonly hosts: string;
+  readonly path: string;
+  readonly query: URLSearchParams;
+}
+
+const schemePrefix = /^((?:jdbc:)?[a-z][a-z\d_+-]*):\/\/(.*)$/is;
+const hostHint = 'write host or host:port, IPv6 as [::1]:6379';
+
+function splitScheme(url: string, schemes: readonly UrlScheme[]): SchemeMatch {
+  const [, name = '', rest = ''] = schemePrefix.exec(url) ?? [];
+  const found = findScheme(name, schemes);
+  if (found === undefined) throw unknownScheme(url, schemes);
   const laterWords = rest.split(/[\s,]/).slice(1);
-  if (prefixes(schemes).some((prefix) => laterWords.some((word) => word.startsWith(prefix)))) {
+  if (
+    laterWords.some((word) => findScheme(schemePrefix.exec(word)?.[1] ?? '', schemes) !== undefined)
+  ) {
     throw bad(
       `"${redactUrl(url)}" names several targets`,
-      'repeat it for each: --target URL --target URL; in FENCEPOST_TARGET a space parts them',
+      'write --target URL --target URL, or separate the URLs in FENCEPOST_TARGET with spaces; for the servers of one service, write SCHEME://HOST1,HOST2',
     );
   }
-  return { url, scheme, usesTls: name === scheme.tlsName, rest };
+  return { url, ...found, rest };
+}
+
+function splitUrl({ url, rest, scheme }: SchemeMatch): UrlParts {
+  const unescaped = (): UsageError =>
+    bad(
+      `"${redactUrl(url)}" has a character that must be escaped`,
+      'in a user name or password, write / ? # @ % as %2F %3F %23 %40 %25; after the host, write # and @ as %23 and %40; or use --password-file',
+    );
+  const match = /^(?:([^/?#]*)@)?([^/?#@]*)(?:\/([^?#@]*))?(?:\?([^#@]*))?(?:#([^#@?=]+))?$/.exec(
+    rest,
+  );
+  // In `host,password=a@b`, the end of the password would be taken for the host.
+  if (match === null || /[,;]\s*password=/i.test(match[1] ?? '')) throw unescaped();
+  const [, credentials, hosts = '', path = '', search = '', fragment] = match;
+  const query = new URLSearchParams(search);
+  if (fragment !== undefined) {
+    // After `?password=`, the fragment may be the end of the password.
+    if (scheme.fragmentOption === undefined || /password=/i.test(search)) throw unescaped();
+    query.append(scheme.fragmentOption, decode(fragment, url));
+  }
+  return { credentials, hosts, path, query };
 }
 
 function prefixes(schemes: readonly UrlScheme[]): readonly string[] {
@@ -85,62 +121,129 @@ function unknownScheme(url: string, schemes: readonly UrlScheme[]): UsageError {
       definite: true,
     });
   }
-  return bad(`"${redactUrl(url)}" is not a target URL`, suggestScheme(url, schemes) ?? hint);
+  if (/^(?:[a-z]+[+-])?(?:unixs?|socket):|^\/.*\.sock$/i.test(url)) {
+    return bad(
+      `"${redactUrl(url)}": Unix sockets are not supported`,
+      `connect to the TCP port of the server; ${hint}`,
+    );
+  }
+  return bad(`"${redactUrl(url)}" is not a target URL`, suggestion(url, schemes) ?? hint);
 }
 
-/** Suggests a URL for `localhost:6379`, by the default port of a scheme. */
-function suggestScheme(text: string, schemes: readonly UrlScheme[]): string | undefined {
-  // Text that redaction changes may contain a password.
-  if (redactUrl(text) !== text) return undefined;
-  const [, hosts = '', port] = /^(?:http:\/\/)?([^\s/?#@]+:(\d+))\/?$/.exec(text) ?? [];
-  const [scheme, ...others] = schemes.filter(
-    (one) => one.internal !== true && one.defaultPort === Number(port),
-  );
-  if (scheme === undefined || (others.length > 0 && hosts.includes(','))) return undefined;
-  const path = scheme.pathPlaceholder === undefined ? '' : `/${scheme.pathPlaceholder}`;
-  return `did you mean ${scheme.name}://${hosts}${path}?`;
+function suggestion(text: string, schemes: readonly UrlScheme[]): string | undefined {
+  const url = suggestTargetUrl(text, schemes);
+  if (url === undefined) return undefined;
+  const password = /password=/i.test(text) ? ' Set the password in FENCEPOST_PASSWORD.' : '';
+  return `did you mean ${url}?${password}`;
 }
 
 function parseQuery(
-  query: string,
+  query: URLSearchParams,
   match: SchemeMatch,
   schemes: readonly UrlScheme[],
-): Pick<Target, 'tls' | 'natMap' | 'options'> {
-  const { url, scheme, usesTls } = match;
+): Pick<Target, 'natMap' | 'options'> & { readonly settings: readonly ClientSetting[] } {
   const tlsFields = new Map<string, string>(Object.entries(tlsParams));
-  const tls: Record<string, string> = {};
+  const settings: ClientSetting[] = [];
   const options: Record<string, string> = {};
   const natMap: NatEntry[] = [];
-  for (const [name, value] of new URLSearchParams(query)) {
+  let followsSecret = false;
+  for (const [name, value] of query) {
     const field = tlsFields.get(name);
-    if (field !== undefined) tls[field] = value;
-    else if (![...scheme.options, toleratedOption].includes(name))
-      throw unknownOption(name, match, schemes);
-    else if (name === 'nat') natMap.push(parseNat(value, match));
+    if (field !== undefined) settings.push({ tls: { [field]: value } });
+    else if (![...match.scheme.options, toleratedOption].includes(name)) {
+      const setting = findClientOption(match.scheme, name)?.read(value);
+      if (setting === undefined) {
+        throw invalid(
+          match.url,
+          followsSecret ? afterPassword : optionProblem(name, match.scheme, schemes),
+        );
+      }
+      settings.push(setting);
+      followsSecret ||= /password/i.test(name);
+    } else if (name === 'nat') natMap.push(parseNat(value, match));
     else options[name] = value;
   }
-  if (!usesTls && Object.keys(tls).length > 0) {
-    throw bad(
-      `"${redactUrl(url)}" has TLS options on a clear-text scheme`,
-      scheme.tlsName === undefined
-        ? 'remove them'
-        : `use the TLS form of the scheme, ${scheme.tlsName}://`,
-    );
-  }
-  return { tls: usesTls ? tls : undefined, natMap, options };
+  return { settings, natMap, options };
 }
 
-function unknownOption(
-  name: string,
-  { url, scheme }: SchemeMatch,
-  schemes: readonly UrlScheme[],
-): UsageError {
+/** The option is not named, because it may be part of a password that contains `&`. */
+const afterPassword: UrlProblem = {
+  problem: 'has an unknown or invalid option after the password',
+  hint: 'write & in a password as %26, or move the password to FENCEPOST_PASSWORD',
+};
+
+function optionProblem(name: string, scheme: UrlScheme, schemes: readonly UrlScheme[]): UrlProblem {
+  const expected = findClientOption(scheme, name)?.expected;
+  if (expected !== undefined)
+    return { problem: `has an invalid value for "${name}"`, hint: `use ${expected}` };
   const owners = schemes.filter((one) => one.options.includes(name));
-  return bad(
-    `"${redactUrl(url)}" has an unknown option "${name}"`,
-    owners.length > 0
-      ? `${name}= is for ${owners.map((one) => `${one.name}://`).join(' and ')}`
-      : `known options: ${[...Object.keys(tlsParams), ...scheme.options].join(', ')}`,
+  return {
+    problem: `has an unknown option "${name}"`,
+    hint:
+      owners.length > 0
+        ? `${name}= is for ${owners.map((one) => `${one.name}://`).join(' and ')}`
+        : `remove it; known options: ${[...Object.keys(tlsParams), ...scheme.options].join(', ')}`,
+  };
+}
+
+/** Clients disagree on which of two values wins, so a conflict is an error. */
+function agreed<T>(values: readonly (T | undefined)[], what: string, url: string): T | undefined {
+  const [value, other] = new Set(values.filter((one) => one !== undefined));
+  if (other === undefined) return value;
+  throw invalid(url, { problem: `has conflicting values for ${what}`, hint: 'remove one of them' });
+}
+
+function resolveAccount(
+  credentials: string | undefined,
+  settings: readonly ClientSetting[],
+  url: string,
+): Pick<Target, 'username' | 'password'> {
+  const [username, password] = splitCredentials(credentials, url);
+  const all = [{ username, password }, ...settings];
+  const secret = agreed(
+    all.map((one) => one.password?.reveal()),
+    'the password',
+    url,
+  );
+  return {
+    username: agreed(
+      all.map((one) => one.username),
+      'the user name',
+      url,
+    ),
+    password: secret === undefined ? undefined : new Secret(secret),
+  };
+}
+
+function resolvePath(
+  path: string,
+  settings: readonly ClientSetting[],
+  { url, scheme }: SchemeMatch,
+): string {
+  const parts: Record<string, string> = {};
+  for (const [name, value] of settings.flatMap((one) => Object.entries(one.pathParts ?? {}))) {
+    parts[name] = agreed([parts[name], value], `the ${name}`, url) ?? value;
+  }
+  const resolved = scheme.resolvePath?.(path, parts) ?? path;
+  if (typeof resolved === 'string') return resolved;
+  throw invalid(url, resolved);
+}
+
+function resolveTls(
+  settings: readonly ClientSetting[],
+  { url, scheme, usesTls }: SchemeMatch,
+): Target['tls'] {
+  const tls = settings.reduce<TlsOptions>((all, one) => ({ ...all, ...one.tls }), {});
+  if (agreed([usesTls || undefined, ...settings.map((one) => one.usesTls)], 'TLS', url) === true) {
+    // Skipping verification includes skipping the host name check, in either order.
+    return settings.some((one) => one.tls?.verify === 'none') ? { ...tls, verify: 'none' } : tls;
+  }
+  if (Object.keys(tls).length === 0) return undefined;
+  throw bad(
+    `"${redactUrl(url)}" has TLS options on a clear-text scheme`,
+    scheme.tlsName === undefined
+      ? 'remove them'
+      : `use the TLS form of the scheme, ${scheme.tlsName}://`,
   );
 }
 
@@ -176,10 +279,7 @@ function parseEndpoint(text: string, defaultPort: number, url: string): Endpoint
   const match = /^(?:\[([0-9a-fA-F:.%]+)\]|([^:=[\]\s\p{C}]+))(?::(\d+))?$/u.exec(text);
   const host = match?.[1] ?? match?.[2];
   if (host === undefined || host === '') {
-    throw bad(
-      `"${redactUrl(url)}" has no valid host`,
-      'write host or host:port, IPv6 as [::1]:6379',
-    );
+    throw bad(`"${redactUrl(url)}" has no valid host`, hostHint);
   }
   const port = match?.[3] === undefined ? defaultPort : parsePort(match[3], url);
   return { host, port };
@@ -210,6 +310,10 @@ function decode(text: string, url: string): string {
       definite: true,
     });
   }
+}
+
+function invalid(url: string, { problem, hint }: UrlProblem): UsageError {
+  return bad(`"${redactUrl(url)}" ${problem}`, hint);
 }
 
 function bad(message: string, hint: string): UsageError {

@@ -26,13 +26,15 @@ export function redactUrl(url: string): string {
     url,
   );
   const [, scheme = '', rest = ''] =
-    /^([a-z][a-z0-9+_.-]*:\/\/)?(.*)$/is.exec(withoutSettings) ?? [];
+    /^((?:jdbc:)?[a-z][a-z0-9+_.-]*:\/\/)?(.*)$/is.exec(withoutSettings) ?? [];
   const at = rest.lastIndexOf('@');
   const tail = rest
     .slice(at + 1)
-    .replace(/([?#]).*/s, '$1***')
+    .replace(/([?#]|password=).*/is, '$1***')
     .replace(/^(\[[^\]]*\]|[^:[\]/]*):(?!\d{0,5}(?:[,/?#]|$)).*/s, '$1:***');
   if (at === -1) return `${scheme}${tail}`;
+  // The `@` may be inside the value of the option, so the text after it may not be a host.
+  if (/[?&,;]password=/i.test(rest.slice(0, at))) return `${scheme}${blot}`;
   const [, user] = /^([^/?#@:]*):/.exec(rest.slice(0, at)) ?? [];
   if (user === undefined) return `${scheme}${blot}@${tail}`;
   // Without a scheme the first word may be anything, also a password.
@@ -46,7 +48,10 @@ export function redactUrl(url: string): string {
  */
 export function redactSecrets(text: string): string {
   return text
-    .replace(/((?:password|passwd|pwd)=)(?!\*{3})(?:"[^"\n]+"|'[^'\n]+'|[^\s"']+)/gi, `$1${blot}`)
+    .replace(
+      /((?:password|passwd|pwd)=)(?!\*{3}|(?<=export FENCEPOST_PASSWORD=)"\$\w+")(?:"[^"\n]+"|'[^'\n]+'|[^\s"']+)/gi,
+      `$1${blot}`,
+    )
     .replace(/(:\/\/[^\s/:@]*):(?:\S*@|(?!\d{1,5}(?:[^\w]|$))[^\n]*@)/g, `$1:${blot}@`)
     .replace(/:\/\/(?!USER@)[^\s:"]*@/g, `://${blot}@`);
 }

@@ -10,6 +10,27 @@ export interface UrlProblem {
   readonly hint: string;
 }
 
+/** Values for `UrlScheme.resolvePath`, such as a database number. */
+export type PathParts = Readonly<Record<string, string>>;
+
+/** What an option of a client library means for the target. */
+export interface ClientSetting {
+  readonly username?: string;
+  readonly password?: Secret;
+  readonly usesTls?: boolean;
+  readonly tls?: TlsOptions;
+  readonly pathParts?: PathParts;
+}
+
+export interface ClientOption {
+  /** Matches the name in lower case and without `_`, `-` and `.`. */
+  readonly names: RegExp;
+  /** Describes the valid values, if some are invalid. */
+  readonly expected?: string;
+  /** Returns undefined for an invalid value. */
+  read(value: string): ClientSetting | undefined;
+}
+
 /** The URL form of one topology. */
 export interface UrlScheme {
   readonly kind: TargetKind;
@@ -17,6 +38,19 @@ export interface UrlScheme {
   readonly name: string;
   /** The name that selects TLS, if the scheme has one. */
   readonly tlsName?: string;
+  /** What client libraries write instead of `name`. An alias may start with `jdbc:`. */
+  readonly aliases?: readonly string[];
+  readonly tlsAliases?: readonly string[];
+  /** The query options of client libraries. The first one that matches applies. */
+  readonly clientOptions?: readonly ClientOption[];
+  /** The client option whose value may be written after `#`. */
+  readonly fragmentOption?: string;
+  /** Some clients write `host:port,option=value`. */
+  readonly commaOptions?: true;
+  /** Environment variables that hold the address for other clients. Used only in hints. */
+  readonly addressVariables?: readonly string[];
+  /** The environment variable that holds the password for other clients. Used only in hints. */
+  readonly passwordVariable?: string;
   readonly defaultPort: number;
   /** The default port in `nat=`, if it differs from `defaultPort`. */
   readonly announcedPort?: number;
@@ -26,8 +60,24 @@ export interface UrlScheme {
   readonly pathPlaceholder?: string;
   /** Only fencepost's own processes use it: it is left out of help and hints. */
   readonly internal?: true;
+  /** Combines the path of the URL with the parts that client options supply. */
+  resolvePath?(path: string, parts: PathParts): string | UrlProblem;
   /** Applies the rules that are specific to this topology. */
   validate?(target: Target): UrlProblem | undefined;
+}
+
+/** Looks up the text before `://`, ignoring case. */
+export function findScheme(
+  text: string,
+  schemes: readonly UrlScheme[],
+): { readonly scheme: UrlScheme; readonly usesTls: boolean } | undefined {
+  const name = text.toLowerCase();
+  for (const scheme of schemes) {
+    const usesTls = [scheme.tlsName, ...(scheme.tlsAliases ?? [])].includes(name);
+    if (usesTls || [scheme.name, ...(scheme.aliases ?? [])].includes(name))
+      return { scheme, usesTls };
+  }
+  return undefined;
 }
 
 /** A secret that no message, report, JSON or debugger line prints. */
@@ -63,6 +113,8 @@ export interface TlsOptions {
   readonly certFile?: string;
   readonly keyFile?: string;
   readonly serverName?: string;
+  /** `ca` skips the host name check. `none` accepts any certificate. By default, both are checked. */
+  readonly verify?: 'ca' | 'none';
 }
 
 export interface Target {

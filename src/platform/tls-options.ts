@@ -5,6 +5,11 @@ import type { TlsOptions } from '../domain/target.ts';
 
 /** @throws {UsageError} `bad-tls-file` */
 export function tlsOptions(tls: TlsOptions): ConnectionOptions {
-  const { serverName } = tls;
-  return { ...readTlsFiles(tls), ...(serverName === undefined ? {} : { servername: serverName }) };
+  const { serverName, verify } = tls;
+  return {
+    ...readTlsFiles(tls),
+    ...(serverName === undefined ? {} : { servername: serverName }),
+    ...(verify === 'none' ? { rejectUnauthorized: false } : {}),
+    ...(verify === 'ca' ? { checkServerIdentity: () => undefined } : {}),
+  };
 }

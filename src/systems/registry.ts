@@ -2,7 +2,7 @@
 import { InternalError } from '../domain/errors.ts';
 import { loadFeature } from '../domain/feature.ts';
 import { parseTargetUrl } from '../domain/parse-target.ts';
-import type { Target, TargetKind } from '../domain/target.ts';
+import type { Target, TargetKind, UrlScheme } from '../domain/target.ts';
 import type { Backend, BackendOptions } from '../locks/backend.ts';
 import { etcd } from './etcd/system.ts';
 import { redis } from './redis/system.ts';
@@ -40,10 +40,11 @@ export function systemOf(kind: TargetKind): LockSystem {
 
 /** @throws {UsageError} `bad-target` */
 export function parseTarget(url: string): Target {
-  return parseTargetUrl(
-    url,
-    systems.flatMap(({ schemes }) => schemes),
-  );
+  return parseTargetUrl(url, urlSchemes());
+}
+
+export function urlSchemes(): readonly UrlScheme[] {
+  return systems.flatMap(({ schemes }) => schemes);
 }
 
 export async function conventionCatalogs(): Promise<ConventionCatalogs> {

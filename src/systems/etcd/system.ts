@@ -1,10 +1,11 @@
 import type { LockSystem } from '../system.ts';
 import type { EtcdBackend } from './backend/etcd-backend.ts';
+import { etcdScheme } from './target.ts';
 
 export const etcd: LockSystem<EtcdBackend> = {
   id: 'etcd',
   title: 'etcd',
-  schemes: [{ kind: 'etcd', name: 'etcd', tlsName: 'etcds', defaultPort: 2379, options: [] }],
+  schemes: [etcdScheme],
   conventions: { load: async () => (await import('./conventions/catalog.ts')).catalog },
   chaos: { load: async () => (await import('./chaos.ts')).chaos },
   wire: { load: async () => (await import('./app/proxy.ts')).openProxy },

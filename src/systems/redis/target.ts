@@ -5,6 +5,8 @@ import {
   type Target,
   type UrlScheme,
 } from '../../domain/target.ts';
+import { passwordHint } from '../../domain/client-options.ts';
+import { clientOptions, databasePath, primaryOption, sentinelPath } from './client-options.ts';
 
 const defaultPort = 6379;
 
@@ -18,6 +20,20 @@ const standalone: UrlScheme = {
   kind: 'redis',
   name: 'redis',
   tlsName: 'rediss',
+  aliases: ['valkey'],
+  tlsAliases: ['valkeys', 'redis+ssl', 'redis+tls'],
+  clientOptions,
+  resolvePath: databasePath,
+  commaOptions: true,
+  addressVariables: [
+    'REDIS_URL',
+    'REDIS_TLS_URL',
+    'REDIS_URI',
+    'REDIS_ADDR',
+    'VALKEY_URL',
+    'SPRING_DATA_REDIS_URL',
+  ],
+  passwordVariable: 'REDISCLI_AUTH',
   defaultPort,
   options: [],
   validate: ({ endpoints }) =>
@@ -29,10 +45,18 @@ const standalone: UrlScheme = {
         },
 };
 
+export const missingPasswordHint: string = passwordHint(standalone);
+
 const sentinel: UrlScheme = {
   kind: 'redis-sentinel',
   name: 'redis+sentinel',
   tlsName: 'rediss+sentinel',
+  aliases: ['redis-sentinel', 'sentinel', 'valkey+sentinel', 'valkey-sentinel'],
+  tlsAliases: ['rediss-sentinel', 'valkeys+sentinel', 'valkeys-sentinel'],
+  clientOptions: [primaryOption, ...clientOptions],
+  fragmentOption: 'sentinelMasterId',
+  resolvePath: sentinelPath,
+  commaOptions: true,
   defaultPort: 26379,
   announcedPort: defaultPort,
   options: ['nat', ...Object.values(sentinelParams)],
@@ -43,6 +67,10 @@ const cluster: UrlScheme = {
   kind: 'redis-cluster',
   name: 'redis+cluster',
   tlsName: 'rediss+cluster',
+  aliases: ['redis-cluster', 'valkey+cluster', 'valkey-cluster'],
+  tlsAliases: ['rediss-cluster', 'valkeys+cluster', 'valkeys-cluster'],
+  clientOptions,
+  resolvePath: databasePath,
   defaultPort,
   options: ['nat'],
 };
@@ -51,6 +79,8 @@ const redlock: UrlScheme = {
   kind: 'redlock',
   name: 'redlock',
   tlsName: 'rediss+redlock',
+  clientOptions,
+  resolvePath: databasePath,
   defaultPort,
   options: [],
   validate({ endpoints }) {

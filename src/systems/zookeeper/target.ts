@@ -1,8 +1,12 @@
 /** The URL scheme of ZooKeeper. The path is a chroot. */
+import { accountOptions, tuningOptions } from '../../domain/client-options.ts';
 import { isPort } from '../../domain/parse-target.ts';
 import type { Target, UrlScheme } from '../../domain/target.ts';
 
 export const zooKeeperScheme: UrlScheme = {
+  aliases: ['zookeeper'],
+  clientOptions: [...accountOptions, tuningOptions],
+  addressVariables: ['ZOOKEEPER_CONNECT', 'ZOOKEEPER_HOSTS', 'ZOOKEEPER_URL', 'ZK_HOSTS'],
   kind: 'zookeeper',
   name: 'zk',
   defaultPort: 2181,

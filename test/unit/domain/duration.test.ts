@@ -29,3 +29,23 @@ test('what is waited for fits a timer: one that does not would fire at once', ()
   }
   expect(() => parseSpan('lease + 25d')).toThrow('"25d" is longer than anything here waits');
 });
+
+test.each([
+  ['2 s', 2000],
+  ['2sec', 2000],
+  ['PT30S', 30_000],
+  ['PT0.5S', 500],
+  ['P1DT1M', 86_460_000],
+  ['1 min 30 Seconds', 90_000],
+  ['.5s', 500],
+  ['20 millis', 20],
+])('%s is %i ms', (text, ms) => {
+  expect(parseDuration(text)).toBe(ms);
+});
+
+test.each(['P1M', '2M', 'P', 'PT', '1 2s', '1,500s', '2 m s', '1 month', '1m 30'])(
+  '%s is rejected',
+  (text) => {
+    expect(() => parseDuration(text)).toThrow('is not a duration');
+  },
+);

@@ -2,6 +2,8 @@
  * Every failure of an etcd cluster or connection as one sentence of our own. The single place that
  * reads gRPC statuses and etcd's error texts; no other module parses them.
  */
+import { passwordHint } from '../../../domain/client-options.ts';
+import { etcdScheme } from '../target.ts';
 import {
   FencepostError,
   Interrupted,
@@ -54,7 +56,7 @@ const rules: readonly Rule[] = [
     kind: PermissionError,
     definite: true,
     message: (at) => `${at.display} wants a user and a password, and none was given`,
-    hint: 'write etcd://USER@host:port and set FENCEPOST_PASSWORD, or use --password-file FILE',
+    hint: `write etcd://USER@host:port and ${passwordHint(etcdScheme)}`,
   },
   {
     sign: /permission denied/,

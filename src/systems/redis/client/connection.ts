@@ -6,7 +6,7 @@ import { isIP } from 'node:net';
 import { Redis } from 'ioredis';
 import { Interrupted, UsageError, type FencepostError } from '../../../domain/errors.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
-import { readTlsFiles, type TlsFiles } from '../../../platform/tls-files.ts';
+import { tlsOptions } from '../../../platform/tls-options.ts';
 import {
   displayEndpoint,
   displayTarget,
@@ -68,7 +68,7 @@ export class RedisConnection implements Sender {
   readonly #locate: Locate;
   readonly #target: Target;
   readonly #options: ConnectionOptions;
-  readonly #tls: TlsFiles | undefined;
+  readonly #tls: ReturnType<typeof tlsOptions> | undefined;
   #endpoint: Endpoint;
   #current: { readonly session: Session; readonly client: Redis } | undefined;
   #opening: Promise<Session> | undefined;
@@ -88,7 +88,7 @@ export class RedisConnection implements Sender {
     this.display = displayTarget(target);
     // The path of a Sentinel target is the primary's name.
     this.database = target.kind === 'redis-sentinel' ? 0 : parseDatabase(target);
-    this.#tls = target.tls === undefined ? undefined : readTlsFiles(target.tls);
+    this.#tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   }
 
   /** `host:port` of the current or most recent connection. */

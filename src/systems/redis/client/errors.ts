@@ -1,4 +1,5 @@
 /** Converts Redis, ioredis and socket errors to FencepostErrors. */
+import { missingPasswordHint } from '../target.ts';
 import {
   FencepostError,
   InternalError,
@@ -51,7 +52,7 @@ const replies: readonly Rule[] = [
       PermissionError,
       'password-needed',
       `${at.display} wants a password and none was given`,
-      'set FENCEPOST_PASSWORD, or use --password-file FILE',
+      missingPasswordHint,
     ],
   },
   {
