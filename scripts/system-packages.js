@@ -11,6 +11,7 @@ const hasPythonModule = (name) =>
   ['/usr/bin/python3', 'python3'].some((python) => succeeds(python, '-c', `import ${name}`));
 const hasCurator =
   'CURATOR_CLASSPATH' in process.env || existsSync('/usr/share/java/curator-recipes.jar');
+const hasJdbc = 'CURATOR_CLASSPATH' in process.env || existsSync('/usr/share/java/postgresql.jar');
 const hasBrowser = ['chromium', 'chromium-browser', 'google-chrome'].some(hasCommand);
 
 /** Debian package, purpose, and whether it is present. */
@@ -20,6 +21,7 @@ const requirements = [
   ['python3-etcd3', 'python-etcd3 locks', hasPythonModule('etcd3')],
   ['python3-psycopg2', 'Python applications that use PostgreSQL', hasPythonModule('psycopg2')],
   ['libcurator-recipes-java', 'Curator locks', hasCurator],
+  ['libpostgresql-jdbc-java', 'Java applications that use PostgreSQL', hasJdbc],
   ['default-jdk-headless', 'compiling the Curator client', hasCommand('javac')],
   ['chromium', 'the HTML report', hasBrowser],
   ['prometheus', 'validating metrics and alert rules with promtool', hasCommand('promtool')],

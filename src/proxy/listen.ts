@@ -1,4 +1,4 @@
-/** Starts and stops the listener of a proxy. Proxies listen on loopback only. */
+/** Starts and stops the listener of a proxy. */
 import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
 import type { Endpoint } from '../domain/target.ts';
@@ -9,9 +9,12 @@ export interface Listener {
   close(): Promise<void>;
 }
 
+export function listenOnLoopback(server: Server): Promise<Listener> {
+  return listenOn(server, '127.0.0.1');
+}
+
 /** Listens on a free port. */
-export async function listenOnLoopback(server: Server): Promise<Listener> {
-  const host = '127.0.0.1';
+export async function listenOn(server: Server, host: string): Promise<Listener> {
   const sockets = new Set<Socket>();
   server.on('connection', (socket) => {
     sockets.add(socket);

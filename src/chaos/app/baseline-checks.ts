@@ -50,11 +50,15 @@ export function lockNotTaken(
     );
   }
   if (hasCrashed(instance)) return crashed(instance);
-  return new Inconclusive(
-    'lock-not-taken',
-    `${message} (${instance.summary})`,
+  const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
+  const hints = [
     hintForIdle(instance, app),
-  );
+    ...(mayBeStarting ? ['If the program starts slowly, raise app.timeout.'] : []),
+    ...(app.container
+      ? ['Run the container in the foreground, and check app.container.proxyAddress.']
+      : []),
+  ];
+  return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, hints.join(' '));
 }
 
 function hintForIdle(

@@ -21,6 +21,7 @@ import { profileOf, type Profile } from './instance/profile.ts';
 import type { Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { LockDiscovery } from './lock/discovery.ts';
+import { requireEffectivePause } from './pause-check.ts';
 import { selectPoints, type PointSelection } from './points.ts';
 
 export interface Baseline extends ProgramModel, PointSelection {
@@ -61,15 +62,16 @@ class BaselineRuns {
 
   async run(): Promise<Baseline> {
     const { file } = this.#context;
-    const warmUp = await this.#warmUp();
+    const warmUp = await this.#warmUpVersions();
     const { scope, profile, section, lockNames } = warmUp;
     const { first, faultFree, violations } = await this.#inSequence(warmUp);
     const slowdownMs = Math.min(maxSlowdownMs, (profile.leaseMs ?? Infinity) / 4);
     const delayMs =
       slowdownMs / Math.max(1, new Set(section.map(({ signature }) => signature)).size);
     // The other name shows whether the content of a request depends on ${instance}.
+    const slowName = file.app.b === undefined ? 'B' : 'A';
     const slow = await this.#execute(warmUp, 'slow', (execution) =>
-      this.#runAlone(execution, 'B', delayMs),
+      this.#runAlone(execution, slowName, delayMs),
     );
     const runs = [first, slow].map(({ gate }) => gate.trace.exchanges);
     requireRepeatable(section, runs.flat(), scope);
@@ -78,6 +80,7 @@ class BaselineRuns {
       if (spec !== undefined) requireDetectable(spec, faultFree, slow.gate.trace.exchanges);
     }
     const selection = selectPoints(runs);
+    await this.#checkPause(warmUp, selection);
     const notCovered = [...this.#limits(warmUp), ...selection.notCovered];
     return {
       ...selection,
@@ -90,20 +93,41 @@ class BaselineRuns {
     };
   }
 
+  async #checkPause(warmUp: WarmUp, { points, stable }: PointSelection): Promise<void> {
+    const point = points.find(({ id }) => stable.has(id)) ?? points[0];
+    if (this.#context.file.app.container === undefined || point === undefined) return;
+    await this.#execute(warmUp, 'pause-check', (execution) =>
+      requireEffectivePause(execution, point, warmUp.profile),
+    );
+  }
+
+  async #warmUpVersions(): Promise<WarmUp> {
+    const a = await this.#warmUp('A', 'warm-up');
+    if (this.#context.file.app.b === undefined) return a;
+    const b = await this.#warmUp('B', 'warm-up-b');
+    if (b.lockNames.some((name) => a.lockNames.includes(name)))
+      return { ...a, profile: { ...a.profile, b: b.profile } };
+    throw new Inconclusive(
+      'no-takeover',
+      `A takes ${a.lockNames.join(', ')}, but B takes ${b.lockNames.join(', ')}`,
+      'The two versions do not exclude each other. Make them use the same lock.',
+    );
+  }
+
   /** Identifies the lock. It also loads the program's scripts into the server's cache. */
-  async #warmUp(): Promise<WarmUp> {
+  async #warmUp(name: InstanceName, label: string): Promise<WarmUp> {
     const { file, environment, onProgress } = this.#context;
-    onProgress('baseline: warm-up');
+    onProgress(`baseline: ${label}`);
     const discovery = new LockDiscovery(environment.lock.store, file.lock.name);
     const execution = new Execution(
       this.#context,
       { scope: await discovery.initialScope(), profile: undefined },
-      'baselines/warm-up',
+      `baselines/${label}`,
     );
     try {
       await execution.setUp();
       requireNone(await checkInvariants(this.#context, 'before'), 'before the program started');
-      const instance = await this.#start(execution, 'A', 0);
+      const instance = await this.#start(execution, name, 0);
       const { exchanges } = instance.gate.trace;
       const loops = file.app.mode === 'service' && file.app.trigger === undefined;
       const finished = await execution.waitFor(
@@ -210,6 +234,10 @@ class BaselineRuns {
     const direct = [...new Set(this.#direct.map(displayEndpoint))].slice(0, 5);
     if (direct.length > 0)
       yield `The program also connects to ${direct.join(', ')}, without a proxy. Those requests are not pause points.`;
+    if (app.b !== undefined)
+      yield 'Faults were injected only into A. To test the other version, swap app and app.b.';
+    if (app.container !== undefined)
+      yield 'Connections from the container that bypass the proxies cannot be detected.';
     if (app.mode === 'job') return;
     if (profile.loopStart !== undefined)
       yield `The service keeps its lock. It was stopped after ${loopIterations} iterations of its loop.`;

@@ -11,7 +11,12 @@ const secretName =
 const minSecretChars = 4;
 
 export function createRedactor({ app }: AppFile, variables: Variables): (text: string) => string {
-  const settings = [app.env, app.ready?.headers ?? {}, app.trigger?.headers ?? {}];
+  const settings = [
+    app.env,
+    app.b?.env ?? {},
+    app.ready?.headers ?? {},
+    app.trigger?.headers ?? {},
+  ];
   const secrets = [variables, ...settings.map((map) => expandValues(map, variables))]
     .flatMap((map) => Object.entries(map))
     .flatMap(([name, value = '']) => {

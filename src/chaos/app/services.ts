@@ -31,8 +31,13 @@ export interface ServerConnection {
 
 export type SqlRow = Readonly<Record<string, string | null>>;
 
-/** Every method rejects with a `FencepostError`. */
+/** The templates that a database has in addition to its address. */
+export const loginFields = ['jdbcUrl', 'user', 'password', 'database'] as const;
+export type SqlLogin = Readonly<Record<(typeof loginFields)[number], string>>;
+
+/** Every request rejects with a `FencepostError`. */
 export interface SqlAccess {
+  login(proxy?: Endpoint): SqlLogin;
   execute(script: string): Promise<void>;
   /** Runs one statement in a read-only transaction. */
   query(statement: string): Promise<readonly SqlRow[]>;

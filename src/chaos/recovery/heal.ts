@@ -14,6 +14,7 @@ import { signalTagged } from '../../platform/processes/tagged-processes.ts';
 import { withoutPassword } from '../resource/resource-url.ts';
 import { settledWithinMs, startServer, untilDown } from '../drivers/server-command.ts';
 import { removeMarker } from '../run/run-marker.ts';
+import { runContainerCommand, type ContainerCommand } from './container-command.ts';
 import {
   listJournals,
   markDone,
@@ -193,6 +194,8 @@ async function apply(systems: ChaosSystems, undo: Undo, secrets: HealSecrets): P
     case 'kill-tagged':
       signalTagged(undo.tag, 'SIGKILL');
       return;
+    case 'stop-container':
+      return stopContainer(undo.stop);
     case 'end-resource':
       return endResource(undo.group);
     case 'remove-keys':
@@ -219,6 +222,15 @@ async function apply(systems: ChaosSystems, undo: Undo, secrets: HealSecrets): P
     case 'not-known':
       throw unknownUndo();
   }
+}
+
+async function stopContainer(stop: ContainerCommand): Promise<void> {
+  const failure = await runContainerCommand(stop);
+  if (failure === undefined) return;
+  throw new UndoFailed(
+    `app.container.stop failed (${failure}). If the container is gone, delete the run's journal in $XDG_STATE_HOME/fencepost/journals (by default under ~/.local/state)`,
+    { code: 'container-not-stopped' },
+  );
 }
 
 function unknownUndo(): UndoFailed {

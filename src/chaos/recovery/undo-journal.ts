@@ -22,6 +22,7 @@ import {
   type ProcessIdentity,
 } from '../../platform/processes/process-evidence.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
+import { containerCommandShape } from './container-command.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -32,6 +33,8 @@ const undoShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('kill-group'), group: identity }),
   /** Every process whose environment has this tag: the user's program and its descendants. */
   z.object({ type: z.literal('kill-tagged'), tag: z.string().min(1) }),
+  /** The user's program in a container. Like a worker, it is never resumed. */
+  z.object({ type: z.literal('stop-container'), stop: containerCommandShape }),
   /** The resource: it ends by itself with its run, and by force if it is stopped or stuck. */
   z.object({ type: z.literal('end-resource'), group: identity }),
   z.object({
@@ -180,7 +183,10 @@ function survivesReboot(undo: Undo): boolean {
 
 /** The folder of a run is shown to others, and a command of the user may hold a secret. */
 function withoutCommand(line: Line): Line {
-  if (line.kind !== 'will' || line.undo.type !== 'start-server') return line;
+  if (line.kind !== 'will') return line;
+  if (line.undo.type === 'stop-container')
+    return { ...line, undo: { ...line.undo, stop: { ...line.undo.stop, argv: [], env: {} } } };
+  if (line.undo.type !== 'start-server') return line;
   return { ...line, undo: { ...line.undo, command: '' } };
 }
 

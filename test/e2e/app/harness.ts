@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { readProcesses } from '../../../src/platform/processes/pause-evidence.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
 
 export const fixture = (name: string) =>
@@ -19,6 +20,14 @@ export function scratchFolder() {
     rmSync(folder, { recursive: true, force: true });
   });
   return folder;
+}
+
+/** A PID_FILE for mailer.js, and the instances in it that still exist. */
+export function pidLog() {
+  const file = join(scratchFolder(), 'pids');
+  writeFileSync(file, '');
+  const pids = () => readFileSync(file, 'utf8').match(/\d+/g) ?? [];
+  return { file, alive: () => readProcesses(pids().map((pid) => ({ pid: Number(pid) }))) };
 }
 
 /** An application file for mailer.js. @param variants its arguments, separated by spaces */

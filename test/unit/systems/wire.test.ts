@@ -7,12 +7,6 @@ import { PostgresCodec } from '../../../src/systems/sql/postgres/wire.ts';
 import { isReadOnly, normalizeStatement } from '../../../src/systems/sql/statement.ts';
 
 describe('PostgreSQL', () => {
-  it('declines TLS without forwarding the request', () => {
-    expect(new PostgresCodec().fromClient(serialize.requestSsl())).toMatchObject([
-      { localReply: Buffer.from('N') },
-    ]);
-  });
-
   it('frames up to Sync or Flush and remembers statements, however the bytes are split', () => {
     const execute = [
       serialize.bind({ statement: 'credit', values: ['secret'] }),

@@ -43,7 +43,7 @@ async function inject(trial: Trial): Promise<Verdict> {
     throw new Inconclusive(
       'pause-not-proven',
       `A was not fully paused: ${missing.fact}`,
-      'The program must run as a child process of app.command, not in a container.',
+      'Run the program as a child process of app.command. For a container, check app.container.',
     );
   }
   return pairNotReached(trial, b) ?? undelivered(trial, [a, b]) ?? { outcome: 'passed' };
@@ -64,5 +64,7 @@ async function resume(trial: Trial, { gate, program }: Instance, stoppedMs: numb
     () => held?.sentMs !== undefined && !trace.inFlight.has(held),
     deliveryMs,
   );
-  program.resume();
+  await program.resume();
+  // The time that a container takes to resume is not idle time.
+  trace.progressMs = performance.now();
 }

@@ -1,4 +1,5 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
+import { isIP } from 'node:net';
 import { z } from 'zod';
 import { appFaultChoices } from '../../../domain/run/app-faults.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -56,6 +57,27 @@ const action = oneOf(
   'command',
 );
 export type Action = z.infer<typeof action>;
+
+const container = z.strictObject({
+  pause: command.describe('Freezes the container, such as: docker pause ${container}'),
+  resume: command.describe('Unfreezes it, such as: docker unpause ${container}'),
+  stop: command.describe(
+    'Kills it, even if it is paused or gone, such as: docker rm -f ${container}',
+  ),
+  proxyAddress: text
+    .refine(
+      (address) => isIP(address) !== 0 && !/^[0.:]+$/.test(address),
+      'write the IP address of one interface of this machine, such as 172.17.0.1',
+    )
+    .default('127.0.0.1')
+    .describe('The address on which the proxies listen.'),
+  proxyHost: z
+    .string()
+    .regex(/^[\w.-]+$/, 'write a host without a port, such as host.docker.internal')
+    .optional()
+    .describe('The host by which the container reaches proxyAddress, if it differs.'),
+});
+export type ContainerSpec = z.infer<typeof container>;
 
 const on = text.describe('The name of a dependency.');
 const sqlSource = {
@@ -132,6 +154,11 @@ const baseShape = z.strictObject({
       .default('job')
       .describe('A job exits. A service runs until it is stopped.'),
     env: z.record(text, scalar).default({}).describe('Added to the inherited environment.'),
+    b: z
+      .strictObject({ command: command.optional(), env: z.record(text, scalar).default({}) })
+      .optional()
+      .describe('Another command, or additions to env, for instance B.'),
+    container: container.optional().describe('Commands that control a program in a container.'),
     ready: action.optional().describe('Succeeds once a service can be triggered.'),
     trigger: action.optional().describe('Makes a service do its work once.'),
     rounds: z
@@ -140,7 +167,9 @@ const baseShape = z.strictObject({
       .max(100)
       .default(1)
       .describe('Critical sections that a service without a trigger completes.'),
-    timeout: waitShape.prefault('30s').describe('The longest wait for the program to do its work.'),
+    timeout: waitShape
+      .prefault('30s')
+      .describe('The longest wait for the program to start and do its work.'),
   }),
   lock: z
     .strictObject({

@@ -67,7 +67,9 @@ export function lockVariables({
 export function addressVariables(name: string, service: Service, proxies?: Endpoints): Variables {
   const endpoints = proxies ?? topologyOf(service).seeds;
   const [endpoint] = endpoints;
+  const login = Object.entries(service.sql?.login(proxies?.[0]) ?? {});
   return {
+    ...Object.fromEntries(login.map(([field, value]) => [`${name}.${field}`, value])),
     [`${name}.url`]: service.url(...(proxies ?? [])),
     [`${name}.hosts`]: endpoints.map(displayEndpoint).join(','),
     [`${name}.host`]: endpoint.host,

@@ -11,7 +11,7 @@ import {
   variablesIn,
   type Variables,
 } from './templates.ts';
-import { type AppSystems, systemsFor } from '../services.ts';
+import { type AppSystems, loginFields, systemsFor } from '../services.ts';
 
 export interface FileContext {
   readonly env: Variables;
@@ -29,8 +29,12 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
       hint: `use one of: ${lockSystems.join(', ')}`,
     };
   }
-  const addresses = addressesOf([lockChannel, ...Object.keys(spec.dependencies)]);
-  yield* templateProblems(spec.app, ['app'], [...addresses, 'port', 'instance'], env);
+  const logins = Object.entries(spec.dependencies)
+    .filter(([, { type }]) => databases.includes(type))
+    .flatMap(([name]) => loginFields.map((field) => `${name}.${field}`));
+  const addresses = [...addressesOf([lockChannel, ...Object.keys(spec.dependencies)]), ...logins];
+  const perInstance = ['port', 'instance', 'caFile', ...(spec.app.container ? ['container'] : [])];
+  yield* templateProblems(spec.app, ['app'], [...addresses, ...perInstance], env);
   yield* templateProblems(spec.setup, ['setup'], addresses, env);
   yield* templateProblems(spec.invariants, ['invariants'], addresses, env);
   yield* actionProblems(spec);

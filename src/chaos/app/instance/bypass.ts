@@ -9,6 +9,8 @@ import { Inconclusive } from '../inconclusive.ts';
 import type { Instance } from './instance.ts';
 
 export function directConnections({ program, proxies }: Instance): readonly Endpoint[] {
+  // The connections of a launcher are not those of its container.
+  if (program.container !== undefined) return [];
   return outgoingConnections(program.pids()).filter(
     (remote) =>
       !isLoopback(remote) || !proxies.some(({ endpoint }) => endpoint.port === remote.port),

@@ -33,7 +33,7 @@ export class Completion {
   exceedsBound({ instance, signature, repetition }: Exchange): boolean {
     const { mode, trigger, rounds } = this.#context.file.app;
     if (mode === 'job' || trigger !== undefined) return false;
-    if (signature === this.#profile?.loopStart) return repetition > loopIterations;
+    if (signature === this.#profileOf(instance)?.loopStart) return repetition > loopIterations;
     const released = this.#released(instance).filter(
       ({ acquiredBy }) => acquiredBy?.signature === signature,
     );
@@ -60,7 +60,10 @@ export class Completion {
     const { trace } = instance.gate;
     if (!this.#holds(instance.name) && this.#holds(other.name)) {
       const queued = this.#tracker.entriesOf(instance.name).length > 0;
-      if (queued || trace.repetitions(this.#profile?.acquires ?? []) >= failedAcquiresOfWaiter)
+      if (
+        queued ||
+        trace.repetitions(this.#profileOf(instance.name)?.acquires ?? []) >= failedAcquiresOfWaiter
+      )
         return 'the lock';
     }
     if (await this.#waitsInDatabase(instance, other)) return databaseLock;
@@ -69,8 +72,12 @@ export class Completion {
     return `an unknown cause (no progress for ${formatDuration(idleMs)})`;
   }
 
+  #profileOf(name: InstanceName): Profile | undefined {
+    return (name === 'B' ? this.#profile?.b : undefined) ?? this.#profile;
+  }
+
   #isServiceFinished(instance: Instance): boolean {
-    const profile = this.#profile;
+    const profile = this.#profileOf(instance.name);
     const drainMs = profile === undefined ? firstDrainMs : minDrainMs + 2 * profile.tailMs;
     if (instance.gate.parked) return this.#isQuiet(instance, drainMs);
     if (this.#holds(instance.name) && profile?.releases.length !== 0) return false;
@@ -79,15 +86,17 @@ export class Completion {
 
   #hasEndedWork({ name, gate, triggered }: Instance): boolean {
     const { rounds } = this.#context.file.app;
-    if (this.#profile === undefined)
+    const profile = this.#profileOf(name);
+    if (profile === undefined)
       return this.#released(name).length >= rounds || triggered?.ok === false;
-    return this.#profile.triggerWaits || gate.trace.repetitions(this.#profile.releases) >= rounds;
+    return profile.triggerWaits || gate.trace.repetitions(profile.releases) >= rounds;
   }
 
   #idleMs({ name, gate, triggered }: Instance): number {
     const started = gate.trace.exchanges.length > 0 || triggered !== undefined;
-    if (this.#profile === undefined || !started) return Infinity;
-    const { startupMs, sectionMs } = this.#profile;
+    const profile = this.#profileOf(name);
+    if (profile === undefined || !started) return Infinity;
+    const { startupMs, sectionMs } = profile;
     const acquired = this.#tracker.grantsOf(name).length > 0;
     return minIdleMs + 2 * (sectionMs + (acquired ? 0 : startupMs));
   }

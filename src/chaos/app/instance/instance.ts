@@ -9,8 +9,10 @@ import type { TestContext } from '../context.ts';
 import { addressVariables, type Variables } from '../file/templates.ts';
 import { topologyOf } from '../services.ts';
 import { runAction, type ActionResult } from './actions.ts';
+import { Container } from './container.ts';
 import type { InstanceGate } from './gate.ts';
 import { Program } from './program.ts';
+import { contextOf } from './settings.ts';
 
 export class Instance {
   readonly name: InstanceName;
@@ -27,18 +29,24 @@ export class Instance {
   readonly #actions: Promise<void>;
 
   static async start(
-    context: TestContext,
+    shared: TestContext,
     name: InstanceName,
     gate: InstanceGate,
   ): Promise<Instance> {
+    const context = await contextOf(shared, name);
+    const { app } = context.file;
+    const container = app.container && new Container(context, app.container);
     const { services, variables: direct } = context.environment;
-    const variables = { ...direct, instance: name };
+    const variables = { ...direct, instance: name, container: container?.name };
     const proxies: Listener[] = [];
     for (const [channel, service] of services) {
       const { seeds, listeners } = await openProxyGroup(
         topologyOf(service),
         gate.forChannel(channel),
-        (...args) => service.openProxy(...args),
+        async (...args) => {
+          const proxy = await service.openProxy(...args);
+          return container?.expose(proxy) ?? proxy;
+        },
       );
       proxies.push(...listeners);
       Object.assign(variables, addressVariables(channel, service, seeds));
@@ -47,21 +55,21 @@ export class Instance {
     await free.close();
     return new Instance(
       context,
-      { name, gate, proxies },
+      { name, gate, proxies, container },
       { ...variables, port: String(free.endpoint.port) },
     );
   }
 
   private constructor(
     context: TestContext,
-    parts: Pick<Instance, 'name' | 'gate' | 'proxies'>,
+    parts: Pick<Instance, 'name' | 'gate' | 'proxies'> & Pick<Program, 'container'>,
     variables: Variables,
   ) {
     this.#context = { ...context, signal: this.#stop.signal };
     this.name = parts.name;
     this.gate = parts.gate;
     this.proxies = parts.proxies;
-    this.program = new Program(context, context.file.app.command, variables);
+    this.program = new Program(context, context.file.app.command, variables, parts.container);
     this.#actions = this.#runActions(variables).catch((error: unknown) => {
       if (!this.#stop.signal.aborted) this.readiness = { ok: false, text: String(error) };
     });
@@ -82,9 +90,12 @@ export class Instance {
     const ended = (this.program.ended ??= 'stopped by fencepost');
     this.gate.close();
     this.#stop.abort();
-    await this.program.kill();
-    await this.#actions;
-    await Promise.all(this.proxies.map((proxy) => proxy.close()));
+    try {
+      await this.program.kill();
+    } finally {
+      await this.#actions;
+      await Promise.all(this.proxies.map((proxy) => proxy.close()));
+    }
     const log = `${folder}/${this.name}.log`;
     writeRunFile(this.#context.folder, log, this.program.output);
     return { name: this.name, ended, log };

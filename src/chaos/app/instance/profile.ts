@@ -18,6 +18,8 @@ export interface Profile {
   readonly triggerWaits: boolean;
   /** For a service that loops while it keeps the lock: the signature that begins an iteration. */
   readonly loopStart: string | undefined;
+  /** Set if B has its own command or environment. */
+  readonly b?: Profile;
 }
 
 /** @param grants at least one, in order */

@@ -21,6 +21,7 @@ import {
 import type { TestContext } from '../context.ts';
 import type { CommandLine } from '../file/schema.ts';
 import { expandCommand, expandValues, type Variables } from '../file/templates.ts';
+import type { Container } from './container.ts';
 
 const maxOutputChars = 1024 ** 2;
 
@@ -30,17 +31,27 @@ export class Program {
   exitCode: number | undefined;
   /** No descendant has its output open any more. */
   closed = false;
+  /** Set if the command only launches the program. */
+  readonly container: Container | undefined;
   readonly #context: TestContext;
   readonly #tag: string;
   readonly #child: ChildProcess;
   readonly #journalEntry: Promise<number | undefined>;
+  #killed: Promise<void> | undefined;
   #output = '';
   #truncated = false;
 
   /** Starts the command, with `app.env` added to its environment. */
-  constructor(context: TestContext, command: CommandLine, variables: Variables) {
+  constructor(
+    context: TestContext,
+    command: CommandLine,
+    variables: Variables,
+    container?: Container,
+  ) {
     const { file, env, runId } = context;
     this.#context = context;
+    this.container = container;
+    container?.announce(variables);
     this.#tag = `${runId}/${randomUUID()}`;
     const [executable, ...args] = expandCommand(command, variables);
     this.#child = spawn(executable, args, {
@@ -90,8 +101,9 @@ export class Program {
     return taggedProcesses(this.#tag);
   }
 
-  /** Sends SIGSTOP at once. @returns a function that reads the evidence at the end of the pause */
+  /** Pauses it at once. @returns a function that reads the evidence at the end of the pause */
   async pause(): Promise<() => Promise<readonly Evidence[]>> {
+    if (this.container !== undefined) return this.container.pause();
     const tagged = this.#signal('SIGSTOP');
     const group = await openProcessReader().readGroup(this.#child.pid ?? -1);
     const pids = new Set([...tagged, ...group.map(({ pid }) => pid)]);
@@ -104,11 +116,31 @@ export class Program {
     };
   }
 
-  resume(): void {
-    this.#signal('SIGCONT');
+  /** @throws {Inconclusive} the container's command failed */
+  async resume(): Promise<void> {
+    if (this.container === undefined) this.#signal('SIGCONT');
+    else await this.container.resume();
   }
 
-  async kill(): Promise<void> {
+  /** Idempotent. @throws {UndoFailed} the container is still running */
+  kill(): Promise<void> {
+    this.#killed ??=
+      this.container === undefined ? this.#killProcesses() : this.#killContainer(this.container);
+    return this.#killed;
+  }
+
+  async #killContainer(container: Container): Promise<void> {
+    try {
+      await container.stop({
+        hasExited: () => this.#child.exitCode !== null || this.#child.signalCode !== null,
+        kill: () => this.#signal('SIGKILL'),
+      });
+    } finally {
+      await this.#killProcesses();
+    }
+  }
+
+  async #killProcesses(): Promise<void> {
     this.#signal('SIGKILL');
     this.#child.stdout?.destroy();
     this.#child.stderr?.destroy();

@@ -8,7 +8,7 @@ export const postgres: LockSystem = {
   schemes: [],
   conventions: dependencyOnly,
   chaos: dependencyOnly,
-  wire: { load: async () => (await import('./wire.ts')).openProxy },
+  wire: { load: async () => (await import('./app/proxy.ts')).openProxy },
   app: { load: async () => (await import('./chaos.ts')).app },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   audit: dependencyOnly,

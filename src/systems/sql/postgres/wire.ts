@@ -21,10 +21,7 @@ import type {
   WireRequest,
 } from '../../../proxy/wire.ts';
 import { isReadOnly, isTransactional, normalizeStatement } from '../statement.ts';
-import { tcpWireProxy } from '../../../proxy/tcp-proxy.ts';
 
-/** SSLRequest and GSSENCRequest. Encryption would hide the statements, so the proxy declines. */
-const encryptionRequests = [80877103, 80877104];
 const clientMessageTypes = 'BCDEFHPQSXcdfp';
 
 interface Pending {
@@ -74,11 +71,7 @@ export class PostgresCodec implements WireCodec {
   }
 
   #clientMessage(bytes: Buffer): ClientFrame | undefined {
-    if (bytes[0] === 0) {
-      return encryptionRequests.includes(bytes.readInt32BE(4))
-        ? { bytes, localReply: Buffer.from('N') }
-        : { bytes, request: this.#expect([], Infinity) };
-    }
+    if (bytes[0] === 0) return { bytes, request: this.#expect([], Infinity) };
     const type = bytes.toString('latin1', 0, 1);
     // The server ignores a Sync during COPY. The Sync after the data takes its place.
     const endsCopy = type === 'S' && /[cf]/.test(this.#previousType);
@@ -155,5 +148,3 @@ function addResult(pending: Pending, tag: string): void {
     status: pending.rows > 0 ? 'accepted' : 'rejected',
   };
 }
-
-export const openProxy = tcpWireProxy(() => new PostgresCodec());

@@ -17,6 +17,9 @@ const jars = [
   'slf4j-nop',
 ].map((jar) => `/usr/share/java/${jar}.jar`);
 
+/** From libpostgresql-jdbc-java. Elsewhere, add the driver to CURATOR_CLASSPATH. */
+const jdbcDriver = '/usr/share/java/postgresql.jar';
+
 /** Small and quick to start: three of them run beside the servers. */
 const jvm = ['-Xmx64m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData'];
 
@@ -43,6 +46,6 @@ export function compileCuratorClient(
   );
   if (compiled.status !== 0) throw new Error(`${compiler} failed: ${compiled.stderr}`);
   const java = compiler.replace(/javac$/, 'java');
-  const path = [folder, classPath].join(delimiter);
+  const path = [folder, classPath, jdbcDriver].join(delimiter);
   return (...args) => ({ file: java, args: [...jvm, '-cp', path, program, ...args] });
 }

@@ -31,6 +31,9 @@ function read(text: string) {
 it.each([
   ['db.url', 'bd.url', 5, 15],
   ['"${db.url}"', '${db.url}', 5, 15],
+  ['db.url', 'lock.jdbcUrl', 5, 15],
+  ['db.url', 'container', 5, 15],
+  ['env: {', 'container: { pause: a, resume: b, stop: c, proxyAddress: 0.0.0.0 }\n  env: {', 5, 60],
   ['db.url', 'env.UNSET', 5, 15],
   ['env: { URL', 'trigger: { http', 5, 3],
   ['redis', 'consul', 6, 17],

@@ -1,4 +1,5 @@
 /** PostgreSQL as a dependency in an application test. */
+import type { ConnectionOptions } from 'node:tls';
 import type pg from 'pg';
 import {
   endpointOf,
@@ -6,10 +7,14 @@ import {
   type SqlRow,
   type ServerConnection,
 } from '../../../../chaos/app/services.ts';
-import { systemCode, TargetError, UsageError } from '../../../../domain/errors.ts';
-import { displayEndpoint } from '../../../../domain/target.ts';
+import { systemCode, TargetError } from '../../../../domain/errors.ts';
+import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
 import { stringToText } from '../../../../domain/text.ts';
 import { createPool, withClient } from '../../../../chaos/resource/postgres-pool.ts';
+import { loginOf, requiresTls, sslModeOf, tlsOptionsOf, withEndpoint, withoutTls } from './url.ts';
+
+/** The SQLSTATE of a login that no pg_hba.conf entry allows. */
+const invalidAuthorization = '28000';
 
 const dropSchemas = `DO $$ DECLARE name text; BEGIN
   FOR name IN SELECT nspname FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)' LOOP
@@ -20,9 +25,10 @@ END $$`;
 
 const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($1::int[]) AS pid';
 
-export async function openPostgresService(url: string): Promise<ServerConnection> {
-  const endpoint = endpointOf(new URL(url), 5432);
-  const pool = openPool(url);
+export async function openPostgresService(address: string): Promise<ServerConnection> {
+  const url = new URL(address);
+  const endpoint = endpointOf(url, 5432);
+  const { pool, tls } = await connect(url, endpoint);
   const use = <T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> =>
     withTargetErrors(pool, work, displayEndpoint(endpoint));
   const execute = (script: string): Promise<void> =>
@@ -31,17 +37,19 @@ export async function openPostgresService(url: string): Promise<ServerConnection
       // A script may leave a transaction open, or change settings as pg_dump does.
       await client.query('COMMIT; RESET ALL');
     });
-  await use((client) => client.query('SELECT 1'));
+  const urlOf = (proxy?: Endpoint): URL =>
+    withEndpoint(
+      proxy !== undefined && tls !== undefined ? withoutTls(url) : url,
+      proxy ?? endpoint,
+    );
   return {
     endpoint,
-    url(proxy) {
-      const address = new URL(url);
-      address.host = displayEndpoint(proxy ?? endpoint);
-      return address.href;
-    },
+    tls,
+    url: (proxy) => urlOf(proxy).href,
     erase: () => execute(dropSchemas),
     close: () => pool.end(),
     sql: {
+      login: (proxy) => loginOf(urlOf(proxy)),
       execute,
       query: (text) =>
         use(async (client) => {
@@ -61,18 +69,36 @@ export async function openPostgresService(url: string): Promise<ServerConnection
   };
 }
 
-function openPool(url: string): pg.Pool {
-  const address = new URL(url);
-  const sslmode = address.searchParams.get('sslmode') ?? 'disable';
-  if (!['disable', 'allow', 'prefer'].includes(sslmode)) {
-    throw new UsageError(`sslmode=${sslmode} is not supported for a PostgreSQL dependency`, {
-      code: 'unsupported-dependency',
-      hint: 'Use a test database that accepts unencrypted connections, or remove "url" to start one.',
+/** Uses TLS if the URL requires it, or if the server refuses a login without it. */
+async function connect(
+  url: URL,
+  endpoint: Endpoint,
+): Promise<{ pool: pg.Pool; tls: ConnectionOptions | undefined }> {
+  const attempt = async (tls?: ConnectionOptions): ReturnType<typeof connect> => {
+    const pool = openPool(url, tls);
+    await withTargetErrors(pool, (client) => client.query('SELECT 1'), displayEndpoint(endpoint));
+    return { pool, tls };
+  };
+  if (requiresTls(url)) return attempt(tlsOptionsOf(url, endpoint));
+  try {
+    return await attempt();
+  } catch (error) {
+    const refused =
+      error instanceof TargetError && systemCode(error.cause, '') === invalidAuthorization;
+    if (!refused || sslModeOf(url) === 'disable') throw error;
+    return attempt(tlsOptionsOf(url, endpoint)).catch((second: unknown) => {
+      // A server without TLS gave its reason the first time.
+      throw second instanceof TargetError && systemCode(second.cause, '') !== '' ? second : error;
     });
   }
-  address.searchParams.set('sslmode', 'disable');
+}
+
+function openPool(url: URL, tls: ConnectionOptions | undefined): pg.Pool {
   return createPool({
-    connectionString: address.href,
+    connectionString: withoutTls(url).href,
+    // A copy, because pg makes the key non-enumerable.
+    ssl: tls === undefined ? false : { ...tls },
+    enableChannelBinding: true,
     max: 1,
     application_name: 'fencepost test',
     connectionTimeoutMillis: serviceTimeoutMs,

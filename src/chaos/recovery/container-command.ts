@@ -1,0 +1,56 @@
+/** Runs the user's `pause`, `resume` or `stop` command, during a test or from its undo journal. */
+import { spawn } from 'node:child_process';
+import { z } from 'zod';
+import { systemReason } from '../../domain/errors.ts';
+import { redactSecrets } from '../../domain/redact.ts';
+import { stringToText } from '../../domain/text.ts';
+import { sendSignal } from '../../platform/processes/tagged-processes.ts';
+
+export const containerCommandShape = z.object({
+  argv: z.array(z.string()),
+  folder: z.string(),
+  /** Added to the inherited environment. */
+  env: z.record(z.string(), z.string()),
+  timeoutMs: z.number(),
+});
+export type ContainerCommand = z.infer<typeof containerCommandShape>;
+
+const maxOutputChars = 65_536;
+
+/** Ctrl-C does not interrupt it. @returns the cause of a failure, or undefined after exit code 0 */
+export async function runContainerCommand(
+  { argv: [file = '', ...args], folder, env, timeoutMs }: ContainerCommand,
+  redact: (text: string) => string = redactSecrets,
+): Promise<string | undefined> {
+  const child = spawn(file, args, {
+    cwd: folder,
+    env: { ...process.env, ...env },
+    detached: true,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  let output = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    output = (output + text).slice(-maxOutputChars);
+  });
+  let timer: NodeJS.Timeout | undefined;
+  const failure = await new Promise<string | undefined>((resolve) => {
+    timer = setTimeout(() => {
+      if (child.pid !== undefined) sendSignal(-child.pid, 'SIGKILL');
+      resolve('timed out');
+    }, timeoutMs);
+    child.on('error', (error) => {
+      resolve(`cannot start "${file}": ${systemReason(error)}`);
+    });
+    child.on('exit', (code) => {
+      if (code === 0) resolve(undefined);
+    });
+    child.on('close', (code, signal) => {
+      resolve(code === null ? `signal ${signal ?? ''}` : `exit code ${code}`);
+    });
+  });
+  clearTimeout(timer);
+  child.stderr.destroy();
+  if (failure === undefined) return undefined;
+  const line = redact(output).trim().split('\n').at(-1) ?? '';
+  return stringToText(line === '' ? failure : `${failure}, output: ${line.slice(0, 300)}`);
+}
