@@ -126,7 +126,7 @@ describe('ls, show and history', () => {
       [['show', '/locks/none'], 6, '"/locks/none": no such lock'],
       [['ls', '--target', 'zk://127.0.0.1:1'], 4, 'connection refused'],
       [['show', 'locks'], 2, '"locks" is not a node path'],
-      [['ls', '--target', 'zks://127.0.0.1:1'], 2, 'is not a target URL'],
+      [['ls', '--target', 'zks://127.0.0.1:1'], 4, 'connection refused'],
     ] as const) {
       const ran = await run(...args);
       expect([ran.code, ran.stdout]).toEqual([code, '']);

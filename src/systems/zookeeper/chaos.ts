@@ -19,7 +19,7 @@ export const chaos: ChaosSupport = {
   ],
   faults: async () => [(await import('./faults/expire-session.ts')).expireSession],
   members: {
-    role: async (_, ...args) => (await import('./faults/member-role.ts')).memberRole(...args),
+    role: async (...args) => (await import('./faults/member-role.ts')).memberRole(...args),
   },
   permissionCommand: (key, value) => `zkCli.sh create /${key} ${value}`,
   renewsInBackground: true,

@@ -1,7 +1,7 @@
 /** The URL scheme of ZooKeeper. The path is a chroot. */
 import { accountOptions, tuningOptions } from '../../domain/client-options.ts';
 import { isPort } from '../../domain/parse-target.ts';
-import type { Target, UrlScheme } from '../../domain/target.ts';
+import type { Target, UrlProblem, UrlScheme } from '../../domain/target.ts';
 
 export const zooKeeperScheme: UrlScheme = {
   aliases: ['zookeeper'],
@@ -9,15 +9,44 @@ export const zooKeeperScheme: UrlScheme = {
   addressVariables: ['ZOOKEEPER_CONNECT', 'ZOOKEEPER_HOSTS', 'ZOOKEEPER_URL', 'ZK_HOSTS'],
   kind: 'zookeeper',
   name: 'zk',
+  tlsName: 'zks',
   defaultPort: 2181,
-  options: ['admin'],
-  validate: ({ options }) =>
-    options['admin']?.split(',').every(isPort) === false
-      ? { problem: 'has an invalid port in admin=', hint: 'ports go from 1 to 65535' }
-      : undefined,
+  options: ['admin', 'sasl'],
+  validate: ({ options }) => adminProblem(options['admin']) ?? saslProblem(options['sasl']),
 };
 
-/** The AdminServer ports: one for all members, or one per member. Empty if the URL names none. */
-export function adminPorts({ options }: Target): readonly number[] {
-  return options['admin']?.split(',').map(Number) ?? [];
+const defaultAdminPort = 8080;
+
+function adminProblem(value: string | undefined): UrlProblem | undefined {
+  if (value === undefined || value === 'off' || value.split(',').every(isPort)) return undefined;
+  return {
+    problem: 'has an invalid port in admin=',
+    hint: 'ports go from 1 to 65535; admin=off disables AdminServer requests',
+  };
+}
+
+function saslProblem(mechanism: string | undefined): UrlProblem | undefined {
+  if (mechanism === undefined || mechanism.toLowerCase() === 'digest-md5') return undefined;
+  return {
+    problem: /gssapi|kerberos|krb5/i.test(mechanism)
+      ? 'requests Kerberos (GSSAPI), which is not supported'
+      : 'has an unknown mechanism in sasl=',
+    hint: 'use sasl=digest-md5, or remove sasl= to use a digest login or a client certificate',
+  };
+}
+
+/** Whether the user name and password are for SASL instead of the `digest` scheme. */
+export function usesSasl({ options }: Target): boolean {
+  return options['sasl'] !== undefined;
+}
+
+/**
+ * The AdminServer port of a member, or undefined if it must not be contacted. These requests are
+ * unencrypted, so a TLS target has no default.
+ */
+export function adminPort({ options, tls }: Target, index: number): number | undefined {
+  const value = options['admin'];
+  if (value === undefined) return tls === undefined ? defaultAdminPort : undefined;
+  const ports = value === 'off' ? [] : value.split(',').map(Number);
+  return ports[index] ?? ports[0];
 }

@@ -21,19 +21,21 @@ export async function preflightRelease(
     ...(how.fenceFloor === undefined ? [] : [how.fenceFloor]),
     ...(valueOf(previewRelease(conventions, seen, how).alsoFalls) ?? []),
   ];
-  for (const key of keys) {
+  const denied: Text[] = [];
+  for (const key of new Set(keys)) {
     try {
       await connection.read((api, options) => api.kv.txn(neverApplied(key), options), { signal });
     } catch (error) {
       if (!(error instanceof FencepostError) || error.code !== 'permission-denied') throw error;
-      return {
-        result: 'denied',
-        reason: `this account may not write ${key}`,
-        remedy: 'needs a role with readwrite permission on that key',
-      };
+      denied.push(key);
     }
   }
-  return { result: 'ok' };
+  if (denied.length === 0) return { result: 'ok' };
+  return {
+    result: 'denied',
+    reason: `this account may not write ${denied.join(', ')}`,
+    remedy: `needs a role with readwrite permission on ${denied.length === 1 ? 'that key' : 'these keys'}`,
+  };
 }
 
 /** etcd checks the permissions of both branches first. The two conditions exclude each other. */

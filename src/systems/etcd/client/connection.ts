@@ -190,9 +190,36 @@ export class EtcdConnection {
       return { member: member.name, status, error: undefined };
     } catch (cause) {
       const error = toFencepostError(cause, this.#context(member.name, 'connect', timeoutMs));
-      // A refusal is an answer, too: newer servers tell their status to signed-in users only.
-      const answers = error instanceof PermissionError;
-      return { member: member.name, status: undefined, error: answers ? undefined : error };
+      if (error instanceof PermissionError && this.#target.username !== undefined)
+        return this.#queryStatusAsUser(member, this.#target.username, signal);
+      return withoutStatus(member, error);
+    }
+  }
+
+  /**
+   * etcd 3.6 requires a token for Status. Each member gets its own login: a shared one would fail
+   * for all members if it went to a member without a leader.
+   */
+  async #queryStatusAsUser(
+    member: Member,
+    username: string,
+    signal: AbortSignal,
+  ): Promise<MemberAnswer> {
+    const timeoutMs = this.#options.connectTimeoutMs;
+    try {
+      const login = this.#signIn(member, username, this.#target.password?.reveal());
+      const token = await untilAborted(login, signal, {});
+      this.#token ??= login;
+      const status = await statusCall(
+        member.api(),
+        callOptions({ token, requireLeader: false, signal, timeoutMs }),
+      );
+      return { member: member.name, status, error: undefined };
+    } catch (cause) {
+      return withoutStatus(
+        member,
+        toFencepostError(cause, this.#context(member.name, 'connect', timeoutMs)),
+      );
     }
   }
 
@@ -250,6 +277,15 @@ export class EtcdConnection {
 const unabortable = new AbortController().signal;
 // Every connection that is being made listens to it.
 setMaxListeners(0, unabortable);
+
+/** A member that refuses the request is still reachable. */
+function withoutStatus({ name }: Member, error: FencepostError): MemberAnswer {
+  return {
+    member: name,
+    status: undefined,
+    error: error instanceof PermissionError ? undefined : error,
+  };
+}
 
 /** Whether a member can be used; one that refuses to tell its status may. */
 export function seesLeader({ status, error }: MemberAnswer): boolean {

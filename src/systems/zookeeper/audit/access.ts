@@ -1,5 +1,5 @@
 /** Checks of who can delete locks or read along, and of what an operator gets to see. */
-import { known } from '../../../domain/known.ts';
+import { known, unknown } from '../../../domain/known.ts';
 import { noLocks, nothingSeen } from '../../../audit/locks.ts';
 import { inForm, judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
 import { settings } from './readings.ts';
@@ -39,9 +39,13 @@ export const operatorAccess: ZooKeeperCheck = {
   why: 'without either nobody sees sessions, clients and watches at night; open to all, they tell everybody',
   fix: 'AdminServer on an address of the operators (admin.serverAddress), and 4lw.commands.whitelist=srvr,mntr,conf,cons,wchp behind a filter',
   judge: ({ server }) => {
-    const readings = server.members.map(({ member, interfaces }) =>
-      reading(`monitor and mntr of ${member}`, known(interfaces), (open) =>
-        open.length === 0 ? `${member} tells nothing` : open.join(' and '),
+    const readings = server.members.map(({ member, interfaces, adminSkipped }) =>
+      reading(
+        `monitor and mntr of ${member}`,
+        adminSkipped === true && (interfaces.length === 0 || !server.local)
+          ? unknown('AdminServer requests are off for this target', 'add admin=PORT to the target')
+          : known(interfaces),
+        (open) => (open.length === 0 ? `${member} tells nothing` : open.join(' and ')),
       ),
     );
     return judgeEach(
@@ -61,7 +65,7 @@ export const securePort: ZooKeeperCheck = {
   severity: 'med',
   reads: ['conf secureClientPort'],
   why: 'digests and node data cross the network in clear text: who reads along can take or delete locks',
-  fix: 'secureClientPort with a key store, and clients on it; this tool needs the clear port, on loopback at least',
+  fix: 'set secureClientPort and a key store, and move clients to that port; fencepost connects to it with zks://',
   judge: ({ server }) =>
     judgeEach(
       settings(server, 'secureClientPort').map((one) => inForm(one, /^-?\d+$/)),

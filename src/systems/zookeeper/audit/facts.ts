@@ -23,6 +23,8 @@ export interface ZooKeeperMemberFacts {
   readonly outstanding: Known<number>;
   /** The monitoring interfaces that answered. */
   readonly interfaces: readonly ('AdminServer' | 'four-letter words')[];
+  /** The target turns AdminServer requests off, so `interfaces` may be incomplete. */
+  readonly adminSkipped?: boolean;
 }
 
 /** A session that holds or contends for a sampled lock. */

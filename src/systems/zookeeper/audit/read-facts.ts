@@ -1,16 +1,16 @@
 /** Reads what an audit judges of a ZooKeeper ensemble: cheap reads of every member named, and no write. */
-import { createHash } from 'node:crypto';
 import { queryAdminServer } from '../client/admin-server.ts';
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { readConnections } from '../client/members.ts';
 import { readMonitor, readProperties, readSettings, type MemberQuery } from '../client/reports.ts';
-import type { AclEntry, Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import type { ZooKeeperFacts, ZooKeeperMemberFacts } from './facts.ts';
-import { anyone, bitsOf, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
+import { anyone, lettersOf } from '../backend/acl.ts';
+import { adminPort } from '../target.ts';
+import { certificateSubject, mayWrite } from './read-account.ts';
 import { applicationRights } from './read-application.ts';
 import { readFolders, readParents, sessionsOf, readQueues } from './read-locks.ts';
 import { readMembers, type MemberState } from '../backend/ensemble.ts';
@@ -37,7 +37,7 @@ export async function readAuditFacts(
   );
   const connections = await readConnections(target, timeoutMs);
   const parents = await untilAborted(readParents(session, locks), signal);
-  const account = shownUser(target) ?? 'no user';
+  const account = shownUser(target) ?? certificateSubject(target) ?? 'no user';
   return {
     kind: 'zookeeper',
     server: server.endpoint,
@@ -83,6 +83,7 @@ async function readMember(
     settings: await readSettings(query),
     properties: await readProperties(query),
     outstanding: await outstandingOf(query, monitor, signal),
+    adminSkipped: adminPort(query.target, query.index) === undefined,
     interfaces: [
       ...(admin.kind === 'unknown' ? [] : (['AdminServer'] as const)),
       ...(word.kind === 'unknown' ? [] : (['four-letter words'] as const)),
@@ -131,44 +132,4 @@ async function readVoters(
         '/zookeeper/config cannot be read from here',
         'audit without a chroot in the target, or open the AdminServer',
       );
-}
-
-/** By the ACLs of the lock parents, or of the root where there are no locks. */
-async function mayWrite(
-  session: Session,
-  target: Target,
-  acls: readonly (readonly AclEntry[])[],
-): Promise<Known<boolean>> {
-  const judged = acls.length > 0 ? acls : [await rootAcl(session)];
-  const own = digestOf(target);
-  const mine = (one: AclEntry['id']): boolean =>
-    isAnyone(one) || (one.scheme === 'digest' && one.id === own);
-  const writes = permissions.create | permissions.delete | permissions.write;
-  if (judged.some((acl) => acl !== undefined && (bitsOf(acl, mine) & writes) !== 0))
-    return known(true);
-  const unreported = judged.some(
-    (acl) => acl?.some(({ id }) => id.scheme !== 'world' && id.scheme !== 'digest') ?? true,
-  );
-  return unreported
-    ? unknown(
-        'an ACL names clients by their address or another scheme',
-        'look at getAcl of the lock parents',
-      )
-    : known(false);
-}
-
-async function rootAcl(session: Session): Promise<readonly AclEntry[] | undefined> {
-  try {
-    return await session.getAcl('/');
-  } catch (error) {
-    if (isRefused(error) || isNodeError(error, zooKeeperCodes.noNode)) return undefined;
-    throw error;
-  }
-}
-
-/** As ZooKeeper writes a digest into ACLs: `user:base64(sha1(user:password))`. */
-function digestOf({ username, password }: Target): string | undefined {
-  if (username === undefined) return undefined;
-  const secret = `${username}:${password?.reveal() ?? ''}`;
-  return `${username}:${createHash('sha1').update(secret).digest('base64')}`;
 }

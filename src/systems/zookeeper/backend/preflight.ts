@@ -1,8 +1,9 @@
 /** Checks during planning that the ACLs allow every request of a release. */
-import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import { isNodeError, isRefused, loginHint, zooKeeperCodes } from '../client/errors.ts';
 import type { Session } from '../client/session.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
+import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { anyone, permissions } from './acl.ts';
 import type { FindContext } from './find.ts';
@@ -13,23 +14,24 @@ import { parentOf } from './records.ts';
 const unmatchedVersion = -2;
 
 export async function preflightRelease(
-  { session, conventions }: FindContext,
+  { session, conventions, target }: FindContext & { readonly target: Target },
   { identity }: LockSnapshot,
 ): Promise<Preflight> {
   if (identity === undefined) return { result: 'ok' };
   const grant = readIdentity(identity);
   const deletes = conventions.byId(grant.convention).freedBy === undefined;
   const writes = !deletes || !grant.uniqueName;
-  for (const action of ['write', 'delete'] as const) {
-    if (!(action === 'write' ? writes : deletes) || (await isAllowed(session, action, grant.path)))
-      continue;
-    return {
-      result: 'denied',
-      reason: `this account may not ${action} ${stringToText(grant.path)}`,
-      remedy: `use an account with ${action === 'write' ? 'WRITE on the node' : 'DELETE on its parent'}`,
-    };
-  }
-  return { result: 'ok' };
+  const missing: string[] = [];
+  if (writes && !(await isAllowed(session, 'write', grant.path)))
+    missing.push(`WRITE on ${grant.path}`);
+  if (deletes && !(await isAllowed(session, 'delete', grant.path)))
+    missing.push(`DELETE on ${parentOf(grant.path) ?? '/'}`);
+  if (missing.length === 0) return { result: 'ok' };
+  return {
+    result: 'denied',
+    reason: `this account lacks ${stringToText(missing.join(' and '))}`,
+    remedy: loginHint(target),
+  };
 }
 
 /** Only the server knows whom a restricted ACL admits, so it gets a request that cannot succeed. */

@@ -3,9 +3,8 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { httpGet } from '../../../platform/http-get.ts';
-import { adminPorts } from '../target.ts';
+import { adminPort } from '../target.ts';
 
-const defaultPort = 8080;
 const maxBodyBytes = 64 * 1024 * 1024;
 
 /** The JSON object of `/commands/<name>` on member `index`, or why there is none. */
@@ -16,7 +15,8 @@ export async function queryAdminServer(
   timeoutMs: number,
 ): Promise<Known<Readonly<Record<string, unknown>>>> {
   const host = target.endpoints[index]?.host ?? '';
-  const port = adminPorts(target)[index] ?? adminPorts(target)[0] ?? defaultPort;
+  const port = adminPort(target, index);
+  if (port === undefined) return unknown('AdminServer requests are off for this target');
   try {
     const body = await httpGet({ host, port }, `/commands/${command}`, { timeoutMs, maxBodyBytes });
     const parsed = parseWithBigNumbers(body);

@@ -17,6 +17,7 @@ const names: Readonly<Record<number, string>> = {
   [-114]: 'INVALID_ACL',
   [-115]: 'AUTH_FAILED',
   [-118]: 'SESSION_MOVED',
+  [-124]: 'AUTH_REQUIRED',
 };
 
 /** Codes of answers, and of sessions that were never opened: the request surely had no effect. */
@@ -25,6 +26,10 @@ export const definiteCodes: readonly string[] = [
   'session-expired',
   'target-unreachable',
   'target-not-serving',
+  'tls-failed',
+  'auth-failed',
+  'password-needed',
+  'sasl-not-supported',
 ];
 
 /** A number that is not in the list (`-7`, operation timeout) does not say that nothing happened. */

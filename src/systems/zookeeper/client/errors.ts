@@ -2,6 +2,7 @@
 import { FencepostError, PermissionError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
+import { usesSasl } from '../target.ts';
 
 /** ZooKeeper's error numbers that the adapter decides by. */
 export const zooKeeperCodes = {
@@ -12,6 +13,7 @@ export const zooKeeperCodes = {
   nodeExists: -110,
   notEmpty: -111,
   sessionExpired: -112,
+  authRequired: -124,
 } as const;
 
 /** The server answered with an error number: the request surely had no effect. */
@@ -41,6 +43,7 @@ export function toFencepostError(
 ): FencepostError {
   const number = numberOf(cause);
   if (number === zooKeeperCodes.noAuth) return refused(path, target);
+  if (number === zooKeeperCodes.authRequired) return authRequired(target);
   const lost = number === zooKeeperCodes.connectionLoss || number === zooKeeperCodes.sessionExpired;
   if (number !== undefined && !lost) return new NodeError(number, nameOf(cause), path);
   const what = typeof cause === 'string' ? cause : lost ? 'connection lost' : String(cause);
@@ -63,9 +66,29 @@ export function isRefused(error: unknown): boolean {
 function refused(path: string, target: Target): PermissionError {
   return new PermissionError(`not allowed at ${stringToText(path)} on ${displayTarget(target)}`, {
     code: 'zookeeper-no-auth',
-    hint: 'the node’s ACL refuses this identity: give user and password in the target',
+    hint: `the node’s ACL denies access. ${loginHint(target)}`,
     definite: true,
   });
+}
+
+function authRequired(target: Target): PermissionError {
+  return new PermissionError(`${displayTarget(target)} requires authentication`, {
+    code: 'zookeeper-auth-required',
+    hint: loginHint(target),
+    definite: true,
+  });
+}
+
+/** The logins that the target has not tried. A client cannot read the ACL that denies it access. */
+export function loginHint(target: Target): string {
+  const others = 'For x509, use zks:// with cert= and key=. Kerberos is not supported.';
+  if (usesSasl(target))
+    return `The SASL login succeeded; check this user's permissions. For a digest user, remove sasl=. ${others}`;
+  const first =
+    target.username === undefined
+      ? 'Give a user and password in the target.'
+      : 'For a digest user, check the password.';
+  return `${first} For a SASL user, add sasl=digest-md5 to the target. ${others}`;
 }
 
 function numberOf(cause: unknown): number | undefined {

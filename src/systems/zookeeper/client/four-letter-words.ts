@@ -1,9 +1,9 @@
 /** Four-letter words: plain-text questions on the client port, often switched off. */
-import { connect } from 'node:net';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { MemberConnection } from './member-connection.ts';
+import { openSocket } from './socket.ts';
 
 /** What a member says to a word: its answer, that it may not answer, that it serves nobody, or nothing. */
 export type WordReply =
@@ -21,7 +21,7 @@ export async function fourLetterWord(
   return reply.kind === 'answer' ? known(reply.text) : unknown(reply.reason);
 }
 
-/** Queries one member; never throws. */
+/** Queries one member. Throws only if a TLS file cannot be read. */
 export async function sendFourLetterWord(
   target: Target,
   index: number,
@@ -30,7 +30,7 @@ export async function sendFourLetterWord(
 ): Promise<WordReply> {
   const endpoint = target.endpoints[index];
   if (endpoint === undefined) return { kind: 'silent', reason: 'no such member' };
-  const answer = await request(endpoint, word, timeoutMs);
+  const answer = await request(target, endpoint, word, timeoutMs);
   if (answer.kind === 'unknown') return { kind: 'silent', reason: answer.reason };
   return classifyAnswer(word, answer.value);
 }
@@ -46,16 +46,20 @@ export function classifyAnswer(word: string, text: string): WordReply {
   return { kind: 'answer', text };
 }
 
-function request(endpoint: Endpoint, word: string, timeoutMs: number): Promise<Known<string>> {
+function request(
+  target: Target,
+  endpoint: Endpoint,
+  word: string,
+  timeoutMs: number,
+): Promise<Known<string>> {
   return new Promise((resolve) => {
     let text = '';
-    const socket = connect({ host: endpoint.host, port: endpoint.port });
+    const socket = openSocket(target, endpoint, () => socket.write(word));
     const timer = setTimeout(() => {
       socket.destroy();
       resolve(unknown(`${word}: no answer within ${timeoutMs} ms`));
     }, timeoutMs);
     socket.setEncoding('utf8');
-    socket.on('connect', () => socket.write(word));
     socket.on('data', (chunk: string) => {
       text += chunk;
     });

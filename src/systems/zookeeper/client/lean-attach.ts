@@ -2,7 +2,6 @@
  * Opens a `LeanConnection`: reaches a member, and begins a session or takes up one that is there.
  * The member's answer is a sign that the session lives, or the word that it has expired.
  */
-import { connect } from 'node:net';
 import { TargetError, type FencepostError } from '../../../domain/errors.ts';
 import {
   displayEndpoint,
@@ -13,6 +12,7 @@ import {
 import { sessionExpired } from './answers.ts';
 import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
 import { LeanConnection, type SessionIdentity } from './lean-connection.ts';
+import { connectFailure, notServing, openSocket, tlsFailure, unreachable } from './socket.ts';
 
 export interface Attachment {
   readonly target: Target;
@@ -30,7 +30,7 @@ export interface Attachment {
  * Queries the members in their order until one takes us.
  * @throws {TargetError} `session-expired`; `target-unreachable` or `target-not-serving` when none
  *   takes us; `target-timeout` when one did not answer
- * @throws {PermissionError} the digest was refused
+ * @throws {PermissionError} the login was refused
  */
 export async function attach(attachment: Attachment): Promise<LeanConnection> {
   const { target, requestTimeoutMs } = attachment;
@@ -39,7 +39,7 @@ export async function attach(attachment: Attachment): Promise<LeanConnection> {
   for (const [index, endpoint] of target.endpoints.entries()) {
     const shareMs = (deadlineMs - performance.now()) / (target.endpoints.length - index);
     const opened = await open(endpoint, attachment, shareMs);
-    if (opened instanceof LeanConnection) return authenticated(opened, target);
+    if (opened instanceof LeanConnection) return authenticated(opened);
     // A member that was silent may have heard us: that is worse to know than any refusal.
     if (failure?.definite !== false) failure = opened;
     if (opened.code === 'session-expired') break;
@@ -47,10 +47,9 @@ export async function attach(attachment: Attachment): Promise<LeanConnection> {
   throw failure ?? unreachable(target, 'no member is named');
 }
 
-async function authenticated(connection: LeanConnection, target: Target): Promise<LeanConnection> {
-  if (target.username === undefined) return connection;
+async function authenticated(connection: LeanConnection): Promise<LeanConnection> {
   try {
-    await connection.authenticate(target.username, target.password?.reveal() ?? '');
+    await connection.authenticate();
     return connection;
   } catch (error) {
     connection.drop('authentication failed');
@@ -66,8 +65,10 @@ function open(
 ): Promise<LeanConnection | TargetError> {
   const { target } = attachment;
   return new Promise((resolve) => {
-    const socket = connect({ host: endpoint.host, port: endpoint.port });
-    socket.setNoDelay(true);
+    const socket = openSocket(target, endpoint, () => {
+      handshakeSent = true;
+      socket.write(connectRequest(attachment));
+    });
     const frames = new JuteFrames();
     let connection: LeanConnection | undefined;
     let handshakeSent = false;
@@ -80,16 +81,9 @@ function open(
       const why = `${displayEndpoint(endpoint)} did not answer within ${Math.round(timeoutMs)} ms`;
       refuse(handshakeSent ? silent(target, why) : unreachable(target, why));
     }, timeoutMs);
-    socket.on('connect', () => {
-      handshakeSent = true;
-      socket.write(connectRequest(attachment));
-    });
-    socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (handshakeSent) return;
-      const { code, message } = error;
-      refuse(
-        unreachable(target, code === 'ECONNREFUSED' ? 'connection refused' : (code ?? message)),
-      );
+    socket.on('error', (error) => {
+      const failure = handshakeSent ? tlsFailure(target, error) : connectFailure(target, error);
+      if (failure !== undefined) refuse(failure);
     });
     socket.on('close', () => {
       refuse(notServing(target));
@@ -140,25 +134,9 @@ function connectResponse(
   }
 }
 
-function unreachable(target: Target, why: string): TargetError {
-  return new TargetError(`cannot reach ${displayTarget(target)}: ${why}`, {
-    code: 'target-unreachable',
-    hint: 'is the ensemble up, and are these the client ports? `fencepost lab up zookeeper` starts a throwaway one',
-    definite: true,
-  });
-}
-
 function silent(target: Target, why: string): TargetError {
   return new TargetError(`${displayTarget(target)} opened no session: ${why}`, {
     code: 'target-timeout',
     hint: 'is it overloaded, or without a quorum? look at `srvr` on each member',
-  });
-}
-
-function notServing(target: Target): TargetError {
-  return new TargetError(`${displayTarget(target)} accepts connections but opens no session`, {
-    code: 'target-not-serving',
-    hint: 'a member without a quorum does that: look at `srvr` on each member',
-    definite: true,
   });
 }

@@ -6,9 +6,11 @@
  */
 import type { Socket } from 'node:net';
 import type { Target } from '../../../domain/target.ts';
+import { usesSasl } from '../target.ts';
 import { answerError } from './answers.ts';
 import { isNodeError, toFencepostError, zooKeeperCodes } from './errors.ts';
 import { JuteReader, JuteWriter } from './jute.ts';
+import { saslLogin } from './sasl.ts';
 import type { NodeStat } from './session.ts';
 
 /** Who knows both can take the session over. */
@@ -181,10 +183,17 @@ export class LeanConnection {
     await this.#exchange(frameOf(fixedXids.ping, operations.ping), fixedXids.ping, '');
   }
 
-  /** @throws {FencepostError} `zookeeper-auth-failed` */
-  async authenticate(user: string, password: string): Promise<void> {
+  /** Logs in with the target's account, if it has one. Must precede all other requests. */
+  async authenticate(): Promise<void> {
+    const { target, requestTimeoutMs } = this.#options;
+    if (usesSasl(target)) return saslLogin(this.#socket, target, requestTimeoutMs);
+    const { username, password } = target;
+    if (username === undefined) return;
     const frame = frameOf(fixedXids.auth, operations.auth, (body) => {
-      body.int(0).string('digest').string(`${user}:${password}`);
+      body
+        .int(0)
+        .string('digest')
+        .string(`${username}:${password?.reveal() ?? ''}`);
     });
     await this.#exchange(frame, fixedXids.auth, '');
   }

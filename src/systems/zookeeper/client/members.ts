@@ -23,9 +23,27 @@ export async function readConnections(
     if (admin.kind !== 'unknown') return known(fromAdmin(admin.value, memberName(target, index)));
     const cons = await fourLetterWord(target, index, 'cons', timeoutMs);
     if (cons.kind === 'unknown') return unknown(`${reasonOf(admin)}; ${reasonOf(cons)}`, remedy);
-    return known(parseConnections(cons.value, memberName(target, index)));
+    const connections = parseConnections(cons.value, memberName(target, index));
+    return (await mayHaveSecondPort(target, index, timeoutMs))
+      ? partial(
+          connections,
+          'cons lists the clients of one port only, and the server may have both a TLS and a plaintext port',
+          'add admin=PORT to the target',
+        )
+      : known(connections);
   });
   return join(answers, (lists) => new Map(lists.flat().map((one) => [one.sessionId, one])));
+}
+
+/** Without `conf`, a server that is reached in plaintext is assumed to have no TLS port. */
+async function mayHaveSecondPort(
+  target: Target,
+  index: number,
+  timeoutMs: number,
+): Promise<boolean> {
+  const conf = await fourLetterWord(target, index, 'conf', timeoutMs);
+  if (conf.kind === 'unknown') return target.tls !== undefined;
+  return /^clientPort=[1-9]/m.test(conf.value) && /^secureClientPort=[1-9]/m.test(conf.value);
 }
 
 /** Which session watches which path, over all members. */
@@ -70,7 +88,12 @@ async function queryEveryMember<T>(
 function join<T, R>(answers: readonly Known<T>[], merge: (values: T[]) => R): Known<R> {
   const values = answers.flatMap((one) => (one.kind === 'unknown' ? [] : [one.value]));
   const failed = answers.find((one) => one.kind === 'unknown');
-  if (failed === undefined) return known(merge(values));
+  if (failed === undefined) {
+    const incomplete = answers.find((one) => one.kind === 'partial');
+    return incomplete === undefined
+      ? known(merge(values))
+      : { ...incomplete, value: merge(values) };
+  }
   const reason = `${answers.length - values.length} of ${answers.length} members did not tell: ${failed.reason}`;
   return values.length === 0
     ? unknown(failed.reason, failed.remedy)

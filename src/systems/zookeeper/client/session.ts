@@ -4,12 +4,15 @@
  * client would keep unsent packets and send them after a reconnect, also a delete whose caller gave
  * up long ago.
  */
-import type { Socket } from 'node:net';
 import { PermissionError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
+import { usesSasl } from '../target.ts';
 import { toFencepostError } from './errors.ts';
 import { addOperation, type Operation, type RawTransaction } from './transaction.ts';
 import { reachableEndpoints } from './reachable.ts';
+import { dropConnection, replaceTransport, type ConnectionManager } from './library-transport.ts';
+import { saslLogin } from './sasl.ts';
+import { noSessionHint, notServing, tlsFailure } from './socket.ts';
 
 /** Node metadata, 64-bit fields as bigint. */
 export interface NodeStat {
@@ -60,14 +63,7 @@ interface RawClient {
   setData(path: string, data: Buffer, version: number, callback: Callback<[RawStat]>): void;
   remove(path: string, version: number, callback: Callback<[]>): void;
   transaction(): RawTransaction<RawStat>;
-  readonly connectionManager: {
-    readonly socket?: Socket;
-    /** In the order in which they are tried; the one in use stands before `nextServerIndex`. */
-    readonly servers: readonly { readonly host: string; readonly port: number | string }[];
-    readonly nextServerIndex: number;
-    readonly packetQueue: { shift(): unknown };
-    connect(): void;
-  };
+  readonly connectionManager: ConnectionManager;
 }
 
 export interface ConnectOptions {
@@ -79,7 +75,7 @@ export interface ConnectOptions {
 /**
  * Opens a session.
  * @throws {TargetError} no server reachable, or reachable but serving nobody (no quorum); no chroot
- * @throws {PermissionError} digest refused
+ * @throws {PermissionError} the login was refused
  */
 export async function openSession(target: Target, options: ConnectOptions): Promise<Session> {
   const reachable = await reachableEndpoints(target, options.connectTimeoutMs);
@@ -92,7 +88,12 @@ export async function openSession(target: Target, options: ConnectOptions): Prom
     }),
   );
   const session = new Session(raw, target, options);
-  await session.start();
+  try {
+    await session.start();
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
   return session;
 }
 
@@ -139,8 +140,10 @@ export class Session {
 
   async start(): Promise<void> {
     await this.#connected();
+    const { socket } = this.#raw.connectionManager;
+    if (usesSasl(this.#target) && socket !== undefined)
+      await saslLogin(socket, this.#target, this.#options.requestTimeoutMs);
     if (this.#chroot !== '' && (await this.exists('/')) === undefined) {
-      await this.close();
       throw new TargetError(
         `chroot "${this.#chroot}" does not exist on ${displayTarget({ ...this.#target, path: '' })}`,
         {
@@ -159,6 +162,18 @@ export class Session {
         this.end('no session');
         reject(turnedAway ? notServing(this.#target) : silent(this.#target, this.#options));
       }, this.#options.connectTimeoutMs);
+      const manager = this.#raw.connectionManager;
+      let tlsFailures = 0;
+      replaceTransport(manager, this.#target, (error) => {
+        // TLS 1.3 rejects a client certificate only after the handshake.
+        const failure = tlsFailure(this.#target, error);
+        if (failure === undefined) return;
+        tlsFailures += 1;
+        if (tlsFailures < manager.servers.length) return;
+        clearTimeout(timer);
+        this.end('TLS failed');
+        reject(failure);
+      });
       this.#raw.on('connected', () => {
         clearTimeout(timer);
         resolve();
@@ -176,7 +191,7 @@ export class Session {
         // Before the first connection the client goes on to the next member; after it, we stop.
         if (this.#raw.getSessionId().some((byte) => byte !== 0)) this.end('connection lost');
       });
-      if (this.#target.username !== undefined) {
+      if (this.#target.username !== undefined && !usesSasl(this.#target)) {
         const password = this.#target.password?.reveal() ?? '';
         this.#raw.addAuthInfo('digest', Buffer.from(`${this.#target.username}:${password}`));
       }
@@ -307,7 +322,7 @@ export class Session {
   end(reason: string): void {
     if (this.#lost !== undefined) return;
     this.#lost = reason;
-    dropConnection(this.#raw);
+    dropConnection(this.#raw.connectionManager);
   }
 
   /** Closes the session on the server too. Idempotent; waits at most half a second. */
@@ -322,15 +337,8 @@ export class Session {
       });
       this.#raw.close();
     });
-    dropConnection(this.#raw);
+    dropConnection(this.#raw.connectionManager);
   }
-}
-
-/** Empties the client's queue and cuts its socket without letting it reconnect. */
-function dropConnection(raw: RawClient): void {
-  raw.connectionManager.connect = () => undefined;
-  while (raw.connectionManager.packetQueue.shift() !== undefined);
-  raw.connectionManager.socket?.destroy();
 }
 
 /** A member that serves nobody closes the connection; this one says nothing at all. */
@@ -339,18 +347,10 @@ function silent(target: Target, { connectTimeoutMs }: ConnectOptions): TargetErr
     `cannot reach ${displayTarget(target)}: it accepts connections, but did not answer within ${connectTimeoutMs} ms`,
     {
       code: 'target-unreachable',
-      hint: 'is this the client port of a ZooKeeper member, and has the ensemble a quorum? Members without one serve nobody',
+      hint: noSessionHint(target),
       definite: true,
     },
   );
-}
-
-function notServing(target: Target): TargetError {
-  return new TargetError(`${displayTarget(target)} accepts connections but opens no session`, {
-    code: 'target-not-serving',
-    hint: 'a member without a quorum does that: look at `srvr` on each member',
-    definite: true,
-  });
 }
 
 function authRefused(target: Target): PermissionError {

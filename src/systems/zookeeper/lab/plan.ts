@@ -1,14 +1,18 @@
 /** One or three ZooKeeper servers with AdminServer: their zoo.cfg and when they are ready. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { requireProgram } from '../../../lab/programs.ts';
 import { querySocket } from '../../../lab/wire.ts';
 import { findJava } from './java.ts';
 import { findZooKeeperJars, type ZooKeeperProgram } from './program.ts';
+import { prepareSecurity, type Security } from './security.ts';
 
 interface Member {
   readonly number: number;
   readonly port: number;
+  readonly securePort: number | undefined;
   readonly adminPort: number;
   readonly peerPort: number;
   readonly electionPort: number;
@@ -21,31 +25,42 @@ export async function planZooKeeper(deployment: LabDeployment): Promise<LabPlan>
     'Java, which ZooKeeper needs,',
     'zookeeper',
   );
+  const security = prepareSecurity(deployment);
   const members: Member[] = [];
   for (let number = 1; number <= deployment.spec.members; number += 1) {
     members.push({
       number,
       port: await deployment.port(),
+      securePort: deployment.tls && (await deployment.port()),
       adminPort: await deployment.port(),
       peerPort: await deployment.port(),
       electionPort: await deployment.port(),
     });
   }
   return {
-    target: targetOf(members),
-    servers: members.map((member) => planMember(deployment, { ...found, java }, members, member)),
+    target: targetOf(deployment, members),
+    servers: members.map((member) =>
+      planMember(deployment, { ...found, java, security }, members, member),
+    ),
   };
 }
 
-/** With the AdminServer's ports, without which nobody tells clients and watches. */
-function targetOf(members: readonly Member[]): string {
-  const hosts = members.map(({ port }) => `127.0.0.1:${port}`);
-  return `zk://${hosts.join(',')}?admin=${members.map(({ adminPort }) => adminPort).join(',')}`;
+function targetOf({ tls, spec }: LabDeployment, members: readonly Member[]): string {
+  const hosts = members.map(({ port, securePort }) => `127.0.0.1:${securePort ?? port}`);
+  const user = spec.options['sasl-user'];
+  const files = tls === undefined ? {} : { ca: tls.caFile, cert: tls.certFile, key: tls.keyFile };
+  const query = [
+    `admin=${members.map(({ adminPort }) => adminPort).join(',')}`,
+    ...Object.entries(files).map(([name, file]) => `${name}=${encodeURIComponent(file)}`),
+    ...(user === undefined ? [] : ['sasl=digest-md5']),
+  ];
+  const account = user === undefined ? '' : `${user}@`;
+  return `${tls === undefined ? 'zk' : 'zks'}://${account}${hosts.join(',')}?${query.join('&')}`;
 }
 
 function planMember(
   deployment: LabDeployment,
-  { java, classPath }: ZooKeeperProgram,
+  { java, classPath, security }: ZooKeeperProgram & { readonly security: Security },
   members: readonly Member[],
   member: Member,
 ): ServerPlan {
@@ -55,8 +70,9 @@ function planMember(
   const configFile = join(home, 'zoo.cfg');
   return {
     name,
-    port: member.port,
+    port: member.securePort ?? member.port,
     otherPorts: {
+      ...(member.securePort === undefined ? {} : { plaintext: member.port }),
       admin: member.adminPort,
       peer: member.peerPort,
       election: member.electionPort,
@@ -64,15 +80,26 @@ function planMember(
     dataDir,
     logFile: join(home, 'log'),
     file: java.file,
-    args: [...javaFlags(home), '-cp', classPath, mainClass, configFile],
+    args: [...javaFlags(home), ...security.javaFlags, '-cp', classPath, mainClass, configFile],
     env: java.env,
     files: {
-      [configFile]: configuration(deployment, members, member, dataDir),
+      [configFile]: configuration(security, members, member, dataDir),
       ...(members.length > 1 ? { [join(dataDir, 'myid')]: `${member.number}\n` } : {}),
     },
-    // `ruok` says imok before a server serves; srvr is on the whitelist that every server has.
-    isReady: async () => (await queryZooKeeper(member.port, 'srvr')).includes('\nMode: '),
+    isReady: () => isReady(member),
   };
+}
+
+/** `ruok` succeeds before a server accepts sessions. `srvr` does not, and it is allowed by default. */
+async function isReady({ port, securePort }: Member): Promise<boolean> {
+  if (!(await queryZooKeeper(port, 'srvr')).includes('\nMode: ')) return false;
+  if (securePort !== undefined) {
+    // A standalone server opens this port last.
+    const socket = connect(securePort, '127.0.0.1');
+    await once(socket, 'connect');
+    socket.destroy();
+  }
+  return true;
 }
 
 const mainClass = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
@@ -87,12 +114,12 @@ function javaFlags(home: string): readonly string[] {
 }
 
 function configuration(
-  deployment: LabDeployment,
+  security: Security,
   members: readonly Member[],
   member: Member,
   dataDir: string,
 ): string {
-  const { '4lw': fourLetterWords = 'on', ...options } = deployment.spec.options;
+  const { '4lw': fourLetterWords = 'on', ...options } = security.settings;
   const settings: Record<string, string> = {
     tickTime: '500',
     // Ticks. Generous: a busy machine with two cores starts three Javas at once.
@@ -109,6 +136,10 @@ function configuration(
     'admin.serverAddress': '127.0.0.1',
     'admin.serverPort': String(member.adminPort),
   };
+  if (member.securePort !== undefined) {
+    settings['secureClientPort'] = String(member.securePort);
+    settings['secureClientPortAddress'] = '127.0.0.1';
+  }
   if (members.length > 1) {
     for (const { number, peerPort, electionPort } of members) {
       settings[`server.${number}`] = `127.0.0.1:${peerPort}:${electionPort}`;

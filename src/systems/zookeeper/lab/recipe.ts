@@ -12,5 +12,5 @@ export const recipe: LabRecipe = {
   optionValues: { '4lw': ['on', 'off'] },
   // By default the lab grants at most 10 s, which would shorten the program's real lease.
   applicationOptions: ['maxSessionTimeout=120000'],
-  tls: { unsupported: 'remove --tls' },
+  tls: true,
 };

@@ -207,7 +207,7 @@ describe('an ensemble of three', () => {
   });
 
   test('is not passed by the word of one member', async () => {
-    const one = `zk://127.0.0.1:${three.lab.servers[2]?.port ?? 0}`;
+    const one = `zk://127.0.0.1:${three.lab.servers[2]?.port ?? 0}?admin=off`;
     expect((await judgements(one)).get('Z02')?.state).not.toBe('pass');
   });
 });

@@ -96,7 +96,7 @@ describe('nodes that an ACL hides', () => {
 
 test('a chroot that is not there is told in one sentence with exit code 4, not an empty list', async () => {
   const [host] = lab.target.split('?');
-  const ran = await fencepost(['ls', '--target', `${host ?? ''}/nope`]);
+  const ran = await fencepost(['ls', '--target', `${host ?? ''}/nope?admin=off`]);
   expect([ran.code, ran.stdout]).toEqual([4, '']);
   expect(ran.stderr).toBe(
     `fencepost: chroot "/nope" does not exist on ${host ?? ''}\n  leave the path out of the target, or create the node first\n`,

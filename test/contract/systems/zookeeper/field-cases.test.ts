@@ -7,7 +7,7 @@ import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
 
-describe('readers and a writer, with four-letter words off and no AdminServer named', () => {
+describe('readers and a writer, with four-letter words off and admin=off', () => {
   const lab = useLab({ system: 'zookeeper', options: { '4lw': 'off' } });
   let first: RawZooKeeper;
   let second: RawZooKeeper;
@@ -26,7 +26,7 @@ describe('readers and a writer, with four-letter words off and no AdminServer na
       await enter(second, '_c_22bb-__WRIT__', 'w2'),
       await enter(second, '_c_33cc-__READ__', 'w2'),
     ];
-    backend = await openTarget(lab.target.replace(/\?.*$/, ''));
+    backend = await openTarget(lab.target.replace(/\?.*$/, '?admin=off'));
   });
   afterAll(async () => {
     await backend.close();

@@ -65,19 +65,19 @@ describe('a waiter', () => {
     });
   });
 
-  test('is judged by four-letter words where no AdminServer is named', async () => {
-    const url = lab.target.replace(/\?.*$/, '');
+  test('is judged by four-letter words with admin=off', async () => {
+    const url = lab.target.replace(/\?.*$/, '?admin=off');
     expect(strandedIn(await inspect(url))).toHaveLength(1);
     await waiter.watch(paths[0]);
     expect(strandedIn(await inspect(url))).toEqual([]);
   });
 });
 
-describe('with four-letter words off and no AdminServer named', () => {
+describe('with four-letter words off and admin=off', () => {
   const closed = useLab({ system: 'zookeeper', options: { '4lw': 'off' } });
 
   test('whether a waiter is stranded is unknown, with the reason, and no warning is made up', async () => {
-    const url = closed.target.replace(/\?.*$/, '');
+    const url = closed.target.replace(/\?.*$/, '?admin=off');
     const raw = await RawZooKeeper.open(url);
     await raw.makePath('/locks/a');
     await raw.create('/locks/a/lock-', 'w1', 'ephemeral-sequential');

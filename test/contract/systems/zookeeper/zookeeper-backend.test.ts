@@ -24,7 +24,7 @@ for (const names of ['guid', 'plain'] as const) {
       readOnlyAccount: 'refused',
     },
     open: () => openTarget(as('app')),
-    openAt: (port) => openTarget(`zk://127.0.0.1:${port}`),
+    openAt: (port) => openTarget(`zk://127.0.0.1:${port}?admin=off`),
     openReadOnly: () => openTarget(as('reader')),
     seed: () =>
       queueSeeder(lab.target, names, { auth: 'app:pw', acl: aclOf('app:pw', 'world-reads') }),

@@ -4,7 +4,6 @@
  */
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { parseTarget } from '../../../../src/systems/registry.ts';
-import { adminPorts } from '../../../../src/systems/zookeeper/target.ts';
 import { zooKeeperFraming } from '../../../../src/systems/zookeeper/framing.ts';
 
 const opcodes = {
@@ -99,7 +98,7 @@ export async function zooKeeperRelay(upstreamUrl: string): Promise<ZooKeeperRela
   const { port } = server.address() as AddressInfo;
   return {
     url: (credentials) =>
-      `zk://${credentials === undefined ? '' : `${credentials}@`}127.0.0.1:${port}?admin=${adminPorts(target).join(',')}`,
+      `zk://${credentials === undefined ? '' : `${credentials}@`}127.0.0.1:${port}?admin=${target.options['admin'] ?? 'off'}`,
     count: (request) => counts.get(opcodes[request]) ?? 0,
     next(request, path, act) {
       waiting.push({ request, path, act });

@@ -4,6 +4,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseText } from '../../../../../src/domain/text.ts';
 import { fencepost } from '../../../../helpers/fencepost.ts';
 import { useLab } from '../../../../helpers/servers.ts';
+import { statusGate } from '../../../systems/etcd/status-gate.ts';
+import { forever } from '../../backend/subject.ts';
 import { open, release, token } from './operator.ts';
 import { checkReleases } from './property.ts';
 import {
@@ -82,4 +84,22 @@ test('checking the permissions changes nothing', async () => {
     expect(await revision()).toBe(before);
   };
   expect(await release(await open(as('root')), '/locks/d', { meanwhile })).toBe('released');
+});
+
+test('a plan names every key that the account may not write', async () => {
+  const backend = await open(as('reader'));
+  const seen = await backend.inspect({ name: parseText('/locks/c') }, forever);
+  const how = { fenceFloor: parseText('/floor') };
+  expect(seen && (await backend.preflight(seen, how, forever))).toMatchObject({
+    result: 'denied',
+    reason: expect.stringMatching(/\/locks\/c\/\w+, \/floor$/) as unknown,
+  });
+});
+
+test('member status is read from a server that requires a token for it', async () => {
+  const backend = await open(await statusGate(as('root')));
+  expect(await backend.probe(forever)).toMatchObject({
+    version: { kind: 'known' },
+    healthy: { kind: 'known', value: { can: true } },
+  });
 });

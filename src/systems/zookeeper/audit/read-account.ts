@@ -1,0 +1,63 @@
+/** Reads who the auditing account is, and whether it can change locks. */
+import { createHash, X509Certificate } from 'node:crypto';
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import type { Target } from '../../../domain/target.ts';
+import { readTlsFiles } from '../../../platform/tls-files.ts';
+import { bitsOf, isAnyone, permissions } from '../backend/acl.ts';
+import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
+import type { AclEntry, Session } from '../client/session.ts';
+import { usesSasl } from '../target.ts';
+
+/** The client certificate's subject as an x509 ACL has it: `CN=app,O=Example`. */
+export function certificateSubject({ tls }: Target): string | undefined {
+  const cert = tls && readTlsFiles(tls).cert;
+  // A certificate with an empty subject has no such property.
+  const { subject }: { subject?: string } = cert === undefined ? {} : new X509Certificate(cert);
+  return subject?.split('\n').reverse().join(',');
+}
+
+/** By the ACLs of the lock parents, or of the root where there are no locks. */
+export async function mayWrite(
+  session: Session,
+  target: Target,
+  acls: readonly (readonly AclEntry[])[],
+): Promise<Known<boolean>> {
+  const judged = acls.length > 0 ? acls : [await rootAcl(session)];
+  const own = new Map([
+    usesSasl(target) ? ['sasl', target.username] : ['digest', digestOf(target)],
+    ['x509', certificateSubject(target)],
+  ]);
+  const mine = (one: AclEntry['id']): boolean => isAnyone(one) || own.get(one.scheme) === one.id;
+  const writes = permissions.create | permissions.delete | permissions.write;
+  if (judged.some((acl) => acl !== undefined && (bitsOf(acl, mine) & writes) !== 0))
+    return known(true);
+  const unreported = judged.some(
+    (acl) =>
+      acl?.some(
+        ({ id, permission }) =>
+          (permission & writes) !== 0 && !['world', 'digest', 'sasl'].includes(id.scheme),
+      ) ?? true,
+  );
+  return unreported
+    ? unknown(
+        'an ACL names clients by their address or another scheme',
+        'look at getAcl of the lock parents',
+      )
+    : known(false);
+}
+
+async function rootAcl(session: Session): Promise<readonly AclEntry[] | undefined> {
+  try {
+    return await session.getAcl('/');
+  } catch (error) {
+    if (isRefused(error) || isNodeError(error, zooKeeperCodes.noNode)) return undefined;
+    throw error;
+  }
+}
+
+/** As ZooKeeper writes a digest into ACLs: `user:base64(sha1(user:password))`. */
+function digestOf({ username, password }: Target): string | undefined {
+  if (username === undefined) return undefined;
+  const secret = `${username}:${password?.reveal() ?? ''}`;
+  return `${username}:${createHash('sha1').update(secret).digest('base64')}`;
+}
