@@ -128,7 +128,7 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
       'servers in all: 1 or 3 (redis: a primary with replicas); redlock 3 or 5',
     )
     .option('--binary <file>', 'server executable to run, such as valkey-server')
-    .option('--tls', 'Redis over TLS, with an authority made for this lab')
+    .option('--tls', 'enable TLS with a temporary CA (Redis, ZooKeeper)')
     .addOption(
       new Option('--option <name=value>', 'a setting of the server; zookeeper also: 4lw=off')
         .default([], 'none')

@@ -31,7 +31,7 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
     topology: { seeds: endpoints },
     tls,
     url: (...proxies) =>
-      `zk://${(proxies.length > 0 ? proxies : endpoints).map(displayEndpoint).join(',')}${chroot}`,
+      `${tls === undefined || proxies.length > 0 ? 'zk' : 'zks'}://${(proxies.length > 0 ? proxies : endpoints).map(displayEndpoint).join(',')}${chroot}`,
     store,
     erase: () => store.erase(),
     close() {
