@@ -6,7 +6,7 @@ export interface LabSpec {
   readonly system: string;
   /** The total number of servers, including replicas and sentinels. */
   readonly members: number;
-  /** Redis only: everything over TLS, with a certificate authority made for this lab. */
+  /** The target uses TLS, with a certificate authority created for this lab. */
   readonly tls: boolean;
   /** Server options, e.g. `maxmemory-policy=noeviction`. ZooKeeper: `4lw=off`. */
   readonly options: Readonly<Record<string, string>>;

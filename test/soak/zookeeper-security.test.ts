@@ -31,7 +31,7 @@ describe('a server that requires SASL', () => {
     },
   );
 
-  test.each(['session-expired', 'reconnect-within-session'])('%s passes', async (scenario) => {
+  test.each(['served-in-order', 'reconnect-within-session'])('%s passes', async (scenario) => {
     const out = scratchFolder();
     const ran = await fencepost(['run', scenario, '--target', lab.target, '--out', out], env);
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
