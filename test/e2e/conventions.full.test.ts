@@ -73,7 +73,7 @@ describe('a file that cannot be used', () => {
       bad,
     ]);
     expect(code).toBe(2);
-    expect(stderr).toContain(`${bad}:6:11: "strin" is not possible here`);
+    expect(stderr).toContain(`${bad}:6:11: "type" cannot be "strin"`);
     expect(stderr).toContain('did you mean "string"?');
   });
 

@@ -1,7 +1,7 @@
 /** The controller's side of the worker protocol: what a worker's line says, and what may be said. */
 import { z } from 'zod';
 import { stringToText } from '../../domain/text.ts';
-import { checkShape, entriesOf } from '../../platform/files/shapes.ts';
+import { checkExactShape, entriesOf } from '../../platform/files/shapes.ts';
 import type { Problem } from '../../platform/files/yaml-source.ts';
 import { readReply, readRequest, writeReply, writeRequest } from '../resource/resource.ts';
 import {
@@ -20,9 +20,9 @@ export function readMessage(line: string): WorkerMessage | string {
     return `a line is not JSON: "${stringToText(line.slice(0, 80))}"`;
   }
   const problems: Problem[] = [];
-  const message = checkShape(workerMessage, value, [], problems);
+  const message = checkExactShape(workerMessage, value, [], problems);
   if (message !== undefined) return message;
-  const { path, message: what } = problems[0] ?? { path: [], message: 'it does not fit' };
+  const { path, message: what } = problems[0] ?? { path: [], message: 'it is invalid' };
   const type = stringToText(JSON.stringify(new Map(entriesOf(value) ?? []).get('type') ?? null));
   const nested = path.length > 1 ? ` (in ${path.slice(0, -1).join('.')})` : '';
   return `a message of type ${type.slice(0, 80)}: ${stringToText(what)}${nested}`;

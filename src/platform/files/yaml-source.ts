@@ -2,20 +2,9 @@
  * YAML files that people write: YAML 1.2 without its surprises, and the place of every value, so
  * that each error can name line and column.
  */
-import {
-  isAlias,
-  isMap,
-  isPair,
-  isScalar,
-  LineCounter,
-  parseDocument,
-  visit,
-  type Document,
-  type Node,
-  type Pair,
-} from 'yaml';
+import { isMap, isScalar, LineCounter, parseDocument, type Document, type Pair } from 'yaml';
 import { InputFileError, type SourcePosition } from '../../domain/errors.ts';
-import { stringToText } from '../../domain/text.ts';
+import { yamlErrors } from './yaml-errors.ts';
 
 export type Path = readonly PropertyKey[];
 
@@ -74,7 +63,7 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
   const source = {
     positionOf: (path: Path, atKey = false) => at(offsetOf(document, path, atKey)),
   };
-  const errors = [...syntaxErrors(document, text), ...surprises(document, kind.meant ?? {})];
+  const errors = yamlErrors(document, text, kind.meant ?? {});
   if (errors.length > 0) {
     throw joinErrors(
       errors.map(({ offset, ...error }) => ({ ...error, position: at(offset) })),
@@ -82,61 +71,6 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
     );
   }
   return { ...source, value: document.toJS() };
-}
-
-interface Located {
-  readonly offset: number;
-  readonly message: string;
-  readonly hint?: string;
-}
-
-function syntaxErrors(document: Document, text: string): readonly Located[] {
-  // The parser cannot recover from this, and reports most of the following lines too.
-  const offset = (document.errors[0]?.pos[0] ?? NaN) - 1;
-  if (offset >= 0 && text.startsWith('${', offset)) {
-    return [
-      {
-        offset,
-        message: 'a value that contains "${" must be quoted inside { } or [ ]',
-        hint: 'put the whole value in quotes',
-      },
-    ];
-  }
-  return document.errors.map((error) => ({
-    offset: error.pos[0],
-    message:
-      error.code === 'DUPLICATE_KEY'
-        ? 'this key is there twice'
-        : `not valid YAML: ${stringToText(error.message)}`,
-  }));
-}
-
-/** Words that YAML 1.1 reads as booleans, and numbers it reads in base 8 or 60. */
-const surprising = /^(?:[yn]|yes|no|on|off|0\d+|[\d_]*_[\d_]*|\d+(?::\d+)+)$/i;
-
-function surprises(
-  document: Document,
-  meant: Readonly<Record<string, string>>,
-): readonly Located[] {
-  const found: Located[] = [];
-  const add = (node: Node, message: string, hint: string): void => {
-    found.push({ offset: node.range?.[0] ?? 0, message, hint });
-  };
-  visit(document, {
-    Node(_, node, parents) {
-      if (isAlias(node)) add(node, 'aliases are not allowed', 'write the value out');
-      else if (node.anchor !== undefined || node.tag !== undefined) {
-        add(node, 'anchors and tags are not allowed', 'write the value out');
-      } else if (isScalar(node) && node.type === 'PLAIN') {
-        const word = node.source ?? '';
-        const parent = parents.at(-1);
-        const key = isPair(parent) && isScalar(parent.key) ? String(parent.key.value) : '';
-        if (!surprising.test(word) || meant[key] === word) return;
-        add(node, `"${word}" means different things to YAML readers`, 'put it in quotes');
-      }
-    },
-  });
-  return found;
 }
 
 function offsetOf(document: Document, path: Path, atKey: boolean): number {

@@ -93,7 +93,7 @@ describe("an invariant of the user's own", () => {
     ['sql: { name: x, query: some }', 'rows'],
     ['sql: { name: x, query: some, rows: 1, value: 2 }', 'one of them'],
     ['sql: { name: progress, query: some, rows: 1 }', 'comes with this program'],
-    ['http: { name: x, url: "ftp://h/" }', 'does not fit'],
+    ['http: { name: x, url: "ftp://h/" }', 'must be a URL'],
     ['comand: { name: x, run: [sh] }', 'there is no invariant'],
   ])('%s is refused', (invariant, word) => {
     expect(() => customChecks(invariant)).toThrow(word);

@@ -130,7 +130,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'a duplicate key',
       text: small.replace('version: 1', 'version: 1\nversion: 1'),
-      says: 's.yaml:4:1: this key is there twice',
+      says: 's.yaml:4:1: duplicate key',
     },
     {
       what: 'a word that YAML 1.1 reads as a boolean',
@@ -230,4 +230,19 @@ describe('a scenario file is refused with file, line and column', () => {
     }
     expect(refusal(step('{ write: note, wait: 1s }')).message).toContain('only acquire waits');
   });
+});
+
+test.each(['false', 'no', 'none', 'Off', 'never'])('renew: %s is the same as off', (word) => {
+  const lock = (renew: string) =>
+    parse(small.replace('lease: 2s', `lease: 2s, renew: ${renew}`)).lock;
+  expect(lock(word)).toEqual(lock('off'));
+});
+
+test.each([
+  ['true', '"renew" must be "off" or a duration such as 30s, but is true'],
+  ['5', 'duration "5" has no unit'],
+])('renew: %s is explained', (word, message) => {
+  expect(refusal(small.replace('lease: 2s', `lease: 2s, renew: ${word}`)).message).toContain(
+    message,
+  );
 });

@@ -14,14 +14,14 @@ describe('a line of a worker', () => {
     ['{"type":"heartbeat","atNs":"5"}', 'a message of type "heartbeat": "seq" is missing'],
     [
       '{"type":"pong","nonce":"1","atNs":"5"}',
-      'a message of type "pong": "1" does not fit: wanted a number',
+      'a message of type "pong": "nonce" must be a number, but is "1"',
     ],
     ['{"kind":"pong"}', 'a message of type null: "type" is missing'],
     [
       '{"type":"ready","version":1,"workerId":"A","pid":1,"honours":[7]}',
-      'a message of type "ready": 7 does not fit: wanted a text (in honours)',
+      'a message of type "ready": item 1 of "honours" must be a string, but is 7 (in honours)',
     ],
-    ['[]', 'a message of type null: a list does not fit: wanted a map'],
+    ['[]', 'a message of type null: the top level must be a map, but is a list'],
   ])('%s is refused by what is wrong with it', (line, words) => {
     expect(readMessage(line)).toBe(words);
   });

@@ -33,7 +33,7 @@ test.each([
     /only where the password/,
   ],
   ['  a: { target: "redis://h", release: { password: { env: X } } }', /"username" is missing/],
-  ['  a: { target: "redis://h", chaos: yes-please }', /"yes-please" is not possible here.*allowed/],
+  ['  a: { target: "redis://h", chaos: yes-please }', /"chaos" cannot be "yes-please".*allowed/],
   ['  a: { target: "redis://h", ownerLinks: { l: "https://{host}/" } }', /^c.yaml:3:\d+: .*server/],
   [
     '  a: { target: "redis://h" }\ncurrent: b',

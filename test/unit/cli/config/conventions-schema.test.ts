@@ -192,7 +192,11 @@ describe('a file with errors is refused with line, column and what to do', () =>
     [`${head}"l", wake: [{ push: p, message: m }] }`, 'unknown key "message"', 'known: push'],
     [`${head}"l", owner: { pattern: "<hots>" } }`, '<hots> is not known here', '<host>'],
     ['  - { name: a, system: redis, type: hash, key: l }', 'needs the field', 'owner: { field'],
-    ['  - { name: a, system: reddis, type: key, key: l }', '"reddis" is not possible', '"redis"'],
+    [
+      '  - { name: a, system: reddis, type: key, key: l }',
+      '"system" cannot be "reddis"',
+      '"redis"',
+    ],
     ['  - { name: A b, system: etcd, type: key, key: l }', 'a name has lower-case', undefined],
     ['  - { name: plain, system: etcd, type: key, key: l }', 'is a built-in', 'another name'],
     ['  - { name: z, system: zookeeper, type: node, key: l }', 'is no path', 'begin with /'],

@@ -41,7 +41,7 @@ locks:
     ['thresholds:\n  R02: { maxTtl: 7 }', /p\.yaml:3:18: duration "7" has no unit/],
     ['thresholds:\n  R05: { maxUsed: 85 }', /p\.yaml:3:19: "85" is no share/],
     ['thresholds:\n  R21: { oldest: new }', /p\.yaml:3:18: "new" is no version/],
-    ['locks: [{ names: [a], purpose: corectness, fenceSource: none }]', /"corectness" is not poss/],
+    ['locks: [{ names: [a], purpose: corectness, fenceSource: none }]', /cannot be "corectness"/],
     ['locks: [{ names: [a], purpose: efficiency }]', /"fenceSource" is missing/],
   ])('names line, value and remedy of %j', (text, message) => {
     expect(() => parse(`version: 1\n${text}\n`)).toThrow(message);

@@ -1,0 +1,162 @@
+/** Finds syntax errors in a YAML document, and values that YAML parsers read in different ways. */
+import {
+  isAlias,
+  isPair,
+  isScalar,
+  visit,
+  type Document,
+  type ErrorCode,
+  type YAMLError,
+} from 'yaml';
+import { stringToText } from '../../domain/text.ts';
+
+interface Explanation {
+  readonly message: string;
+  readonly hint?: string;
+}
+
+export interface YamlProblem extends Explanation {
+  readonly offset: number;
+}
+
+type MeantWords = Readonly<Record<string, string>>;
+
+export function yamlErrors(
+  document: Document,
+  text: string,
+  meant: MeantWords,
+): readonly YamlProblem[] {
+  const error = document.errors.find(({ code }) => code !== 'DUPLICATE_KEY');
+  // Later syntax errors are usually consequences of the first.
+  if (error !== undefined) return [pasteError(text) ?? syntaxError(error, text)];
+  const duplicates = document.errors.map(({ pos }) => ({
+    offset: pos[0],
+    message: 'duplicate key',
+    hint: 'remove one of them',
+  }));
+  return [...duplicates, ...ambiguities(document, meant)];
+}
+
+const unusualSpace: Explanation = {
+  message: 'the line is indented with non-breaking spaces',
+  hint: 'replace them with ordinary spaces',
+};
+const pasteErrors: readonly (readonly [RegExp, Explanation])[] = [
+  [
+    /^(?:```|~~~)/m,
+    {
+      message: 'the file contains a Markdown code fence',
+      hint: 'keep only the text between the fence lines',
+    },
+  ],
+  [/^<{7} /m, { message: 'the file contains a merge conflict', hint: 'resolve the conflict' }],
+  [
+    /^\t[\t ]*[^\s#]/m,
+    {
+      message: 'YAML does not allow tabs for indentation',
+      hint: 'replace the tabs with spaces on every line',
+    },
+  ],
+  [/^ *\u00a0/m, unusualSpace],
+];
+
+function pasteError(text: string): YamlProblem | undefined {
+  return pasteErrors
+    .map(([pattern, explanation]) => ({ offset: text.search(pattern), ...explanation }))
+    .find(({ offset }) => offset >= 0);
+}
+
+const quote = 'put the whole value in quotes';
+const leadingStar: Explanation = {
+  message: 'a value that starts with * must be quoted',
+  hint: quote,
+};
+const explanations: Partial<Record<ErrorCode, Partial<Explanation>>> = {
+  BAD_ALIAS: leadingStar,
+  BAD_SCALAR_START: { hint: quote },
+  BAD_DQ_ESCAPE: { hint: 'use single quotes for a value that contains backslashes' },
+  TAB_AS_INDENT: { hint: 'replace the tabs with spaces on every line' },
+  BLOCK_AS_IMPLICIT_KEY: {
+    message: 'not valid YAML: unexpected ": " in a value',
+    hint: `${quote}, or correct the indentation of the next line`,
+  },
+  MULTILINE_IMPLICIT_KEY: {
+    message: 'not valid YAML: expected "key: value"',
+    hint: 'write a colon and a space after the key',
+  },
+  MULTIPLE_DOCS: {
+    message: 'the file contains more than one YAML document',
+    hint: 'remove this --- line',
+  },
+};
+
+function syntaxError({ code, message, pos: [offset] }: YAMLError, text: string): YamlProblem {
+  if (offset > 0 && text.startsWith('${', offset - 1)) {
+    return {
+      offset: offset - 1,
+      message: 'a value that contains "${" must be quoted inside { } or [ ]',
+      hint: quote,
+    };
+  }
+  const cause = message.startsWith('Implicit map keys') ? 'MULTILINE_IMPLICIT_KEY' : code;
+  return { offset, message: `not valid YAML: ${stringToText(message)}`, ...explanations[cause] };
+}
+
+/** Words that YAML 1.1 reads as booleans, and numbers it reads in base 8 or 60. */
+const ambiguous = /^(?:[yn]|yes|no|on|off|0\d+|\d*_[\d_]*|\d+(?::\d+)+)$/i;
+
+function ambiguities(document: Document, meant: MeantWords): readonly YamlProblem[] {
+  const found: YamlProblem[] = [];
+  const anchors = new Set<string>();
+  visit(document, {
+    Node(role, node, parents) {
+      const add = (explanation: Explanation | undefined): void => {
+        if (explanation !== undefined) found.push({ offset: node.range?.[0] ?? 0, ...explanation });
+      };
+      if (isAlias(node)) {
+        add(
+          anchors.has(node.source)
+            ? { message: 'aliases are not allowed', hint: 'repeat the value instead' }
+            : leadingStar,
+        );
+      } else if (node.anchor !== undefined || node.tag !== undefined) {
+        anchors.add(node.anchor ?? '');
+        add({
+          message: 'anchors and tags are not allowed',
+          hint: `remove it; if & or ! is part of the text, ${quote}`,
+        });
+      } else if (isScalar(node) && node.type === 'PLAIN') {
+        add(wordProblem(node.source ?? '', role === 'key', meant[keyOf(parents.at(-1))]));
+      }
+    },
+  });
+  const indentation = found.find(({ message }) => message === unusualSpace.message);
+  return indentation === undefined ? found : [indentation];
+}
+
+function keyOf(parent: unknown): string {
+  return isPair(parent) && isScalar(parent.key) ? String(parent.key.value) : '';
+}
+
+function wordProblem(
+  word: string,
+  isKey: boolean,
+  meant: string | undefined,
+): Explanation | undefined {
+  if (isKey && word.startsWith('\u00a0')) return unusualSpace;
+  if (!ambiguous.test(word)) return undefined;
+  const typed = typedForm(word);
+  if (typeof meant === 'string' && typedForm(meant) === typed) return undefined;
+  return {
+    message: `"${word}" means different things to YAML readers`,
+    hint:
+      isKey || typed === undefined
+        ? 'put it in quotes'
+        : `write ${typed}, or put it in quotes if it is text`,
+  };
+}
+
+function typedForm(word: string): string | undefined {
+  if (/^[a-z]/i.test(word)) return String(/^(?:y|on)/i.test(word));
+  return /^\d[\d_]*$/.test(word) ? String(BigInt(word.replaceAll('_', ''))) : undefined;
+}

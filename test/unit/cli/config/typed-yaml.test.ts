@@ -1,0 +1,59 @@
+/** YAML as people type it. All file formats share the reader. */
+import { expect, test } from 'vitest';
+import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
+import { parseProfile } from '../../../../src/cli/config/profile-schema.ts';
+import { parseWaivers } from '../../../../src/cli/config/waivers-schema.ts';
+
+const file = (line: string): string =>
+  `version: 1\ncontexts:\n  a:\n    target: redis://h\n    ${line}\n`;
+const parse = (text: string): unknown => parseContexts(text, 'f');
+const plain = file('production: true');
+
+test('the version may be quoted', () => {
+  expect(parse(plain.replace('1', '"1"'))).toEqual(parse(plain));
+  expect(parseProfile('version: "1"\nlease: 2 sec', 'f', []).leaseMs).toBe(2000);
+});
+
+test.each(['', 'none'])('%j is an empty list', (word) => {
+  expect(parseWaivers(`version: '1'\nwaivers: ${word}`, 'f', [], 0)).toEqual([]);
+});
+
+test.each([
+  ['production: "true"', 'production: true'],
+  ['chaos: Forbidden', 'chaos: forbidden'],
+  ['patterns: lock:*', 'patterns: ["lock:*"]'],
+])('%s means %s', (typed, exact) => {
+  expect(parse(file(typed))).toEqual(parse(file(exact)));
+});
+
+function expectHint(text: string, hint: string): void {
+  // With several errors, the hint is their count.
+  expect(() => parse(text)).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining(hint) as string }) as Error,
+  );
+}
+
+test.each([
+  ['production: yes', 'write true', 'production: true'],
+  ['production: "no"', 'write false', 'production: false'],
+  ['production:', 'add a value', 'production: true'],
+  ['patterns: [*lock]', 'in quotes', 'patterns: ["*lock"]'],
+  ['patterns: [*]', 'in quotes', 'patterns: ["*"]'],
+  ['patterns: a, b', '[FIRST, SECOND]', 'patterns: [a, b]'],
+  ['username: 1.10', 'in quotes', 'username: "1.10"'],
+  ['username: @ops', 'in quotes', 'username: "@ops"'],
+  ['username: a: b', 'in quotes', 'username: "a: b"'],
+  ['username: "a\\d"', 'single quotes', "username: 'a\\d'"],
+  ['username:ops', 'a colon and a space', 'username: ops'],
+])('the hint for %s fixes the error', (typed, hint, fixed) => {
+  expectHint(file(typed), hint);
+  expect(() => parse(file(fixed))).not.toThrow();
+});
+
+test.each([
+  ['tabs', plain.replaceAll('  ', '\t')],
+  ['ordinary spaces', plain.replaceAll('  ', '\u00a0\u00a0')],
+  ['fence', `\`\`\`yaml\n${plain}\`\`\`\n`],
+])('a badly pasted file gets one error that mentions %s', (hint, text) => {
+  expectHint(text, hint);
+});
