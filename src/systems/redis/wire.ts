@@ -100,7 +100,9 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
   const words = args
     .slice(0, maxArguments)
     .map((arg) => bytesToText(arg.subarray(0, maxTokenBytes)));
-  const indexes = known ? getKeyIndexes(command, words) : [0];
+  // getKeyIndexes allocates as many indexes as a key count in the arguments claims.
+  const bounded = words.map((word) => (Number(word) > maxArguments ? String(maxArguments) : word));
+  const indexes = known ? getKeyIndexes(command, bounded) : [0];
   const keys = indexes.flatMap((index) => words[index] ?? []);
   const isScript = scriptCall.test(command);
   const tokens = words.filter((_, index) => !indexes.includes(index) && !(isScript && index < 2));

@@ -48,7 +48,7 @@ const readConfig = 'getData /zookeeper/config';
 
 export const sequenceSuffix = /\d{10}$/;
 
-class ZooKeeperCodec implements WireCodec {
+export class ZooKeeperCodec implements WireCodec {
   readonly serial = true;
   readonly #requests = new JuteFrames();
   readonly #replies = new JuteFrames();
