@@ -146,7 +146,7 @@ describe('bad input', () => {
     [
       'a key that stands there twice, after lines like it',
       `${lines.slice(0, 3).join('\n')}\n${(lines[2] ?? '').replace('"atNs"', '"atNs":"1","atNs"')}\n`,
-      '"atNs" stands there twice',
+      'duplicate key "atNs"',
       4,
     ],
   ])('%s exits 2 with its place', async (name, content, message, line) => {

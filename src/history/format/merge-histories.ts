@@ -1,8 +1,8 @@
 /** Merges the files of one run into one history. */
-import { fieldNames, fields } from '../model/event-fields.ts';
+import { fields } from '../model/event-fields.ts';
 import { rowOf, type EventRow } from '../model/event-rows.ts';
 import { EventTable, wordIds } from '../model/event-table.ts';
-import type { RawEvent } from './history-schema.ts';
+import { copyEvent } from './copy-event.ts';
 import { putInOrder } from '../model/row-order.ts';
 import type { HistoryHeader } from '../../domain/run/event.ts';
 import type { HistoryGroup, NamedHistory } from './related-histories.ts';
@@ -46,17 +46,6 @@ function mergedHeader(parts: HistoryGroup): HistoryHeader {
 function isNumberedFromZero(table: EventTable): boolean {
   for (let row = 0; row < table.length; row += 1) if (table.seq(row) !== row) return false;
   return true;
-}
-
-/** Most rows expose their fields through getters, which spreading would omit. */
-function copyEvent(event: EventRow, changes: Readonly<Record<string, unknown>>): RawEvent {
-  const isPlain = event.kind === 'fault' || event.kind === 'notice';
-  const copy: Record<string, unknown> = {};
-  for (const name of isPlain ? Object.keys(event) : fieldNames) {
-    const value: unknown = Reflect.get(event, name);
-    if (value !== undefined) copy[name] = value;
-  }
-  return Object.assign(copy, changes) as RawEvent;
 }
 
 /** Each process may number its operations from 1 and call its worker `main`. */

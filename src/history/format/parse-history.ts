@@ -3,14 +3,14 @@
  * with its place: a history that was cut off must never pass for one that ended.
  */
 import { Buffer } from 'node:buffer';
-import { TextDecoder } from 'node:util';
+import { isDeepStrictEqual, TextDecoder } from 'node:util';
 import { InputFileError } from '../../domain/errors.ts';
 import type { HistoryHeader } from '../../domain/run/event.ts';
 import { fields } from '../model/event-fields.ts';
 import { EventTable } from '../model/event-table.ts';
 import { failAt, type Line } from './history-line.ts';
-import { putInOrder } from '../model/row-order.ts';
-import { parseEvent, parseHeader } from './parse-line.ts';
+import { orderSharedLog } from './shared-log.ts';
+import { LineParser } from './parse-line.ts';
 import { LineReader } from './read-lines.ts';
 
 export interface ParsedHistory {
@@ -41,6 +41,9 @@ export class HistoryParser {
   readonly #file: string;
   readonly #table = new EventTable();
   readonly #reader = new LineReader(this.#table);
+  readonly #parser = new LineParser();
+  /** The rows that follow a repeated header. */
+  readonly #partStarts = new Set<number>();
   #header: HistoryHeader | undefined;
   #lines = 0;
   /** Begin of a line whose end has not come yet. */
@@ -93,6 +96,7 @@ export class HistoryParser {
   finish(): ParsedHistory {
     this.#parseWithSchema(Buffer.concat(this.#rest), true);
     if (this.#header === undefined) {
+      this.#parser.rejectIgnored();
       throw new InputFileError(
         'the history is empty',
         { file: this.#file, line: 1, column: 1 },
@@ -105,9 +109,10 @@ export class HistoryParser {
         hint: 'give every event a seq, or none',
       });
     }
-    putInOrder(this.#table);
-    const notes = this.#unnumbered === undefined ? [] : [numberedNote(this.#table)];
-    return { header: this.#header, table: this.#table, notes };
+    const notes = [...this.#parser.finish(this.#table.length)];
+    const table = orderSharedLog(this.#table, this.#partStarts);
+    if (this.#unnumbered !== undefined) notes.push(numberedNote(table));
+    return { header: this.#header, table, notes };
   }
 
   /** Takes the line that begins there; returns where the next one does. */
@@ -124,19 +129,29 @@ export class HistoryParser {
     return end + 1;
   }
 
-  /** What is not an ordinary event: the header, faults and notices, and everything that is wrong. */
+  /** The slow path: headers, faults, notices, lines with a logger's fields, and invalid lines. */
   #parseWithSchema(bytes: Buffer, unfinished: boolean): void {
     this.#lines += 1;
     const line = { text: '', file: this.#file, number: this.#lines, unfinished };
-    const text = decode(bytes, line).replace(/\r$/, '');
+    const text = decode(bytes, line).replace(/^\uFEFF|\r$/g, '');
     if (text.trim() === '') return;
-    if (this.#header === undefined) {
-      this.#header = parseHeader({ ...line, text: text.replace(/^\uFEFF/, '') });
-      return;
+    line.text = text;
+    const parsed = this.#parser.parse(line, this.#header === undefined);
+    if (parsed?.kind === 'header') this.#addHeader(parsed, line);
+    else if (parsed !== undefined) {
+      this.#table.add(parsed);
+      this.#noteNumber(this.#table.length - 1);
     }
-    const row = this.#table.length;
-    this.#table.add(parseEvent({ ...line, text }));
-    this.#noteNumber(row);
+  }
+
+  #addHeader(header: HistoryHeader, line: Line): void {
+    if (this.#header === undefined) this.#header = header;
+    else if (isDeepStrictEqual(header, this.#header)) this.#partStarts.add(this.#table.length);
+    else {
+      failAt(line, 'kind', 'unknown-kind', 'this header differs from the first one', {
+        hint: 'split the file at this line and pass both files; add --merge if they belong to one run',
+      });
+    }
   }
 
   /** Whether the row of the last line has a `seq`. */

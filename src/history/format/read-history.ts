@@ -1,8 +1,9 @@
 /** Reads a history of events from a file or stdin. */
 import { createReadStream } from 'node:fs';
-import { addAbortSignal } from 'node:stream';
+import { addAbortSignal, pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 import { HistoryParser, type ParsedHistory } from './parse-history.ts';
-import { Interrupted, systemReason, UsageError } from '../../domain/errors.ts';
+import { Interrupted, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
 
 /**
  * Reads piece by piece: a history of a million operations is longer than a string may be.
@@ -28,14 +29,40 @@ async function* readPieces(
   const source = file === '-' ? process.stdin : createReadStream(file, { highWaterMark: 2 ** 20 });
   const stream: AsyncIterable<Buffer> = addAbortSignal(signal, source);
   try {
-    yield* stream;
+    yield* decompressed(stream);
   } catch (error) {
     if (signal.aborted) throw new Interrupted({ definite: true, cause: error });
+    if (systemCode(error, '').startsWith('Z_')) {
+      throw new UsageError(`the gzip data in "${name}" is truncated or damaged`, {
+        code: 'unreadable-history',
+        hint: 'copy or compress the complete history again',
+        cause: error,
+        definite: true,
+      });
+    }
     throw new UsageError(`cannot read the history "${name}": ${systemReason(error)}`, {
       code: 'unreadable-history',
       hint: 'give the path of a history.jsonl, or - for stdin',
       cause: error,
       definite: true,
     });
+  } finally {
+    source.destroy();
   }
+}
+
+/** A control character, so no JSON text starts with it. */
+const gzipFirstByte = 0x1f;
+
+async function* decompressed(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const iterator = stream[Symbol.asyncIterator]();
+  const first = await iterator.next();
+  if (first.done === true) return;
+  const head = first.value;
+  async function* pieces(): AsyncGenerator<Buffer> {
+    yield head;
+    yield* { [Symbol.asyncIterator]: () => iterator };
+  }
+  // Iterating the last stream reports the errors of the whole pipeline.
+  yield* head[0] === gzipFirstByte ? pipeline(pieces(), createGunzip(), () => undefined) : pieces();
 }

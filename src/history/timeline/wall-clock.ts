@@ -29,8 +29,8 @@ export function wallClockOf(history: TableHistory): number | undefined {
 
 /** Ms since 1970 of `atNs` 0. */
 function unixMsOfZero({ header }: TableHistory, firstNs: bigint): number | undefined {
-  if (header.startedAt !== undefined) return Date.parse(header.startedAt);
-  return firstNs > minUnixNs ? 0 : undefined;
+  if (firstNs > minUnixNs) return 0;
+  return header.startedAt === undefined ? undefined : Date.parse(header.startedAt);
 }
 
 /** An event on the clock of the header. */

@@ -82,12 +82,11 @@ describe('history files', () => {
     ]);
   });
 
-  test('numbers may be JSON numbers while they are exact', () => {
+  test('JSON numbers keep all their digits', () => {
     const history = plainHistory(parseHistory(`${header}\n${invoke.replace('"1"', '1')}`, 'h'));
     expect(history.events[0]?.atNs).toBe(1n);
-    expect(errorOf(`${header}\n${invoke.replace('"1"', '9007199254740993')}`).code).toBe(
-      'bad-history-line',
-    );
+    const long = parseHistory(`${header}\n${invoke.replace('"1"', '9007199254740993')}`, 'h');
+    expect(plainHistory(long).events[0]?.atNs).toBe(9007199254740993n);
   });
 
   test.each([
@@ -96,7 +95,7 @@ describe('history files', () => {
     [invoke, 'no-header', 1, 2],
     [`${header}\n${invoke}\n{"kind":"invo`, 'history-cut-off', 3, 14],
     [`${header}\n{"kind":"invoke",,}\n${invoke}\n`, 'bad-history-line', 2, 18],
-    [`${header}\n${header}\n`, 'unknown-kind', 2, 20],
+    [`${header}\n${header.replace('"c"', '"d"')}\n`, 'unknown-kind', 2, 20],
     [`${header}\n{"kind":"invok","atNs":"1"}\n`, 'unknown-kind', 2, 2],
     [`${header}\n[1]\n`, 'unknown-kind', 2, 1],
     [`${header}\n${invoke.replace('"worker"', '"wroker"')}\n`, 'unknown-field', 2, 71],
