@@ -19,6 +19,8 @@ export interface ParsedHistory {
   readonly table: EventTable;
   /** What was filled in for a history of another program, for people. */
   readonly notes: readonly string[];
+  /** The subset of `notes` about ignored or converted input. */
+  readonly inputNotes?: readonly string[];
 }
 
 /**
@@ -109,10 +111,11 @@ export class HistoryParser {
         hint: 'give every event a seq, or none',
       });
     }
-    const notes = [...this.#parser.finish(this.#table.length)];
+    const inputNotes = this.#parser.finish(this.#table.length);
     const table = orderSharedLog(this.#table, this.#partStarts);
-    if (this.#unnumbered !== undefined) notes.push(numberedNote(table));
-    return { header: this.#header, table, notes };
+    const notes =
+      this.#unnumbered === undefined ? inputNotes : [...inputNotes, numberedNote(table)];
+    return { header: this.#header, table, notes, inputNotes };
   }
 
   /** Takes the line that begins there; returns where the next one does. */

@@ -37,7 +37,7 @@ export async function tellHistory(
 ): Promise<ExitCode> {
   const { name, options } = await namedLock(word, given, io);
   const history = await readHistory(file, file === '-' ? 'stdin' : file, io.signal);
-  for (const note of history.notes) io.err(`${printable(note)}\n`);
+  for (const note of history.inputNotes ?? []) io.err(`${printable(note)}\n`);
   // Users of a lock may write the readable name of its resource, or the name on the server.
   const names = [options.readableName, name].filter((one) => one !== undefined);
   let index = buildIndex(history);
