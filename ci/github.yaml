@@ -1,5 +1,5 @@
-# A release gate for GitHub Actions: .github/workflows/lock-safety.yaml of your service.
-# It audits the lock servers, runs the scenarios, and judges the checklist; `release` waits for all three.
+# A release gate for GitHub Actions. Save it as .github/workflows/lock-safety.yaml.
+# It tests the program in fencepost.app.yaml. The audit, scenarios and checklist are optional.
 name: lock-safety
 on:
   push:
@@ -13,11 +13,8 @@ jobs:
       run:
         shell: bash
     env:
-      FENCEPOST_TARBALL: ./vendor/fencepost-0.1.0.tgz # path or URL of the file from `npm pack`
-      FENCEPOST_TARGET: ${{ vars.LOCK_TARGET }} # redis://auditor@redis.internal:6379
-      FENCEPOST_PASSWORD: ${{ secrets.LOCK_PASSWORD }}
-      FENCEPOST_PROFILE: fencepost.profile.yaml
-      FENCEPOST_WAIVERS: fencepost.waivers.yaml
+      # The path or URL of the file from `npm pack`.
+      FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost-0.1.0.tgz' }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -25,17 +22,34 @@ jobs:
           node-version: 22
       - name: Install fencepost
         run: npm install --global "$FENCEPOST_TARBALL"
-      - name: Install servers for the scenarios
+      - name: Install the lab servers
         run: fencepost lab install
-      - name: Audit
-        run: fencepost audit -o json > audit.json
-      - name: Scenarios
+      - name: Build the program # Replace this step for other languages.
+        run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
+      - name: Test the program
+        run: fencepost test --lab --junit test.xml --summary "$GITHUB_STEP_SUMMARY"
+      - name: Audit the lock service, if LOCK_TARGET is set
         if: ${{ !cancelled() }}
-        run: fencepost run scenarios --lab --matrix redis --junit scenarios.xml --summary scenarios.md
-      - name: Checklist
+        env:
+          LOCK_TARGET: ${{ vars.LOCK_TARGET }} # redis://auditor@redis.internal:6379
+          FENCEPOST_PASSWORD: ${{ secrets.LOCK_PASSWORD }}
+        run: |
+          if [ -z "$LOCK_TARGET" ]; then exit 0; fi
+          if [ -f fencepost.profile.yaml ]; then export FENCEPOST_PROFILE=fencepost.profile.yaml; fi
+          if [ -f fencepost.waivers.yaml ]; then export FENCEPOST_WAIVERS=fencepost.waivers.yaml; fi
+          fencepost audit --target "$LOCK_TARGET" -o json > audit.json
+      - name: Run the scenarios, if there are any
         if: ${{ !cancelled() }}
-        run: fencepost checklist --audit audit.json -o md | tee checklist.md >> "$GITHUB_STEP_SUMMARY"
-      - name: Keep the evidence
+        run: if [ -d scenarios ]; then fencepost run scenarios --lab --matrix redis --junit scenarios.xml; fi
+      - name: Evaluate the checklist, if there is one
+        if: ${{ !cancelled() }}
+        run: |
+          if [ ! -f fencepost.checklist.yaml ]; then exit 0; fi
+          if [ -s audit.json ]; then audit=--audit=audit.json; else audit=; fi
+          # Run the scenarios and tests that it still needs. The checklist reports their results.
+          eval "$(fencepost checklist $audit --print-command)" || true
+          fencepost checklist $audit -o md | tee checklist.md >> "$GITHUB_STEP_SUMMARY"
+      - name: Save the results
         if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4
         with:
@@ -43,6 +57,7 @@ jobs:
           path: |
             audit.json
             checklist.md
+            test.xml
             scenarios.xml
             fencepost-runs/
   release:

@@ -1,25 +1,38 @@
-# A release gate for GitLab: include it in .gitlab-ci.yml of your service.
-# LOCK_TARGET and FENCEPOST_PASSWORD are variables of the project, the second one masked.
+# A release gate for GitLab. Include it in .gitlab-ci.yml.
+# It tests the program in fencepost.app.yaml. The audit, scenarios and checklist are optional.
+# For the audit, set the project variables LOCK_TARGET and LOCK_PASSWORD (masked).
 locks:
   image: node:22
   variables:
-    FENCEPOST_TARBALL: ./vendor/fencepost-0.1.0.tgz # path or URL of the file from `npm pack`
-    FENCEPOST_TARGET: $LOCK_TARGET
-    FENCEPOST_PROFILE: fencepost.profile.yaml
-    FENCEPOST_WAIVERS: fencepost.waivers.yaml
+    # The path or URL of the file from `npm pack`. A project variable overrides it.
+    FENCEPOST_TARBALL: ./vendor/fencepost-0.1.0.tgz
   script:
     - npm install --global "$FENCEPOST_TARBALL"
     - fencepost lab install
+    # Build the program. Replace this line for other languages.
+    - if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
     - failed=0
-    - fencepost audit -o json > audit.json || failed=$?
-    - fencepost run scenarios --lab --matrix redis --junit scenarios.xml || failed=$?
-    - fencepost checklist --audit audit.json -o md > checklist.md || failed=$?
+    - fencepost test --lab --junit test.xml || failed=$?
+    - |
+      if [ -n "$LOCK_TARGET" ]; then
+        if [ -f fencepost.profile.yaml ]; then export FENCEPOST_PROFILE=fencepost.profile.yaml; fi
+        if [ -f fencepost.waivers.yaml ]; then export FENCEPOST_WAIVERS=fencepost.waivers.yaml; fi
+        FENCEPOST_PASSWORD="$LOCK_PASSWORD" fencepost audit --target "$LOCK_TARGET" -o json > audit.json || failed=$?
+      fi
+    - if [ -d scenarios ]; then fencepost run scenarios --lab --matrix redis --junit scenarios.xml || failed=$?; fi
+    - |
+      if [ -f fencepost.checklist.yaml ]; then
+        if [ -s audit.json ]; then audit=--audit=audit.json; else audit=; fi
+        # Run the scenarios and tests that it still needs. The checklist reports their results.
+        eval "$(fencepost checklist $audit --print-command)" || true
+        fencepost checklist $audit -o md > checklist.md || failed=$?
+      fi
     - exit "$failed"
   artifacts:
     when: always
     paths: [audit.json, checklist.md, fencepost-runs/]
     reports:
-      junit: scenarios.xml
+      junit: [test.xml, scenarios.xml]
 release:
   needs: [locks]
   script:

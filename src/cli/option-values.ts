@@ -4,6 +4,7 @@ import { parseWait } from '../domain/duration.ts';
 import { FencepostError, UsageError } from '../domain/errors.ts';
 import { findScheme } from '../domain/target.ts';
 import { urlSchemes } from '../systems/registry.ts';
+import type { Shard } from '../domain/run/shard.ts';
 
 /** `2s`, `500ms` … as milliseconds, at most as long as a timer can wait. */
 export function durationValue(text: string): number {
@@ -34,6 +35,17 @@ export function countValue(text: string): number {
     throw new InvalidArgumentError('write a whole number, 1 or more');
   }
   return Number(text);
+}
+
+const maxShards = 1000;
+
+/** `I/N`, counted from 1. */
+export function shardValue(text: string): Shard {
+  const [, index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(text.trim())?.map(Number) ?? [];
+  if (index >= 1 && index <= count && count <= maxShards) return { index, count };
+  throw new InvalidArgumentError(
+    `write I/N, such as 2/4, with I from 1 to N and N at most ${maxShards}`,
+  );
 }
 
 /** `:9464`, `127.0.0.1:9464` or `[::1]:9464`; without a host, every address of this machine. */

@@ -111,7 +111,7 @@ describe('fencepost audit', () => {
     const points = 'points: { isolation: { checks: [R09] } }';
     await writeFile(join(folder, 'list.yaml'), `version: 1\nservice: orders\n${points}\n`);
     const judged = await fencepost(
-      ['checklist', join(folder, 'list.yaml'), '--audit', join(folder, 'audit.json')],
+      ['checklist', join(folder, 'list.yaml'), '--verbose', '--audit', join(folder, 'audit.json')],
       { XDG_STATE_HOME: folder },
     );
     expect(judged.stdout).toContain(`ok: check R09 on ${redis.target}: primary`);

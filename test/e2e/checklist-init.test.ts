@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { points } from '../../src/audit/checklist/points.ts';
-import { fencepost } from '../helpers/fencepost.ts';
+import { fencepost, inShell } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onTerminal } from '../helpers/terminal.ts';
@@ -39,21 +39,18 @@ describe('fencepost checklist init', () => {
       });
       session.type(id === 'writers' ? 'all three services, see OPS-88\r' : '\r');
     }
-    await session.shows('Who answers for this (name, mail): ');
+    await session.shows('Signed by (name, email): ');
     session.type('Ana Lima\r');
-    await session.shows('Until which day');
+    await session.shows('Expiry date');
     session.type('soon\r');
-    await session.shows('"soon" is no day: write it as 2027-01-31');
-    await until(
-      'it asks again',
-      () => (session.shown().match(/Until which day/g) ?? []).length > 1,
-    );
+    await session.shows('"soon" is not a date: write it as 2027-01-31');
+    await until('it asks again', () => (session.shown().match(/Expiry date/g) ?? []).length > 1);
     session.type('2099-01-31\r');
     expect(await session.ended()).toBe(0);
     expect(session.shown()).toContain('1 of 12 points have an answer');
     const text = await readFile(file, 'utf8');
     expect(text).toContain('such as order:42:lock');
-    expect(text).toContain('1 without a fence, 0 without an end');
+    expect(text).toContain('1 without a fence, 0 without an expiry');
     expect(text).toContain('text: "all three services, see OPS-88"');
     expect(text).toContain('checks: [R07]');
     expect(text).toContain('scenarios: [paused-holder-resumes, fence-survives-primary]');
@@ -84,14 +81,15 @@ describe('fencepost checklist init', () => {
     expect((await init('--force')).code).toBe(0);
     const signed = ['--who', 'Ana', '--answer', 'writers=all of them'];
     const noDay = await init('--force', ...signed, '--expires', 'soon');
-    expect(noDay.stderr).toContain('"soon" is no day');
+    expect(noDay.stderr).toContain('"soon" is not a date');
   });
 
   test.each([
     [['--who', 'a', '--answer', 'writers=all of them'], '--who: "a" is too short for a name'],
     [['--who', 'a'], '--who: "a" is too short for a name'],
-    [['--expires', 'tomorrow'], '--expires: "tomorrow" is no day'],
-    [['--expires', '2020-01-31'], '--expires: "2020-01-31" is over'],
+    [['--expires', 'tomorrow'], '--expires: "tomorrow" is not a date'],
+    [['--expires', '2020-01-31'], '--expires: "2020-01-31" is not in the future'],
+    [['--answer', 'scope=x'], '--answer scope: "x" is too short'],
     [['--service', ' '], '--service: '],
   ])('%j is refused, whether or not it is needed', async (given, says) => {
     const file = join(folder, 'refused.yaml');
@@ -103,3 +101,20 @@ describe('fencepost checklist init', () => {
     await expect(readFile(file)).rejects.toThrow('ENOENT');
   });
 });
+
+test.each(['redis', 'etcd'])(
+  'a new %s checklist prints one command that runs all its scenarios',
+  async (kind) => {
+    const file = join(folder, `${kind}.yaml`);
+    await fencepost(['checklist', 'init', file, '--service', 'orders', '--for', kind]);
+    const { stdout } = await inShell(`cd '${folder}' && fencepost checklist ${kind}.yaml`);
+    expect(stdout.split('\n').filter((line) => line.length > 100)).toEqual([]);
+    const commands = stdout.match(/fencepost run [^;]*/g) ?? [];
+    expect(commands).toHaveLength(1);
+    const plan = await inShell(`${commands.join('')} --dry-run -o json`);
+    expect(JSON.parse(plan.stdout)).toMatchObject({
+      cells: Array(6).fill({ column: kind }),
+      notApplicable: [],
+    });
+  },
+);

@@ -1,146 +1,134 @@
-import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+/** Runs the shell steps of the templates in ci/ in a new repository. test/install covers the installation. */
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parse } from 'yaml';
-import { z } from 'zod';
-import { inShell, type Ran } from '../helpers/fencepost.ts';
-import { redisDo, redisPort } from '../helpers/redis.ts';
+import { expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { pointIds } from '../../src/domain/audit/checklist.ts';
+import { inShell } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
+import { fixture, mailer, scratchFolder } from './app/harness.ts';
 
 const redis = useLab({ system: 'redis' });
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const folders: string[] = [];
+const read = (...path: string[]) => readFileSync(join(...path), 'utf8');
+const installs = /^(?:npm install|fencepost lab install)\b/;
 
-const day = (fromNow: number): string =>
-  new Date(Date.now() + fromNow * 86_400_000).toISOString().slice(0, 10);
-const answer = `answer: { who: Ana Lima, when: "${day(-1)}", expires: "${day(90)}", text: looked at it }`;
-/** What a throwaway server cannot be: durable, encrypted, and of this year. */
-const waived = ['R11', 'R15', 'R21'];
-
-const checklist = (points: Readonly<Record<string, string>>): string =>
-  ['version: 1', 'service: orders', 'points:']
-    .concat(Object.entries(points).map(([id, sources]) => `  ${id}: { ${sources} }`))
-    .join('\n');
-
-const complete = {
-  scope: answer,
-  writers: answer,
-  waiting: answer,
-  ttl: answer,
-  owner: `scenarios: [paused-holder-resumes@redis], ${answer}`,
-  isolation: `checks: [R04, R05, R06, R22]`,
-  failover: `checks: [R10], ${answer}`,
-  'fence-checked': `checks: [X01], scenarios: [paused-holder-resumes], ${answer}`,
-  'fence-source': `checks: [R17], ${answer}`,
-  idempotence: answer,
-  alternatives: answer,
-  'fault-tests': `scenarios: [paused-holder-resumes], ${answer}`,
+const github = parse(read(root, 'ci/github.yaml')) as {
+  jobs: { locks: { steps: { run?: string }[] }; release: object };
+};
+const gitlab = parse(read(root, 'ci/gitlab.yaml')) as {
+  locks: { script: string[] };
+  release: object;
 };
 
-/** The files that a team has beside its code. */
-async function project(points: Readonly<Record<string, string>>): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'fencepost-gate-'));
-  folders.push(folder);
-  await mkdir(join(folder, 'scenarios'));
-  const scenario = 'scenarios/paused-holder-resumes.yaml';
-  await copyFile(join(root, scenario), join(folder, scenario));
-  const group =
-    '{ names: ["*"], purpose: correctness, fenceSource: redis-counter, checkedBy: orders.last_fence }';
-  await writeFile(
-    join(folder, 'fencepost.profile.yaml'),
-    `version: 1\nlease: 10s\nlocks:\n  - ${group}\n`,
-  );
-  const waivers = waived.map(
-    (id) =>
-      `  - { id: ${id}, scope: "redis://*", reason: throwaway server, owner: Ana, expires: "${day(90)}" }\n`,
-  );
-  await writeFile(
-    join(folder, 'fencepost.waivers.yaml'),
-    `version: 1\nwaivers:\n${waivers.join('')}`,
-  );
-  await writeFile(join(folder, 'fencepost.checklist.yaml'), checklist(points));
+/** GitHub starts a shell for each step, and GitLab one for the job. */
+const scripts = {
+  github: github.jobs.locks.steps
+    .flatMap(({ run }) => run ?? [])
+    .filter((line) => !installs.test(line)),
+  gitlab: [gitlab.locks.script.filter((line) => !installs.test(line)).join('\n')],
+};
+
+async function expectJob(
+  template: keyof typeof scripts,
+  folder: string,
+  exitCode: number,
+  target = '',
+) {
+  const env = {
+    LOCK_TARGET: target,
+    GITHUB_STEP_SUMMARY: join(folder, '../summary.md'),
+    XDG_STATE_HOME: join(folder, '../state'),
+  };
+  const steps = [];
+  for (const script of scripts[template])
+    steps.push(await inShell(`set -eo pipefail\ncd '${folder}'\n${script}`, env));
+  const output = steps.map(({ stdout, stderr }) => stdout + stderr).join('');
+  expect((steps.find(({ code }) => code !== 0) ?? steps[0])?.code, output).toBe(exitCode);
+}
+
+function emptyRepository() {
+  const parent = scratchFolder();
+  writeFileSync(join(parent, 'package.json'), '{ "type": "module" }');
+  mkdirSync(join(parent, 'repository'));
+  return join(parent, 'repository');
+}
+
+function mailerRepository(variant: string) {
+  const folder = emptyRepository();
+  for (const file of ['mailer.js', 'clients.js']) copyFileSync(fixture(file), join(folder, file));
+  const app = { command: ['node', 'mailer.js', variant] };
+  writeFileSync(join(folder, 'fencepost.app.yaml'), stringify(mailer(variant, { app })));
   return folder;
 }
 
-const environment = (folder: string) => ({
-  FENCEPOST_TARGET: `redis://auditor:pw@127.0.0.1:${redisPort(redis)}`,
-  FENCEPOST_PROFILE: 'fencepost.profile.yaml',
-  FENCEPOST_WAIVERS: 'fencepost.waivers.yaml',
-  GITHUB_STEP_SUMMARY: join(folder, 'summary.md'),
-  XDG_STATE_HOME: join(folder, 'state'),
-});
-
-/** Runs one script as the services do; what installs something is on this machine already. */
-function run(script: string, folder: string): Promise<Ran> {
-  return inShell(`set -eo pipefail\ncd '${folder}'\n${script}`, environment(folder));
+function exampleRepository(version: 'faulty' | 'fixed') {
+  const folder = emptyRepository();
+  const example = join(root, 'scenarios/apps/order-service');
+  symlinkSync(join(root, 'node_modules'), join(folder, '../node_modules'));
+  for (const file of [`${version}.js`, 'setup.sql'])
+    copyFileSync(join(example, file), join(folder, file));
+  copyFileSync(join(example, `${version}.yaml`), join(folder, 'fencepost.app.yaml'));
+  return folder;
 }
 
-const installs = /^(?:npm install|fencepost lab install)\b/;
-
-const githubShape = z.object({
-  jobs: z.object({
-    locks: z.object({
-      env: z.record(z.string(), z.string()),
-      steps: z.array(z.object({ run: z.string().optional() })),
-    }),
-    release: z.object({ needs: z.literal('locks') }),
-  }),
-});
-
-/** The scripts of the job, in order, without those that install. */
-async function githubScripts(): Promise<readonly string[]> {
-  const { jobs } = githubShape.parse(parse(await readFile(join(root, 'ci/github.yaml'), 'utf8')));
-  const unused = ['FENCEPOST_PASSWORD', 'FENCEPOST_TARBALL'];
-  const names = Object.keys(jobs.locks.env).filter((name) => !unused.includes(name));
-  expect(Object.keys(environment(''))).toEqual(expect.arrayContaining(names));
-  return jobs.locks.steps.flatMap(({ run: script }) =>
-    script === undefined || installs.test(script) ? [] : [script],
-  );
+function writeChecklist(folder: string, points: object) {
+  const answer = {
+    who: 'Orders team',
+    when: '2020-01-01',
+    expires: '2099-01-01',
+    text: 'reviewed',
+  };
+  const signed = Object.fromEntries(pointIds.map((id) => [id, { answer }]));
+  const checklist = {
+    version: 1,
+    service: 'orders',
+    points: { ...signed, owner: {}, 'fence-checked': {}, ...points },
+  };
+  writeFileSync(join(folder, 'fencepost.checklist.yaml'), JSON.stringify(checklist));
 }
 
-const gitlabShape = z.object({
-  locks: z.object({ script: z.array(z.string()) }),
-  release: z.object({ needs: z.tuple([z.literal('locks')]) }),
+test('the release waits for the gate', () => {
+  expect([github.jobs.release, gitlab.release]).toMatchObject([
+    { needs: 'locks' },
+    { needs: ['locks'] },
+  ]);
 });
 
-async function gitlab(folder: string): Promise<Ran> {
-  const { locks } = gitlabShape.parse(parse(await readFile(join(root, 'ci/gitlab.yaml'), 'utf8')));
-  return run(locks.script.filter((line) => !installs.test(line)).join('\n'), folder);
-}
+test.each([
+  ['faulty', 1, 'VIOLATED'],
+  ['fixed', 0, 'PASSED'],
+] as const)(
+  'on GitHub, the %s example alone exits %i',
+  async (version, exitCode, verdict) => {
+    const folder = exampleRepository(version);
+    await expectJob('github', folder, exitCode);
+    expect(read(folder, '../summary.md')).toContain(`# ${verdict}`);
+  },
+  300_000,
+);
 
-beforeAll(async () => {
-  const rights = ['+info', '+role', '+config|get', '+slowlog|get', '+ping', '+client|setname'];
-  const acl = ['+acl|whoami', '+acl|getuser', '+acl|dryrun', '+acl|list', '+time'];
-  const rules = ['on', '>pw', '~*', '&*', '+@read', ...rights, ...acl];
-  await redisDo(redis, ['ACL', 'SETUSER', 'auditor', ...rules]);
-  await redisDo(redis, ['ACL', 'SETUSER', 'default', '>secret']);
+test.each([
+  ['blind-release', 1],
+  ['fixed', 0],
+])('on GitLab, the %s program alone exits %i', async (variant, exitCode) => {
+  const folder = mailerRepository(variant);
+  await expectJob('gitlab', folder, exitCode);
+  expect(read(folder, 'test.xml').includes('<failure')).toBe(exitCode === 1);
 });
-afterAll(async () => {
-  for (const folder of folders) await rm(folder, { recursive: true, force: true });
+
+test('the job runs the scenario that the checklist needs, and the test answers the points about code', async () => {
+  const folder = mailerRepository('fixed');
+  writeChecklist(folder, { owner: { scenarios: ['unlock-after-expiry'] } });
+  await expectJob('github', folder, 0);
+  expect(read(folder, '../summary.md')).toContain('# Checklist of orders: passed');
 });
 
-describe('the release gate that is shipped', () => {
-  test('on GitHub lets a release through when all three pass, and holds it back by one open point', async () => {
-    const folder = await project(complete);
-    const scripts = await githubScripts();
-    expect(scripts.map((script) => script.split(' ')[1])).toEqual(['audit', 'run', 'checklist']);
-    for (const script of scripts) {
-      expect(await run(script, folder)).toMatchObject({ code: 0 });
-    }
-    const summary = await readFile(join(folder, 'summary.md'), 'utf8');
-    expect(summary).toContain('# Checklist of orders: passed');
-    const open = checklist({ ...complete, writers: '' });
-    await writeFile(join(folder, 'fencepost.checklist.yaml'), open);
-    expect(await run(scripts.at(-1) ?? '', folder)).toMatchObject({ code: 3 });
-  });
-
-  test('on GitLab holds it back by an honest no', async () => {
-    const no = answer.replace('text:', 'satisfied: false, text:');
-    const folder = await project({ ...complete, writers: no });
-    expect(await gitlab(folder)).toMatchObject({ code: 1 });
-    const written = await readFile(join(folder, 'checklist.md'), 'utf8');
-    expect(written).toContain('11 answered · 1 failed · 0 unanswered');
-  });
+test('the checklist receives the audit and the violations', async () => {
+  const folder = mailerRepository('blind-release');
+  writeChecklist(folder, { isolation: { checks: ['R04'] } });
+  await expectJob('gitlab', folder, 1, redis.target);
+  expect(read(folder, 'checklist.md')).toContain('ok: check R04');
+  expect(read(folder, 'checklist.md')).toContain('9 answered · 2 failed · 1 unanswered');
 });

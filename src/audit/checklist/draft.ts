@@ -1,4 +1,4 @@
-/** The first text of a checklist, with comments: what usually answers each point, and what was given. */
+/** Generates a commented checklist file with the default evidence for each point. */
 import { stringify } from 'yaml';
 import type { Answer, PointId } from '../../domain/audit/checklist.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
@@ -13,18 +13,20 @@ export interface Draft {
   readonly answers: ReadonlyMap<PointId, Answer>;
   /** What the target showed, a line each. */
   readonly seen: readonly string[];
+  /** If true, application tests take the place of the built-in scenarios. */
+  readonly hasAppFile?: boolean;
 }
 
 /** A whole file, valid as it stands; what nobody answered stays unanswered. */
 export function draftChecklist(draft: Draft): string {
   return [
-    '# The pre-release checklist of the locks of this service: `fencepost checklist` judges it.',
-    '# A point is answered by checks (of `fencepost audit -o json`), by scenarios (of `fencepost run`)',
-    '# and by people. What is missing, too old or unknown leaves it open; one no fails it.',
+    '# Pre-release checklist for the locks of this service. Evaluate it with `fencepost checklist`.',
+    '# The evidence is audit checks, scenario runs, application tests and signed answers.',
+    '# Missing, stale or unknown evidence leaves a point open. Any failure fails the point.',
     ...draft.seen.map((line) => `# Seen: ${line}`),
     'version: 1',
     `service: ${JSON.stringify(draft.service)}`,
-    'maxAge: 7d # of audits and runs; a point may have its own',
+    'maxAge: 7d # Maximum age of audits and runs. A point can override it.',
     'points:',
     ...points.flatMap((point, at) => pointLines(point, at + 1, draft)),
     '',
@@ -33,7 +35,8 @@ export function draftChecklist(draft: Draft): string {
 
 function pointLines(point: Point, number: number, draft: Draft): readonly string[] {
   const { id, question, person } = point;
-  const scenarios = [...point.scenarios, ...failoverScenarios(id, draft)];
+  const scenarios =
+    draft.hasAppFile === true ? [] : [...point.scenarios, ...failoverScenarios(id, draft)];
   const checks = [...(point.checks ?? []), ...systemChecks(id, draft)];
   const answer = draft.answers.get(id);
   const fields = [
@@ -43,11 +46,11 @@ function pointLines(point: Point, number: number, draft: Draft): readonly string
   ];
   return [
     `  # ${number}. ${question}`,
-    ...(person === undefined ? [] : [`  #    A person must sign: ${person}.`]),
+    ...(person === undefined ? [] : [`  #    Manual sign-off required: ${person}.`]),
     ...(point.codeInvariants === undefined
       ? []
-      : ['  #    Requires a scenario that runs your own worker, or a signed answer.']),
-    fields.length === 0 ? `  ${id}: {} # the answer comes in place of {}` : `  ${id}:`,
+      : ['  #    Requires `fencepost test`, a scenario with your own worker, or a signed answer.']),
+    fields.length === 0 ? `  ${id}: {} # To add an answer, remove {}.` : `  ${id}:`,
     ...fields,
     ...(answer === undefined && person !== undefined ? exampleLines : []),
   ];
@@ -67,10 +70,10 @@ function failoverScenarios(id: PointId, { system }: Draft): readonly string[] {
 
 const exampleLines = [
   '    # answer:',
-  '    #   who: Ana Lima',
+  '    #   who: Your Name',
   '    #   when: "2026-12-01"',
   '    #   expires: "2027-06-01"',
-  '    #   text: what you found out, in a sentence',
+  '    #   text: What you checked, and the result',
   '    #   link: https://tickets.example.com/OPS-88',
 ];
 
@@ -96,9 +99,9 @@ export function seenOf(target: string, locks: readonly LockSnapshot[]): readonly
   const layouts = new Set(locks.map(({ recognition }) => recognition.title));
   const unfenced = locks.filter(({ fence }) => fence.kind === 'none').length;
   const immortal = locks.filter(({ state }) => state === 'no-ttl').length;
-  if (locks.length === 0) return [`${target}: no lock at this moment`];
+  if (locks.length === 0) return [`${target}: no locks found`];
   return [
     `${target}: ${locks.length} locks, such as ${names.join(', ')}`,
-    `layouts: ${[...layouts].join(', ')}; ${unfenced} without a fence, ${immortal} without an end`,
+    `conventions: ${[...layouts].join(', ')}; ${unfenced} without a fence, ${immortal} without an expiry`,
   ];
 }

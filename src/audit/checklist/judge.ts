@@ -1,4 +1,4 @@
-/** Joins the sources of each point into answered, failed or unanswered: what is not shown is not answered. */
+/** Combines the evidence of each point. A point without positive evidence is unanswered. */
 import {
   type Checklist,
   type ChecklistReport,
@@ -15,6 +15,7 @@ import {
   scenarioResult,
   type SavedEvidence,
 } from './sources.ts';
+import { appResults } from './app-evidence.ts';
 
 /** Pure: the same checklist, evidence and time give the same report. */
 export function judgeChecklist(checklist: Checklist, evidence: SavedEvidence): ChecklistReport {
@@ -42,8 +43,14 @@ function judgePoint(
   const sources = given === undefined ? [] : sourcesOf(point, given, evidence);
   const [first] = sources;
   if (given === undefined || first === undefined) {
-    const next = `name checks, scenarios or an answer under points.${id}`;
-    const nothing: SourceResult = { source: 'nothing', state: 'missing', text: 'no answer', next };
+    const next = `add checks, scenarios or an answer under points.${id}`;
+    const nothing: SourceResult = {
+      source: 'evidence',
+      state: 'missing',
+      text: 'none is listed',
+      next,
+      absent: true,
+    };
     return { number, id, question, state: 'unanswered', sources: [nothing] };
   }
   const person =
@@ -56,33 +63,57 @@ function sourcesOf(
   given: PointSources,
   evidence: SavedEvidence,
 ): readonly SourceResult[] {
+  const tests = appResults(point.id, evidence.tests ?? [], {
+    maxAgeMs: given.maxAgeMs,
+    nowMs: evidence.nowMs,
+  });
+  const isTested = tests.length > 0;
   const coverage = point.id === 'fault-tests' ? coverageResult(given, evidence) : undefined;
   const { answer } = given;
   return [
     ...given.checks.flatMap((check) => checkResults(check, given, evidence)),
     ...given.scenarios.map((scenario) => scenarioResult(scenario, given, evidence)),
-    ...(coverage === undefined ? [] : [coverage]),
+    ...withCoverage(tests, coverage),
     ...(answer === undefined
-      ? answerMissing(point, given, evidence)
+      ? answerMissing(point, given, evidence, isTested)
       : [answerResult(answer, evidence.nowMs)]),
   ];
+}
+
+/** Either application tests or the team's worker can cover the faults. */
+function withCoverage(
+  tests: readonly SourceResult[],
+  coverage: SourceResult | undefined,
+): readonly SourceResult[] {
+  if (coverage?.state === 'ok') return [...tests.filter(({ absent }) => absent !== true), coverage];
+  return coverage === undefined || tests.length > 0 ? tests : [coverage];
 }
 
 function answerMissing(
   { person, id, codeInvariants }: Point,
   given: PointSources,
   evidence: SavedEvidence,
+  isTested: boolean,
 ): readonly SourceResult[] {
   const sign = `sign an answer under points.${id}.answer`;
   if (person !== undefined)
-    return [{ source: 'a person', state: 'missing', text: person, next: sign }];
-  if (codeInvariants === undefined || provenByCustomWorker(codeInvariants, given, evidence))
+    return [
+      { source: 'manual sign-off', state: 'missing', text: person, next: sign, absent: true },
+    ];
+  if (
+    codeInvariants === undefined ||
+    isTested ||
+    provenByCustomWorker(codeInvariants, given, evidence)
+  )
     return [];
   const shown =
     codeInvariants.length === 0 ? 'passed' : `shown that ${codeInvariants.join(', ')} holds`;
-  const text = `no run of your own worker has ${shown}`;
-  const next = `list a scenario with your worker under points.${id}.scenarios, or ${sign}`;
-  return [{ source: 'your code', state: 'missing', text, next }];
+  const text = `no application test or run of your own worker has ${shown}`;
+  const next = `run fencepost test, list a scenario with your worker under points.${id}.scenarios, or ${sign}`;
+  const fault = id === 'fault-tests' ? 'all' : 'pause';
+  const need =
+    evidence.hasAppFile === true ? ({ kind: 'test', file: undefined, fault } as const) : undefined;
+  return [{ source: 'a test of your code', state: 'missing', text, next, absent: true, need }];
 }
 
 /** Any contradiction fails the point. A signed answer can replace only an unknown result. */

@@ -1,14 +1,14 @@
-/** The twelve points: what each asks, who can answer it, and what usually does. */
+/** The twelve points: their questions and default evidence. */
 import type { DecisionSeed, PointId } from '../../domain/audit/checklist.ts';
 
 export interface Point {
   readonly id: PointId;
   readonly question: string;
-  /** Why no machine can answer it alone; undefined where evidence is enough. */
+  /** Set if a manual sign-off is required: what to review, or why. */
   readonly person?: string;
   /**
-   * Set if the point is about the team's code. It then requires a signed answer, or a run of the
-   * team's worker in which these invariants held.
+   * Set if the point is about the team's code. It then requires a signed answer, an application
+   * test, or a run of the team's worker in which these invariants held.
    */
   readonly codeInvariants?: readonly string[];
   /** The common checks for this point. Each audit suite adds its own. */
@@ -20,73 +20,68 @@ export interface Point {
 export const points: readonly Point[] = [
   {
     id: 'scope',
-    question:
-      'Which business resource does the lock protect, and is the key exactly its scope (tenant, type, id; encoded, bounded in length)?',
-    person: 'only you know what the lock protects',
+    question: 'Which resource does the lock protect, and does its key match that scope?',
+    person: 'confirm that the key has the tenant, type and ID, encoded and limited in length',
     checks: ['X02'],
     scenarios: [],
   },
   {
     id: 'writers',
-    question: 'Do all writers go through this protocol; which scripts or old services bypass it?',
-    person: 'a writer that takes no lock is not seen at the lock service',
+    question: 'Do all writers take the lock, including scripts and old services?',
+    person: 'the lock service cannot detect a writer that takes no lock',
     scenarios: [],
   },
   {
     id: 'waiting',
-    question:
-      'Is waiting bounded by the caller’s deadline, and is retry free of fixed-interval storms?',
-    person: 'waiting and retrying happen in your code',
+    question: 'Is waiting limited by a deadline, and do retries use backoff and jitter?',
+    person: 'review the wait and retry logic in your code',
     scenarios: [],
   },
   {
     id: 'ttl',
-    question: 'What data set the TTL; what happens when a task outlives it or the watchdog stops?',
-    person: 'only your measurements say how long the work takes',
+    question: 'How was the TTL chosen, and what happens if the work outlasts it?',
+    person: 'state how long the work takes, and what happens if renewal stops',
     scenarios: ['renewals-late', 'renewals-starve'],
   },
   {
     id: 'owner',
-    question: 'Does the value identify one acquisition, and are release and renewal atomic on it?',
+    question: 'Do release and renewal atomically check a unique owner token?',
     codeInvariants: ['no-foreign-release'],
     scenarios: ['unlock-after-expiry'],
   },
   {
     id: 'isolation',
-    question:
-      'Is the lock service apart from evictable caches; which maxmemory-policy and persistence?',
+    question: 'Is the lock service safe from eviction, and is persistence configured?',
     scenarios: [],
   },
   {
     id: 'failover',
-    question:
-      'Can a failover lose the lock, does the client wait for replication, is the rest of the window acceptable?',
-    person: 'whether the rest of the window is acceptable is yours to say',
+    question: 'Can a failover lose the lock, and is that risk acceptable?',
+    person: 'state whether the client waits for replication, and accept the remaining risk',
     scenarios: [],
   },
   {
     id: 'fence-checked',
-    question: 'Does the real resource check the fencing token of a resumed old holder?',
+    question: 'Is the resource safe from a stale holder, such as by a fencing token?',
     codeInvariants: ['no-stale-write-accepted'],
     checks: ['X01'],
     scenarios: ['paused-holder-resumes'],
   },
   {
     id: 'fence-source',
-    question: 'Are token scope, source and durability across restart settled?',
+    question: 'Are the scope, source and durability of fencing tokens defined?',
     scenarios: [],
   },
   {
     id: 'idempotence',
-    question: 'How are repeats of one attempt made idempotent and results of old attempts refused?',
-    person: 'operation ids and their checks are in your code',
+    question: 'Are retries idempotent, and are results of old attempts rejected?',
+    person: 'review how your code assigns and checks operation IDs',
     scenarios: ['reply-lost'],
   },
   {
     id: 'alternatives',
-    question:
-      'Could a unique constraint, conditional update, partitioned queue or task table replace the lock?',
-    person: 'it is a decision',
+    question: 'Could a constraint, conditional update or queue replace the lock?',
+    person: 'this is a design decision',
     scenarios: [],
   },
   {
@@ -112,27 +107,27 @@ export const decisionSeeds: readonly DecisionSeed[] = [
     lock: 'a single Redis lock is enough',
   },
   {
-    problem: 'an order or a stock is updated',
+    problem: 'an order or a stock level is updated',
     cost: 'a broken order, stock sold twice',
     mechanism: 'conditional update with state and version, in one transaction',
-    lock: 'lowers contention, proves nothing',
+    lock: 'reduces contention, but does not ensure correctness',
   },
   {
     problem: 'one leader at a time',
-    cost: 'two leaders that work against each other',
+    cost: 'conflicting leaders',
     mechanism: 'consensus (etcd, ZooKeeper) with the epoch checked in each result',
     lock: 'session and epoch are the lock',
   },
   {
     problem: 'a long task is taken over when its worker is lost',
-    cost: 'old results over new ones, steps done twice',
+    cost: 'overwritten results, repeated steps',
     mechanism: 'lease + checkpoint + fence; results of old attempts are refused',
-    lock: 'says who tries',
+    lock: 'selects the worker',
   },
   {
-    problem: 'a third party is called that knows no idempotency key',
-    cost: 'an effect that cannot be taken back, twice',
-    mechanism: 'reconciliation by a business number, and repair by hand',
-    lock: 'lowers the odds only',
+    problem: 'a third-party API does not support idempotency keys',
+    cost: 'a repeated irreversible action',
+    mechanism: 'reconciliation by a business ID, and manual repair',
+    lock: 'only makes duplicates less likely',
   },
 ];

@@ -1,4 +1,4 @@
-/** What each source of a point says: checks of saved audits, verdicts of saved runs, and people. */
+/** Evaluates the audit checks, scenarios and signed answer of a point. */
 import { severities } from '../../domain/audit/audit-report.ts';
 import type {
   Answer,
@@ -7,8 +7,10 @@ import type {
   SourceResult,
 } from '../../domain/audit/checklist.ts';
 import { isPast } from '../../domain/day.ts';
-import { formatDuration } from '../../domain/duration.ts';
+import type { AppReport } from '../../domain/run/app-report.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
+import { staleText } from './staleness.ts';
+import { newestFirst } from '../../domain/run/shard.ts';
 
 export interface SavedRun extends RunReport {
   /** Names of the scenarios that ran the team's own program. */
@@ -19,6 +21,9 @@ export interface SavedRun extends RunReport {
 export interface SavedEvidence {
   readonly audits: readonly SavedAudit[];
   readonly runs: readonly SavedRun[];
+  readonly tests?: readonly AppReport[];
+  /** Whether `fencepost test` would find its default file. */
+  readonly hasAppFile?: boolean;
   readonly nowMs: number;
 }
 
@@ -33,8 +38,17 @@ export function checkResults(
     if (audit.checks.some((check) => check.id === id)) newest.set(audit.target, audit);
   }
   if (newest.size === 0) {
-    const next = `fencepost audit -o json > audit.json, then --audit audit.json`;
-    return [{ source: `check ${id}`, state: 'missing', text: 'no kept audit has it', next }];
+    const next = 'pass a report with --audit';
+    return [
+      {
+        source: `check ${id}`,
+        state: 'missing',
+        text: 'no audit result',
+        next,
+        absent: true,
+        need: { kind: 'check', name: id },
+      },
+    ];
   }
   return [...newest.values()].map((audit) => checkResult(id, audit, maxAgeMs, nowMs));
 }
@@ -48,7 +62,14 @@ function checkResult(id: string, audit: SavedAudit, maxAgeMs: number, nowMs: num
   const counts = severities.indexOf(severity) >= severities.indexOf(audit.failOn);
   const tooOld = staleText(audit.at, maxAgeMs, nowMs);
   if (state === 'fail' && counts) return { source, state: 'contradicted', text, next };
-  if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, next: 'audit again' };
+  if (tooOld !== undefined)
+    return {
+      source,
+      state: 'stale',
+      text: tooOld,
+      next: 'repeat the audit',
+      need: { kind: 'check', name: id },
+    };
   if (state === 'fail')
     return {
       source,
@@ -70,9 +91,11 @@ export function scenarioResult(
   const source = `scenario ${named}`;
   const [name = '', column] = named.split('@');
   const matrix = column === undefined ? '' : ` --matrix ${column}`;
-  const next = `fencepost run ${name} --lab${matrix} (a scenario of your own: its file)`;
+  const next = `fencepost run ${name} --lab${matrix}`;
+  const need = { kind: 'scenario', name, column } as const;
   const found = newestRun(named, runs);
-  if (found === undefined) return { source, state: 'missing', text: 'no kept run has it', next };
+  if (found === undefined)
+    return { source, state: 'missing', text: 'no saved run', next, absent: true, need };
   const { run, cells } = found;
   const bad = cells.filter(({ outcome }) => outcome !== 'passed');
   const text = `${cells.map(({ column, outcome }) => `${column} ${outcome}`).join(', ')} in run ${run.runId}`;
@@ -81,9 +104,12 @@ export function scenarioResult(
     return { source, state: 'contradicted', text, next: report };
   }
   const tooOld = staleText(run.startedAt, maxAgeMs, nowMs);
-  if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, next };
-  // A machine can answer it, and has not: no person stands in for that.
-  if (bad.length > 0) return { source, state: 'missing', text, next: report };
+  if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, next, need };
+  // A signed answer cannot replace an inconclusive run.
+  const [shardProblem] = run.merged?.problems ?? [];
+  if (shardProblem !== undefined)
+    return { source, state: 'missing', text: shardProblem.message, next: report, need };
+  if (bad.length > 0) return { source, state: 'missing', text, next: report, need };
   if (run.customWorkerScenarios.includes(name)) return { source, state: 'ok', text };
   return { source, state: 'idle', text: `${text}, with built-in workers instead of your code` };
 }
@@ -105,6 +131,7 @@ function passedCustomCells(
 ): readonly CellReport[] {
   return scenarios
     .flatMap((named) => newestRun(named, runs) ?? [])
+    .filter(({ run }) => (run.merged?.problems ?? []).length === 0)
     .flatMap(({ run, cells }) =>
       cells.filter(({ scenario }) => run.customWorkerScenarios.includes(scenario)),
     )
@@ -126,7 +153,7 @@ function newestRun(named: string, runs: readonly SavedRun[]): ScenarioRun | unde
       ),
     }))
     .filter(({ cells }) => cells.length > 0)
-    .sort((a, b) => b.run.startedAt.localeCompare(a.run.startedAt))[0];
+    .sort((a, b) => newestFirst(a.run, b.run))[0];
 }
 
 /** What fault tests must have shown, and how a run shows it. */
@@ -152,7 +179,7 @@ export function coverageResult(
   const source = 'coverage of the runs';
   if (lacking.length === 0) return { source, state: 'ok', text: Object.keys(coverage).join(', ') };
   const text = `no listed run of your own worker covers ${lacking.join(', ')}`;
-  return { source, state: 'unknown', text, next: 'name a scenario that does, or answer why not' };
+  return { source, state: 'unknown', text, next: 'list a scenario that does, or sign an answer' };
 }
 
 function proven({ main }: CellReport, fault: string): boolean {
@@ -169,14 +196,8 @@ export function answerResult(answer: Answer, nowMs: number): SourceResult {
   const { who, when, expires, text, link, satisfied } = answer;
   const words = `${text} (${when}${link === undefined ? '' : `, ${link}`})`;
   if (isPast(expires, nowMs)) {
-    const next = 'look at it again, and sign it anew';
-    return { source: who, state: 'stale', text: `ended on ${expires}: ${words}`, next };
+    const next = 'review the answer and sign it again';
+    return { source: who, state: 'stale', text: `expired on ${expires}: ${words}`, next };
   }
   return { source: who, state: satisfied ? 'ok' : 'contradicted', text: words };
-}
-
-function staleText(at: string, maxAgeMs: number, nowMs: number): string | undefined {
-  const ageMs = nowMs - Date.parse(at);
-  if (ageMs <= maxAgeMs) return undefined;
-  return `${formatDuration(ageMs)} old, and ${formatDuration(maxAgeMs)} is the most`;
 }

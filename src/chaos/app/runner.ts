@@ -6,6 +6,7 @@ import {
   type AppProblem,
   type AppReport,
   type Finding,
+  type TestOrigin,
   type TrialReport,
 } from '../../domain/run/app-report.ts';
 import { exitCodes, PermissionError, TargetError } from '../../domain/errors.ts';
@@ -23,6 +24,8 @@ import { findingsOf } from './findings.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { createRedactor } from './redactor.ts';
 import { planTrials, Sweep, type SweepOptions } from './sweep.ts';
+import type { Shard } from '../../domain/run/shard.ts';
+import { untestedFaults } from './untested-faults.ts';
 
 export interface TestRequest
   extends
@@ -36,6 +39,8 @@ export interface TestRequest
   /** The command line that repeats this test. */
   readonly command: string;
   readonly tool: string;
+  readonly origin: TestOrigin;
+  readonly shard: (Shard & { readonly fingerprint: string }) | undefined;
 }
 
 /** How far the test got. */
@@ -87,7 +92,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       hint: 'Run: fencepost heal',
     })),
   );
-  const report = reportOf(request, state);
+  const report = withShard(reportOf(request, state), request, state);
   return undoFailures.length > 0 ? { ...report, exitCode: exitCodes.undo } : report;
 }
 
@@ -128,6 +133,7 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
     runId,
     tool,
     name: file.name,
+    origin: request.origin,
     startedAt: startedAt.toISOString(),
     tookMs: Date.now() - startedAt.getTime(),
     outcome,
@@ -144,6 +150,17 @@ function reportOf(request: TestRequest, state: TestState): AppReport {
     notCovered: [...(baseline?.notCovered ?? []), ...untested(trials), ...notCovered],
     trials,
     confirmations,
+  };
+}
+
+function withShard(report: AppReport, { shard }: TestRequest, { sweep }: TestState): AppReport {
+  if (shard === undefined) return report;
+  const isEmpty =
+    report.outcome === 'passed' && !report.trials.some(({ outcome }) => outcome === 'passed');
+  return {
+    ...report,
+    outcome: isEmpty ? 'empty' : report.outcome,
+    shard: { ...shard, planned: sweep?.expected ?? [] },
   };
 }
 
@@ -164,7 +181,7 @@ function outcomeOf(
   { signal, listOnly }: TestRequest,
   findings: readonly Finding[],
   problems: readonly AppProblem[],
-): AppReport['outcome'] {
+): Exclude<AppReport['outcome'], 'empty'> {
   if (signal.aborted) return 'interrupted';
   if (findings.some(({ confirmed }) => confirmed)) return 'violated';
   if (problems.length > 0) return 'inconclusive';
@@ -172,7 +189,7 @@ function outcomeOf(
 }
 
 function problemsOf(
-  { faults }: TestRequest,
+  { faults, shard }: TestRequest,
   { problems: earlier, baseline, sweep }: TestState,
   findings: readonly Finding[],
 ): readonly AppProblem[] {
@@ -190,28 +207,10 @@ function problemsOf(
     ...trials.map(({ problem }) => problem),
     ...unconfirmed,
   ].filter((problem) => problem !== undefined);
-  if (sweep !== undefined && problems.length === 0 && findings.length === 0) {
-    for (const fault of faults) {
-      const own = trials.filter((trial) => trial.fault === fault);
-      if (!own.some(({ outcome }) => outcome === 'passed')) problems.push(nothingTested(own));
-    }
-  }
+  // For shards, the merge checks this.
+  if (sweep !== undefined && shard === undefined && problems.length + findings.length === 0)
+    problems.push(...untestedFaults(faults, trials));
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
-}
-
-function nothingTested(trials: readonly TrialReport[]): AppProblem {
-  const [first] = trials;
-  if (first === undefined)
-    return { code: 'no-work', message: 'the program sent no request while it held the lock' };
-  if (!trials.some(({ takeover }) => takeover))
-    return {
-      code: 'no-takeover',
-      message: `no takeover happened in any ${first.fault} trial: ${first.note ?? ''}`,
-    };
-  return {
-    code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
-    message: `no ${first.fault} trial tested its point: ${first.note ?? ''}`,
-  };
 }
 
 function untested(trials: readonly TrialReport[]): readonly string[] {

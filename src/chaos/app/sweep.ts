@@ -16,10 +16,13 @@ import { appFaults } from './faults/registry.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { limitByRank, priority } from './points.ts';
 import { Trial, type TrialPlan, type TrialResult } from './trial.ts';
+import type { Shard } from '../../domain/run/shard.ts';
+import { isInShard } from './shard-share.ts';
 
 export interface SweepOptions {
   readonly faults: readonly AppFaultName[];
   readonly only: string | undefined;
+  readonly shard: Shard | undefined;
   readonly naturalExpiry: boolean;
   readonly failFast: boolean;
   readonly maxPoints: number;
@@ -69,6 +72,8 @@ export class Sweep {
   readonly trials: TrialReport[] = [];
   readonly confirmations: TrialReport[] = [];
   readonly notCovered: string[] = [];
+  /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
+  readonly expected: string[] = [];
   readonly #context: TestContext;
   readonly #baseline: Baseline;
   readonly #options: SweepOptions;
@@ -96,9 +101,14 @@ export class Sweep {
     const planned = planTrials([fault], this.#baseline);
     const specs = limitByRank(planned, maxPoints, ({ point }) => priority(point));
     this.#noteLimit(specs.length, planned.length, `${fault} point`, '--max-points');
+    this.expected.push(
+      ...specs.filter(({ point }) => this.#baseline.stable.has(point.id)).map(trialId),
+    );
     const singles = await this.#runEach(
       `${fault} point`,
-      specs.map((spec) => ({ ...spec, naturalExpiry })),
+      specs
+        .filter((spec) => isInShard(spec, this.#options.shard))
+        .map((spec) => ({ ...spec, naturalExpiry })),
     );
     if (!appFaults[fault].pairs) return;
     const pairs = singles

@@ -10,6 +10,7 @@ import type { Column } from './plan.ts';
 import { withoutExclusion } from '../scenario/without-exclusion.ts';
 import type { ChaosCatalog } from '../catalog.ts';
 import { isRunDatabase } from '../resource/run-database.ts';
+import type { Shard } from '../../domain/run/shard.ts';
 
 /** One scenario on one column, once. */
 export interface Cell {
@@ -25,6 +26,7 @@ export interface CellRequest {
   readonly scenarios: readonly Scenario[];
   readonly columns: readonly Column[];
   readonly repeat: number;
+  readonly shard?: Shard | undefined;
   /** What may be done to servers that are not ours; undefined: each cell has its own. */
   readonly live?: LiveMeans | undefined;
 }
@@ -65,7 +67,18 @@ export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
   }
   const [first] = refused;
   if (first !== undefined && cells.length === 0) throw first.error;
-  return { cells, notApplicable: refused.map(({ left }) => left) };
+  return {
+    cells: cellsOfShard(cells, request.shard),
+    notApplicable: refused.map(({ left }) => left),
+  };
+}
+
+/** Round-robin by name, so the order of the arguments does not matter. Repetitions stay together. */
+function cellsOfShard(cells: readonly Cell[], shard: Shard | undefined): readonly Cell[] {
+  if (shard === undefined) return cells;
+  const keyOf = ({ scenario, column }: Cell): string => `${column.name} ${scenario.name}`;
+  const keys = [...new Set(cells.map(keyOf))].sort();
+  return cells.filter((cell) => keys.indexOf(keyOf(cell)) % shard.count === shard.index - 1);
 }
 
 /**

@@ -14,6 +14,7 @@ import { brokenRule } from '../scenario/schema.ts';
 import { stepText } from '../scenario/step-text.ts';
 import { workerMutationOf } from '../workers/worker-mutations.ts';
 import type { FindFault } from '../catalog.ts';
+import type { Shard } from '../../domain/run/shard.ts';
 
 /** One column of the matrix: a kind of target, and what `protocol` means there. */
 export interface Column {
@@ -66,6 +67,8 @@ export interface RunPlan {
   readonly repeat: number;
   /** Each round draws from a seed of its own. */
   readonly varySeed?: boolean;
+  /** If set, `cells` holds only this shard's cells. */
+  readonly shard?: Shard | undefined;
   readonly cells: readonly CellPlan[];
   readonly notApplicable: readonly NotApplicable[];
 }
@@ -141,11 +144,17 @@ export function planControl({ mutate }: ControlSpec, protocol: LockProtocol): Pl
 
 /** Joins the cells to the plan of a run. */
 export function planRun(
-  { seed, repeat, varySeed }: Pick<RunPlan, 'seed' | 'repeat' | 'varySeed'>,
+  { seed, repeat, varySeed, shard }: Pick<RunPlan, 'shard' | 'seed' | 'repeat' | 'varySeed'>,
   cells: readonly CellPlan[],
   notApplicable: readonly NotApplicable[] = [],
 ): RunPlan {
-  const what = { seed, repeat, ...(varySeed === true ? { varySeed } : {}), cells };
+  const what = {
+    seed,
+    repeat,
+    ...(varySeed === true ? { varySeed } : {}),
+    ...(shard && { shard }),
+    cells,
+  };
   const hash = createHash('sha256').update(JSON.stringify(what)).digest('hex');
   return { schemaVersion: 1, hash, ...what, notApplicable };
 }

@@ -11,6 +11,8 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import type { Column, RunPlan } from '../run/plan.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import type { TargetKind } from '../../domain/target.ts';
+import type { Shard } from '../../domain/run/shard.ts';
+import { shardShape } from './run-report-schema.ts';
 
 /** A scenario with the file that it was read from. */
 export interface ScenarioSource {
@@ -24,6 +26,7 @@ const fileShape = z.object({
   seed: z.string(),
   repeat: z.int().positive(),
   varySeed: z.boolean().optional(),
+  shard: shardShape.optional(),
   columns: z.array(
     z.object({ name: z.string(), kind: z.string(), protocol: z.string().optional() }),
   ),
@@ -36,6 +39,7 @@ export interface PlayedPlan {
   readonly seed: string;
   readonly repeat: number;
   readonly varySeed: boolean;
+  readonly shard?: Shard | undefined;
   readonly columns: readonly Column[];
   readonly scenarios: readonly ScenarioSource[];
 }
@@ -67,12 +71,13 @@ export function readPlanFile(
   const parsed = fileShape.safeParse(readJson(file));
   if (!parsed.success || parsed.data.columns.some(({ kind }) => !kinds.includes(kind)))
     throw badPlan(`"${file}" is not the plan of a run`);
-  const { hash, seed, repeat, varySeed, columns, sources } = parsed.data;
+  const { hash, seed, repeat, varySeed, shard, columns, sources } = parsed.data;
   return {
     hash,
     seed,
     repeat,
     varySeed: varySeed ?? false,
+    shard,
     columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
     scenarios: sources.map(({ name, text, folder = '.' }) => ({
       text,

@@ -92,18 +92,25 @@ export interface FinishedRun {
   readonly report: RunReport;
 }
 
+export type StoredRun = FinishedRun | AppReport;
+
+/** @param run a run's folder or a file in it, its id under `out`, or `latest` */
+export function findRunFolder(run: string, out: string): string | undefined {
+  return [join(out, run), run, ...(existsSync(run) ? [dirname(run)] : [])].find(
+    (folder) => readText(join(folder, 'run.json')) !== undefined,
+  );
+}
+
 /**
  * Reads the report of a finished run, and sees that it and what it was made from are as they were.
  * @param run a run's folder or a file in it, its id under `out`, or `latest`
  * @throws {UsageError} `no-run`
  * @throws {EvidenceLost} `run-changed` when a file of it is missing or was changed
  */
-export function readRun(run: string, out: string): FinishedRun | AppReport {
-  const places = [join(out, run), run];
-  for (const folder of [...places, ...(existsSync(run) ? [dirname(run)] : [])]) {
-    const text = readText(join(folder, 'run.json'));
-    if (text === undefined) continue;
-    const json = parseJson(text);
+export function readRun(run: string, out: string): StoredRun {
+  const folder = findRunFolder(run, out);
+  if (folder !== undefined) {
+    const json = readReportJson(folder);
     if (isAppReport(json)) return unsealAppReport(json, folder);
     const parsed = runReportShape.safeParse(json);
     if (parsed.success) {
@@ -115,7 +122,7 @@ export function readRun(run: string, out: string): FinishedRun | AppReport {
       definite: true,
     });
   }
-  const begun = places.find((folder) => existsSync(join(folder, 'plan.json')));
+  const begun = [join(out, run), run].find((place) => existsSync(join(place, 'plan.json')));
   if (begun !== undefined) {
     throw new UsageError(`the run in "${begun}" still goes on, or was killed`, {
       code: 'no-run',
@@ -130,13 +137,31 @@ export function readRun(run: string, out: string): FinishedRun | AppReport {
   });
 }
 
-/** Every finished scenario run in a folder of runs; none where there is no such folder. @throws as `readRun` */
-export function readRuns(out: string): readonly FinishedRun[] {
-  if (!existsSync(out)) return [];
-  return readdirSync(out, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && existsSync(join(out, entry.name, 'run.json')))
-    .map(({ name }) => readRun(name, out))
-    .filter((run) => 'folder' in run);
+/** Every finished run in a folder of runs; none where there is no such folder. @throws as `readRun` */
+export function readRuns(out: string): readonly StoredRun[] {
+  return subfolders(out)
+    .filter((name) => existsSync(join(out, name, 'run.json')))
+    .map((name) => readRun(name, out));
+}
+
+/** The run folders of shards, at most `depth` levels below `parent`. */
+export function shardFolders(parent: string, depth: number): readonly string[] {
+  if (depth === 0) return [];
+  return subfolders(parent).flatMap((name) => {
+    const folder = join(parent, name);
+    const json = readReportJson(folder);
+    if (typeof json !== 'object' || json === null) return shardFolders(folder, depth - 1);
+    return 'shard' in json ? [folder] : [];
+  });
+}
+
+/** Artifact stores replace the `latest` link with a copy, which is not another run. */
+function subfolders(parent: string): readonly string[] {
+  if (!existsSync(`${parent}/.`)) return [];
+  const names = readdirSync(parent, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name);
+  return names.filter((name) => name !== 'latest' || names.length === 1);
 }
 
 function readText(file: string): string | undefined {
@@ -148,9 +173,9 @@ function readText(file: string): string | undefined {
   }
 }
 
-function parseJson(text: string): unknown {
+function readReportJson(folder: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(readText(join(folder, 'run.json')) ?? '');
   } catch {
     // Said by the caller, with the file's name.
     return undefined;

@@ -74,6 +74,8 @@ const execution: z.ZodType<ExecutionReport> = z.object({
 });
 const maybeArm = execution.optional();
 
+export const shardShape = z.object({ index: z.int().positive(), count: z.int().positive() });
+
 export const runReportShape: z.ZodType<RunReport> = z.object({
   schemaVersion: z.literal(1),
   runId: z.string(),
@@ -82,7 +84,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
   tookMs: z.number(),
   seed: z.string(),
   planHash: z.string(),
-  outcome,
+  outcome: outcome.or(z.literal('empty')),
   exitCode: z.number(),
   undoFailed: z.boolean(),
   cells: z.array(
@@ -114,6 +116,32 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       z.object({ scenario: z.string(), title: z.string(), column: z.string(), reason: z.string() }),
     )
     .default([]),
+  shard: shardShape
+    .extend({
+      fingerprint: z.string(),
+      planned: z.array(
+        z.object({
+          scenario: z.string(),
+          title: z.string(),
+          column: z.string(),
+          protocol: z.string(),
+        }),
+      ),
+    })
+    .optional(),
+  merged: z
+    .object({
+      lastStartedAt: z.string(),
+      shards: z.array(shardShape.extend({ runId: z.string() })),
+      problems: z.array(
+        z.object({
+          code: z.enum(['shard-missing', 'shard-duplicated', 'shard-mismatched']),
+          message: z.string(),
+          hint: z.string(),
+        }),
+      ),
+    })
+    .optional(),
   seal: z
     .object({
       files: z.array(z.object({ path: z.string(), bytes: z.number(), sha256: z.string() })),

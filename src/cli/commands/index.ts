@@ -59,7 +59,7 @@ export const commands: readonly CommandEntry[] = [
   },
   {
     name: 'checklist',
-    summary: 'join audits, runs and signed answers into the pre-release checklist',
+    summary: 'evaluate the pre-release checklist',
     load: async () => (await import('./checklist/command.ts')).registerChecklist,
   },
   {

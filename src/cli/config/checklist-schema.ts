@@ -21,11 +21,14 @@ import {
   type Problem,
 } from '../../platform/files/yaml-source.ts';
 
-const checklistFile: FileKind = { code: 'bad-checklist', consequence: 'nothing was judged' };
+const checklistFile: FileKind = {
+  code: 'bad-checklist',
+  consequence: 'the checklist was not evaluated',
+};
 const usualMaxAgeMs = 7 * 86_400_000;
 
 const dayShape = z.string().refine((day) => dayStartMs(day) !== undefined, {
-  error: 'write a day as 2027-01-31',
+  error: 'write a date as 2027-01-31',
 });
 
 const answerShape = z.strictObject({
@@ -65,7 +68,10 @@ export function parseChecklist(
   const source = readYaml(text, file, checklistFile);
   const problems: Problem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
-  const points = new Map<PointId, PointSources>();
+  const maxAgeMs = parsed?.maxAge ?? usualMaxAgeMs;
+  const points = new Map<PointId, PointSources>(
+    pointIds.map((id) => [id, toSources({}, maxAgeMs)]),
+  );
   for (const [name, value] of Object.entries(parsed?.points ?? {})) {
     const path = ['points', name];
     const id = pointIds.find((one) => one === name);
@@ -77,7 +83,7 @@ export function parseChecklist(
     if (point === undefined) continue;
     checkIds(point.checks ?? [], checks, path, problems);
     checkDays(point.answer, path, nowMs, problems);
-    points.set(id, toSources(point, parsed?.maxAge ?? usualMaxAgeMs));
+    points.set(id, toSources(point, maxAgeMs));
   }
   throwProblems(problems, source, checklistFile);
   return { file, service: parsed?.service ?? '', points };
@@ -122,7 +128,11 @@ function checkDays(
   const { when, expires } = answer;
   if ((dayStartMs(when) ?? 0) > nowMs) {
     const path = [...base, 'answer', 'when'];
-    problems.push({ path, message: `"${when}" has not come yet`, hint: 'the day it was signed' });
+    problems.push({
+      path,
+      message: `"${when}" is in the future`,
+      hint: 'use the date of the sign-off',
+    });
   }
   if (expires <= when) {
     const path = [...base, 'answer', 'expires'];

@@ -48,7 +48,7 @@ function words({ state, found, wanted, reason, waiver }: z.output<typeof checkSh
   if (waiver !== undefined) {
     return `waived until ${waiver.expires} by ${waiver.owner}: "${waiver.reason}"; ${seen}`;
   }
-  return state === 'fail' ? `${seen}, want ${wanted ?? '?'}` : seen;
+  return state === 'fail' ? `${seen}; expected ${wanted ?? '?'}` : seen;
 }
 
 function parseJson(text: string): unknown {
@@ -61,6 +61,6 @@ function parseJson(text: string): unknown {
 }
 
 function wrong(message: string, cause: unknown): UsageError {
-  const hint = 'write one by `fencepost audit -o json > audit.json`';
+  const hint = 'Create one with: fencepost audit -o json > audit.json';
   return new UsageError(message, { code: 'audit-file', hint, cause, definite: true });
 }

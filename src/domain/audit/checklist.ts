@@ -1,4 +1,4 @@
-/** The pre-release checklist: what answers its twelve points, and what those answers came to. */
+/** The pre-release checklist: the evidence for its twelve points, and the results. */
 import type { ResultState, Severity } from './audit-report.ts';
 
 export const pointIds = [
@@ -17,7 +17,7 @@ export const pointIds = [
 ] as const;
 export type PointId = (typeof pointIds)[number];
 
-/** What a person answers for. */
+/** A manual sign-off. */
 export interface Answer {
   readonly who: string;
   /** Day on which it was given, and the last one on which it counts, in UTC: `2027-01-31`. */
@@ -25,11 +25,11 @@ export interface Answer {
   readonly expires: string;
   readonly text: string;
   readonly link: string | undefined;
-  /** False is an honest no: the point fails. */
+  /** If false, the point fails. */
   readonly satisfied: boolean;
 }
 
-/** What is to answer one point. */
+/** The evidence that the file lists for one point. */
 export interface PointSources {
   readonly checks: readonly string[];
   /** `name`, or `name@column` for one column of the matrix. */
@@ -69,6 +69,12 @@ export interface SavedAudit {
 export type SourceState =
   'ok' | 'contradicted' | 'below-threshold' | 'unknown' | 'missing' | 'stale' | 'idle';
 
+/** Evidence that a command can collect. */
+export type Need =
+  | { readonly kind: 'check'; readonly name: string }
+  | { readonly kind: 'scenario'; readonly name: string; readonly column: string | undefined }
+  | { readonly kind: 'test'; readonly file: string | undefined; readonly fault: string };
+
 export interface SourceResult {
   /** `check R04 on redis://h:1`, `scenario paused-holder-resumes`, `Ana Lima`. */
   readonly source: string;
@@ -76,6 +82,9 @@ export interface SourceResult {
   readonly text: string;
   /** What to do where it is not ok. */
   readonly next?: string;
+  /** True if there is no result at all, not even an inconclusive one. */
+  readonly absent?: boolean;
+  readonly need?: Need | undefined;
 }
 
 export interface PointResult {
@@ -101,6 +110,8 @@ export interface ChecklistReport {
   readonly at: string;
   readonly verdict: 'passed' | 'failed' | 'unanswered';
   readonly points: readonly PointResult[];
+  /** A shell command that collects the missing evidence, and the command to run after it. */
+  readonly next?: { readonly collect: string; readonly evaluate: string };
   /** For the point about alternatives. */
   readonly decisions: readonly DecisionSeed[];
 }

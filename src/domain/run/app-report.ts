@@ -1,5 +1,6 @@
 /** The result of `fencepost test`, as stored in `run.json`. It holds no request values. */
 import type { AppFaultName, SkippedFault } from './app-faults.ts';
+import type { Sharded, ShardProblem } from './shard.ts';
 
 export type InstanceName = 'A' | 'B';
 
@@ -35,6 +36,7 @@ export type ProblemCode =
   | 'unknown-trial'
   | 'service-failed'
   | 'timeout'
+  | ShardProblem['code']
   | 'not-finished';
 
 export interface AppProblem {
@@ -146,16 +148,27 @@ export interface Finding extends Violation {
   readonly replay: string;
 }
 
-export interface AppReport {
+/** How a test was started. */
+export interface TestOrigin {
+  /** The application file, unless it is the default one. */
+  readonly file?: string | undefined;
+  /** Whether the program ships with fencepost. */
+  readonly example: boolean;
+  readonly only?: string | undefined;
+}
+
+/** `shard.planned` holds the IDs of the trials that some shard must run. */
+export interface AppReport extends Sharded<string> {
   readonly schemaVersion: 1;
   readonly kind: 'application';
   readonly runId: string;
   readonly tool: string;
   readonly name: string;
+  readonly origin?: TestOrigin;
   readonly startedAt: string;
   readonly tookMs: number;
-  /** `listed`: `--list` found the points and tested none. */
-  readonly outcome: 'passed' | 'violated' | 'inconclusive' | 'interrupted' | 'listed';
+  /** `listed`: `--list` found the points and tested none. `empty`: a shard that tested nothing. */
+  readonly outcome: 'passed' | 'violated' | 'inconclusive' | 'interrupted' | 'listed' | 'empty';
   readonly exitCode: number;
   readonly lock: {
     readonly system: string;

@@ -3,6 +3,7 @@
  * times in milliseconds since the execution began, 64-bit numbers as decimal strings.
  */
 import type { Verdict } from './verdict.ts';
+import type { Sharded } from './shard.ts';
 
 /**
  * - `passed`: every invariant as expected, every fault proven, every control red
@@ -168,7 +169,9 @@ export interface RunSeal {
   readonly report: string;
 }
 
-export interface RunReport {
+export type PlannedCell = Pick<CellReport, 'scenario' | 'title' | 'column' | 'protocol'>;
+
+export interface RunReport extends Sharded<PlannedCell> {
   readonly schemaVersion: 1;
   readonly runId: string;
   readonly tool: string;
@@ -178,7 +181,8 @@ export interface RunReport {
   readonly seed: string;
   /** SHA-256 of the plan; equal for an equal scenario, seed and set of columns. */
   readonly planHash: string;
-  readonly outcome: RunOutcome;
+  /** `empty`: a shard that was assigned no work. */
+  readonly outcome: RunOutcome | 'empty';
   readonly exitCode: number;
   readonly undoFailed: boolean;
   readonly cells: readonly CellReport[];

@@ -10,7 +10,7 @@ export function renderAppJunit(report: AppReport): string {
     name: 'evidence',
     problem:
       problems[0] === undefined ? undefined : { kind: 'error', message: problems[0].message, text },
-    skipped: outcome === 'listed' ? 'no trial was run' : undefined,
+    skipped: outcome === 'listed' || outcome === 'empty' ? 'nothing was tested' : undefined,
   };
   const cases = [
     ...report.trials.map((trial) => caseOf(trial, '', report)),

@@ -12,6 +12,7 @@ import {
 } from '../../domain/run/app-report.ts';
 import { faultHeadings, type AppFaultName } from '../../domain/run/app-faults.ts';
 import { formatDuration } from '../../domain/duration.ts';
+import { shardSummary } from '../../domain/run/shard.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'faint';
 
@@ -21,6 +22,7 @@ export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'
   inconclusive: 'warn',
   interrupted: 'warn',
   listed: 'faint',
+  empty: 'faint',
   'not-reached': 'faint',
   'not-delivered': 'faint',
 };
@@ -31,7 +33,8 @@ export function headline({ name, lock, points }: AppReport): string {
   return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease}), ${amount(points.length, 'pause point')}`;
 }
 
-export function summary({ outcome, findings, trials, tookMs }: AppReport): string {
+export function summary(report: AppReport): string {
+  const { outcome, findings, trials, tookMs } = report;
   if (outcome === 'listed') return 'No trial was run. To run one, pass its ID to --only.';
   const violated = findings.filter(({ confirmed }) => confirmed).map(({ invariant }) => invariant);
   const tested = trials.filter(
@@ -41,6 +44,7 @@ export function summary({ outcome, findings, trials, tookMs }: AppReport): strin
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
     `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
+    ...shardSummary(report),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(expiries.has('shortened') ? ['shortened leases'] : []),
     ...(expiries.has('natural') ? ['natural expiry'] : []),

@@ -19,7 +19,7 @@ const pointWords: Readonly<Record<PointResult['state'], string>> = {
 
 const sourceWords: Readonly<Record<SourceState, string>> = {
   ok: 'ok',
-  contradicted: 'says no',
+  contradicted: 'failed',
   'below-threshold': 'failed, below the threshold',
   unknown: 'unknown',
   missing: 'missing',
@@ -28,29 +28,65 @@ const sourceWords: Readonly<Record<SourceState, string>> = {
 };
 
 const decisionHeads = [
-  'what is asked for',
-  'done twice it costs',
-  'what does it',
-  'the lock',
+  'Use case',
+  'Cost of a duplicate',
+  'Safer mechanism',
+  'Role of the lock',
 ] as const;
 
-/** @param columns width of the terminal; undefined: lines are as long as they are */
+/** The width when the output is not a terminal. */
+const defaultColumns = 100;
+
+interface TextOptions {
+  readonly columns?: number | undefined;
+  readonly verbose?: boolean | undefined;
+}
+
 export function renderChecklist(
   report: ChecklistReport,
   paint: Paint,
-  columns?: number,
+  { columns = defaultColumns, verbose = false }: TextOptions = {},
 ): readonly string[] {
-  const below = (text: string): readonly string[] => hang(' '.repeat(10) + text, 12, columns);
+  const details = ({ id, sources }: PointResult): readonly string[] => [
+    ...sources.map(sourceText),
+    ...(id === 'alternatives' ? report.decisions.flatMap(decisionLines) : []),
+  ];
   return [
     paint.heading(`Checklist of ${clean(report.service)} at ${report.at}`),
     ...report.points.flatMap((point) => [
       ...questionLines(point, paint, columns),
-      ...point.sources.flatMap((source) => below(sourceText(source))),
-      ...(point.id === 'alternatives' ? report.decisions.flatMap(decisionLines) : []).flatMap(
-        below,
+      ...(verbose ? details(point) : briefLines(point)).flatMap((text) =>
+        hang(' '.repeat(10) + text, 12, columns),
       ),
     ]),
-    countsText(report),
+    ...nextLines(report, '  '),
+    countsText(report) + (verbose ? '' : ' · use --verbose for details'),
+  ];
+}
+
+/** One line for all that is absent, and one for each other problem. */
+function briefLines({ state, sources }: PointResult): readonly string[] {
+  const shown = sources.filter((one) =>
+    state === 'answered' ? one.state === 'below-threshold' : !['ok', 'idle'].includes(one.state),
+  );
+  const absent = shown.filter((one) => one.absent === true);
+  return [
+    ...shown.filter((one) => !absent.includes(one)).map(resultText),
+    ...(absent.length === 0
+      ? []
+      : [clean(`missing: ${absent.map(({ source }) => source).join(', ')}`)]),
+  ];
+}
+
+function nextLines({ next }: ChecklistReport, indent: string): readonly string[] {
+  if (next === undefined) return [];
+  const lines = `${next.collect}; \\\n${next.evaluate}`.split('\n');
+  return [
+    '',
+    'To collect the missing evidence, run:',
+    '',
+    ...lines.map((line) => indent + printable(line)),
+    '',
   ];
 }
 
@@ -72,13 +108,20 @@ function paintPoint({ state }: PointResult, paint: Paint): string {
 }
 
 function decisionLines(seed: DecisionSeed): readonly string[] {
-  return [`· ${seed.problem} (twice: ${seed.cost})`, `  ${seed.mechanism}; lock: ${seed.lock}`];
+  return [
+    `· ${seed.problem} (cost of a duplicate: ${seed.cost})`,
+    `  ${seed.mechanism}; lock: ${seed.lock}`,
+  ];
 }
 
-/** `stale: check R04 on redis://h:1: 9d old, and 7d is the most; next: audit again`. */
-function sourceText({ source, state, text, next }: SourceResult): string {
-  const act = state === 'ok' || state === 'idle' || next === undefined ? '' : `; next: ${next}`;
-  return clean(`${sourceWords[state]}: ${source}: ${text}${act}`);
+function resultText({ source, state, text }: SourceResult): string {
+  return clean(`${sourceWords[state]}: ${source}: ${text}`);
+}
+
+function sourceText(result: SourceResult): string {
+  const { state, next } = result;
+  const hasNext = state !== 'ok' && state !== 'idle' && next !== undefined;
+  return resultText(result) + (hasNext ? clean(`; next: ${next}`) : '');
 }
 
 function clean(text: string): string {
@@ -109,8 +152,8 @@ export function checklistMarkdown(report: ChecklistReport): string {
   return [
     `# Checklist of ${escapeMarkdown(report.service)}: ${report.verdict}`,
     '',
-    escapeMarkdown(`${countsText(report)}. Judged at ${report.at}.`),
-    '',
+    escapeMarkdown(`${countsText(report)}. Evaluated at ${report.at}.`),
+    ...(report.next === undefined ? [''] : nextLines(report, '    ')),
     ...points,
   ].join('\n');
 }
@@ -141,10 +184,11 @@ table { border-collapse: collapse } td, th { border: 1px solid; padding: .3rem; 
 </head>
 <body>
 <h1>${escapeXml(title)}</h1>
-<p>${escapeXml(`${countsText(report)}. Judged at ${report.at}.`)}</p>
+<p>${escapeXml(`${countsText(report)}. Evaluated at ${report.at}.`)}</p>
 <ol>
 ${points.join('\n')}
 </ol>
+<pre>${nextLines(report, '  ').map(escapeXml).join('\n')}</pre>
 </body>
 </html>
 `;

@@ -20,6 +20,7 @@ import {
   notPassed,
   problemTexts,
   retryLines,
+  shardProblemLines,
   summaryText,
   survivalTable,
   unexpected,
@@ -47,7 +48,9 @@ function opening(report: RunReport): string {
   return [
     element('h1', summaryText(report), good ? 'good' : 'bad'),
     element('p', about, 'faint'),
-    ...retryLines(report).map((line) => element('p', line, 'warn')),
+    ...[...retryLines(report), ...shardProblemLines(report)].map((line) =>
+      element('p', line, 'warn'),
+    ),
     lookFirst(report),
   ].join('\n');
 }

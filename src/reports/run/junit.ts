@@ -33,7 +33,18 @@ export function renderJunit(report: RunReport): string {
     skipped: reason,
   }));
   if (cases.length > 0) suites.push({ name: 'not applicable', cases, tookMs: 0 });
+  const shards = shardCases(report);
+  if (shards.length > 0) suites.push({ name: 'shards', cases: shards, tookMs: 0 });
   return junitDocument(suites, report.tookMs);
+}
+
+function shardCases({ outcome, merged }: RunReport): readonly Case[] {
+  if (outcome === 'empty')
+    return [{ name: 'shard', problem: undefined, skipped: 'no scenario was assigned to it' }];
+  return (merged?.problems ?? []).map(({ code, message, hint }) => ({
+    name: code,
+    problem: { kind: 'error', message, text: hint },
+  }));
 }
 
 export function junitDocument(suites: readonly Suite[], tookMs: number): string {

@@ -7,6 +7,7 @@ import {
   notApplicableLines,
   problemTexts,
   retryLines,
+  shardProblemLines,
   shortfallText,
   summaryText,
   survivalTable,
@@ -17,6 +18,10 @@ export function renderMarkdown(report: RunReport): string {
   const cells = report.cells.map((cell) => cellText(cell, report));
   const about = `Run ${report.runId}, seed ${report.seed}, fencepost ${report.tool}.`;
   return `# ${escapeMarkdown(summaryText(report))}\n\n${escapeMarkdown(about)}\n${[
+    ...section(
+      'Shards',
+      shardProblemLines(report).map((line) => `- ${escapeMarkdown(line)}`),
+    ),
     ...overview(report),
     ...leftOut(report),
     ...section(

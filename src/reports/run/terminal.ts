@@ -18,6 +18,7 @@ import {
   notPassed,
   problemTexts,
   retryLines,
+  shardProblemLines,
   shortfallText,
   summaryText,
   survivalTable,
@@ -35,9 +36,13 @@ export function renderRun(report: RunReport, paint: Paint): readonly string[] {
   lines.push(...withGap(overviewLines(report, paint)));
   lines.push(...withGap(leftOutLines(report, paint)));
   lines.push(...problemLines(report, paint));
-  lines.push(...retryLines(report).map((line) => paint.warn(clean(line))));
+  lines.push(
+    ...[...retryLines(report), ...shardProblemLines(report)].map((line) => paint.warn(clean(line))),
+  );
   const summary = summaryText(report);
-  lines.push(report.outcome === 'passed' ? paint.good(summary) : paint.bad(summary));
+  lines.push(
+    ['passed', 'empty'].includes(report.outcome) ? paint.good(summary) : paint.bad(summary),
+  );
   return lines;
 }
 
@@ -56,7 +61,7 @@ function scenarioLines(
   const title = clean(`${first.scenario}: ${first.title}`);
   const reported = cells.filter((cell) => cell === first || cell.outcome !== 'passed');
   return [
-    `${paint.heading(title)}   ${paint.faint(`seed ${clean(report.seed)}`)}`,
+    `${paint.heading(title)}   ${paint.faint(`seed ${clean(first.seed ?? report.seed)}`)}`,
     '',
     ...reported.flatMap((cell) => withGap(timelineLines(cell, paint))),
     ...withGap(verdictTable(cells, paint)),

@@ -6,6 +6,7 @@ import type {
   RunReport,
 } from '../../domain/run/run-report.ts';
 import type { Verdict } from '../../domain/run/verdict.ts';
+import { shardSummary } from '../../domain/run/shard.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
   held: 'held',
@@ -118,13 +119,17 @@ export function summaryText(report: RunReport): string {
   const without = left === 0 ? '' : ` · ${left} not applicable`;
   const undo = report.undoFailed ? ' · something was not undone: fencepost heal' : '';
   const seconds = (report.tookMs / 1000).toFixed(1);
-  return `${outcomeText(report)} · ${runs}${without} · ${seconds} s${undo}`;
+  return [outcomeText(report), ...shardSummary(report), runs + without, `${seconds} s${undo}`].join(
+    ' · ',
+  );
 }
 
 function outcomeText(report: RunReport): string {
   switch (report.outcome) {
     case 'passed':
       return 'every invariant as expected · every fault proven';
+    case 'empty':
+      return 'no scenario was assigned to this shard';
     case 'failed':
       return 'AN INVARIANT WAS VIOLATED';
     case 'inconclusive':
@@ -185,4 +190,10 @@ export function retryLines(report: RunReport): readonly string[] {
 /** The problems of a cell, followed by its reason codes. */
 export function problemTexts({ problems, reasons = [] }: CellReport): readonly string[] {
   return reasons.length === 0 ? problems : [...problems, `reason codes: ${reasons.join(', ')}`];
+}
+
+export function shardProblemLines({ merged }: RunReport): readonly string[] {
+  return (merged?.problems ?? []).map(
+    ({ code, message, hint }) => `Inconclusive (${code}): ${message}. ${hint}`,
+  );
 }

@@ -16,30 +16,33 @@ Examples:
   fencepost checklist --audit redis.json --audit etcd.json -o md
   fencepost checklist init --service orders --target redis://10.0.0.4
 
-Twelve points, each answered by what was kept: audits as JSON, the folders of
-runs, and signed answers of people in the file. Asks no server. Exit 1 while a
-point fails, 3 while one is open: missing, too old, unknown or expired.`;
+The evidence is saved audits, scenario runs, application tests and the signed
+answers in the file. No server is contacted.
+Exit codes: 0 all points answered, 1 a point failed, 3 a point is open.`;
 
 const initExamples = `
 Examples:
   fencepost checklist init --service orders --target redis://10.0.0.4
   fencepost checklist init --service orders --for etcd \\
-    --who "Ana Lima" --expires 2027-06-01 --answer writers="all, see OPS-88"
+    --who "Orders team" --expires 2027-06-01 --answer writers="all, see OPS-88"
 
-Asks on a terminal for what is not given. Never writes over a file unasked.`;
+On a terminal, you are prompted for missing values.`;
 
 export const registerChecklist: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('checklist')
-    .summary('join audits, runs and signed answers into the pre-release checklist')
-    .description('Judge the twelve points of the pre-release checklist by what was kept.')
-    .argument('[file]', 'the checklist', defaultFile)
-    .option(
-      '--audit <file>',
-      'an audit, as -o json wrote it; may be given several times',
-      listValue,
-    )
-    .option('--runs <folder>', 'where the folders of runs are', 'fencepost-runs');
+    .summary('evaluate the pre-release checklist')
+    .description('Evaluate the pre-release checklist against saved audit, run and test results.')
+    .argument('[file]', 'checklist file', defaultFile)
+    .option('--audit <file>', 'output of `audit -o json` (repeatable)', listValue)
+    .option('--runs <folder>', 'folder of saved runs and tests', 'fencepost-runs')
+    .option('--verbose', 'show all evidence for each point')
+    .addOption(
+      new Option(
+        '--print-command',
+        'print only the command that collects the missing evidence',
+      ).conflicts(['output', 'verbose']),
+    );
   addOutputOption(command, ['table', 'md', 'html', 'junit', 'json'])
     .addHelpText('after', details)
     .action(async (file: string, options: ChecklistOptions) => {
@@ -48,19 +51,19 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     });
   const init = command
     .command('init')
-    .summary('write a checklist to begin with')
-    .description('Write a commented checklist, with what the target shows.')
-    .argument('[file]', 'where to', defaultFile)
-    .option('--service <name>', 'the service whose locks it is about')
+    .summary('write a starter checklist')
+    .description('Write a commented checklist for your lock service.')
+    .argument('[file]', 'file to write', defaultFile)
+    .option('--service <name>', 'name of your service')
     .option('--who <name>', 'who signs the answers')
-    .option('--expires <day>', 'last day on which the answers count')
-    .option('--answer <text>', 'POINT=TEXT; may be given several times', listValue)
+    .option('--expires <day>', 'last date on which the answers are valid')
+    .option('--answer <text>', 'POINT=TEXT (repeatable)', listValue)
     .addOption(
-      new Option('--for <kind>', 'kind of service, where no target is named').choices(
+      new Option('--for <kind>', 'kind of lock service, if no target is given').choices(
         systems.flatMap(({ audit, schemes }) => ('load' in audit ? (schemes[0]?.kind ?? []) : [])),
       ),
     )
-    .option('--force', 'write over a file that is there');
+    .option('--force', 'overwrite an existing file');
   addConventionsOption(init);
   addTargetOptions(init)
     .addHelpText('after', initExamples)

@@ -20,6 +20,7 @@ import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { auditSuite } from '../../../systems/registry.ts';
+import { defaultAppFile } from '../test/options.ts';
 
 export interface ChecklistInitOptions extends TargetOptions {
   readonly service?: string;
@@ -30,6 +31,8 @@ export interface ChecklistInitOptions extends TargetOptions {
   readonly for?: string;
   readonly force?: true;
 }
+
+const minAnswerLength = 3;
 
 interface TargetSummary {
   readonly kind: string | undefined;
@@ -54,7 +57,13 @@ export async function checklistInit(
   if (io.inIsTerminal) await promptForAnswers(texts, io);
   const answers = texts.size === 0 ? new Map<PointId, Answer>() : await sign(texts, options, io);
   const system = kind === undefined ? undefined : { kind, suite: await auditSuite(kind) };
-  const text = draftChecklist({ service, system, answers, seen });
+  const text = draftChecklist({
+    service,
+    system,
+    answers,
+    seen,
+    hasAppFile: existsSync(defaultAppFile),
+  });
   await write(file, text, options.force === true);
   io.err(`wrote ${printable(file)}: ${answers.size} of ${points.length} points have an answer\n`);
   return exitCodes.ok;
@@ -65,16 +74,22 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
     given.map((one) => {
       const [, name = one, text = ''] = /^([^=]*)=(.*)$/s.exec(one) ?? [];
       const id = pointIds.find((known) => known === name);
-      if (id !== undefined && text.trim().length >= 3) return [id, text.trim()] as const;
-      const near = nearestName(name, pointIds);
-      throw new UsageError(
-        id === undefined ? `there is no point "${name}"` : `--answer ${name} has no text`,
-        {
+      if (id === undefined) {
+        const near = nearestName(name, pointIds);
+        const hint =
+          near === undefined ? `Use one of: ${pointIds.join(', ')}.` : `Did you mean "${near}"?`;
+        throw new UsageError(`there is no point "${name}"`, {
           code: 'bad-answer',
-          hint: near === undefined ? `points: ${pointIds.join(', ')}` : `write ${near}=TEXT`,
+          hint,
           definite: true,
-        },
-      );
+        });
+      }
+      if (text.trim().length >= minAnswerLength) return [id, text.trim()] as const;
+      throw new UsageError(`--answer ${name}: "${text}" is too short`, {
+        code: 'bad-answer',
+        hint: `Write ${name}=TEXT with at least ${minAnswerLength} characters.`,
+        definite: true,
+      });
     }),
   );
 }
@@ -84,7 +99,8 @@ async function promptForAnswers(texts: Map<PointId, string>, io: Io): Promise<vo
   for (const { id, question, person } of points) {
     if (person === undefined || texts.has(id)) continue;
     const text = (await askLine(`${question}\n  (empty: leave it open) > `, io)).trim();
-    if (text.length >= 3) texts.set(id, text);
+    if (text.length >= minAnswerLength) texts.set(id, text);
+    else if (text !== '') io.err('  The answer is too short. The point stays open.\n');
   }
 }
 
@@ -113,14 +129,14 @@ interface Question {
 const serviceQuestion: Question = {
   flag: '--service',
   text: 'Name of the service: ',
-  fault: (answer) => (answer === '' ? 'it has no name' : undefined),
+  fault: (answer) => (answer === '' ? 'the name is empty' : undefined),
 };
 const whoQuestion: Question = {
   flag: '--who',
-  text: 'Who answers for this (name, mail): ',
+  text: 'Signed by (name, email): ',
   fault: (answer) =>
     answer.length < 2
-      ? `"${answer}" is too short for a name: write two letters or more, such as "Ana Lima"`
+      ? `"${answer}" is too short for a name: use at least two characters`
       : undefined,
 };
 
@@ -131,10 +147,11 @@ function today(): string {
 function expiryQuestion(from: string): Question {
   return {
     flag: '--expires',
-    text: 'Until which day (2027-01-31): ',
+    text: 'Expiry date (2027-01-31): ',
     fault: (answer) => {
-      if (dayStartMs(answer) === undefined) return `"${answer}" is no day: write it as 2027-01-31`;
-      return answer <= from ? `"${answer}" is over: name a later day` : undefined;
+      if (dayStartMs(answer) === undefined)
+        return `"${answer}" is not a date: write it as 2027-01-31`;
+      return answer <= from ? `"${answer}" is not in the future: use a later date` : undefined;
     },
   };
 }
@@ -157,8 +174,8 @@ async function given(value: string | undefined, question: Question, io: Io): Pro
   const { flag, text, fault } = question;
   if (value !== undefined) return value.trim();
   if (!io.inIsTerminal) {
-    const hint = `give it by ${flag}`;
-    const message = `${flag} is missing, and there is no terminal to ask on`;
+    const hint = `Add ${flag}.`;
+    const message = `${flag} is missing, and there is no terminal for a prompt`;
     throw new UsageError(message, { code: 'no-terminal', hint, definite: true });
   }
   for (;;) {
@@ -193,10 +210,10 @@ async function write(file: string, text: string, force: boolean): Promise<void> 
 /** @param cause undefined: it is there */
 function unwritable(file: string, cause: unknown): UsageError {
   const there = cause === undefined || systemCode(cause, '') === 'EEXIST';
-  const reason = there ? 'it exists already' : systemReason(cause);
+  const reason = there ? 'it already exists' : systemReason(cause);
   return new UsageError(`cannot write the checklist "${file}": ${reason}`, {
     code: 'checklist-file',
-    hint: there ? '--force writes over it' : 'name another file',
+    hint: there ? 'Use --force to overwrite it.' : 'Choose another path.',
     cause,
     definite: true,
   });

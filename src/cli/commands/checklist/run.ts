@@ -1,4 +1,5 @@
-/** The work of `checklist`: gathers what was kept, has the points judged, and prints them. */
+/** The work of `checklist`: reads the saved evidence, evaluates the points and prints them. */
+import { existsSync } from 'node:fs';
 import { judgeChecklist } from '../../../audit/checklist/judge.ts';
 import { combineChecks } from '../../../audit/registry.ts';
 import { parseChecklist } from '../../config/checklist-schema.ts';
@@ -17,15 +18,19 @@ import { paintFor } from '../../output.ts';
 import { readText, writtenByHand } from '../../../platform/files/bounded-text.ts';
 import { readSavedRuns } from './saved-runs.ts';
 import { auditSuites } from '../../../systems/registry.ts';
+import { nextSteps } from './next-steps.ts';
+import { defaultAppFile } from '../test/options.ts';
 
 export interface ChecklistOptions {
   readonly audit?: readonly string[];
   readonly runs: string;
   readonly output: string;
+  readonly verbose?: true;
+  readonly printCommand?: true;
 }
 
 /**
- * Judges the checklist in `file`.
+ * Evaluates the checklist in `file`.
  * @throws {UsageError} a file that cannot be read @throws {InputFileError} a checklist with errors
  */
 export async function checklist(
@@ -34,12 +39,23 @@ export async function checklist(
   io: Io,
 ): Promise<ExitCode> {
   const nowMs = Date.now();
-  const allChecks = combineChecks(await auditSuites());
-  const given = parseChecklist(await readChecklist(file), file, allChecks, nowMs);
+  const suites = await auditSuites();
+  const given = parseChecklist(await readChecklist(file), file, combineChecks(suites), nowMs);
   const audits = (await Promise.all((options.audit ?? []).map(readSavedAudits))).flat();
-  const runs = readSavedRuns(options.runs);
-  const report = judgeChecklist(given, { audits, runs, nowMs });
-  await io.out(`${(await rendered(report, options.output, io)).trimEnd()}\n`);
+  const saved = readSavedRuns(options.runs);
+  const result = judgeChecklist(given, {
+    ...saved,
+    audits,
+    nowMs,
+    hasAppFile: existsSync(defaultAppFile),
+  });
+  const next = nextSteps(result, given, suites, options);
+  if (options.printCommand === true) {
+    if (next !== undefined) await io.out(`${next.collect}\n`);
+    return exitCodes.ok;
+  }
+  const report = { ...result, ...(next && { next }) };
+  await io.out(`${(await rendered(report, options, io)).trimEnd()}\n`);
   return {
     passed: exitCodes.ok,
     failed: exitCodes.violated,
@@ -53,14 +69,18 @@ async function readChecklist(file: string): Promise<string> {
   } catch (cause) {
     throw new UsageError(`cannot read the checklist "${file}": ${systemReason(cause)}`, {
       code: 'checklist-file',
-      hint: 'write one by `fencepost checklist init`, or name another file',
+      hint: 'Check the path, or create a file with: fencepost checklist init',
       cause,
       definite: true,
     });
   }
 }
 
-async function rendered(report: ChecklistReport, output: string, io: Io): Promise<string> {
+async function rendered(
+  report: ChecklistReport,
+  { output, verbose }: ChecklistOptions,
+  io: Io,
+): Promise<string> {
   switch (output) {
     case 'json':
       return checklistJson(report);
@@ -71,6 +91,8 @@ async function rendered(report: ChecklistReport, output: string, io: Io): Promis
     case 'junit':
       return checklistJunit(report);
     default:
-      return renderChecklist(report, await paintFor(io), io.columns).join('\n');
+      return renderChecklist(report, await paintFor(io), { columns: io.columns, verbose }).join(
+        '\n',
+      );
   }
 }

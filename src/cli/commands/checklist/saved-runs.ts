@@ -1,18 +1,22 @@
 /** Reads saved runs for the checklist, and determines which scenarios ran the team's own program. */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { SavedRun } from '../../../audit/checklist/sources.ts';
+import type { SavedEvidence } from '../../../audit/checklist/sources.ts';
 import { readPlanSources, type PlanSource } from '../../../chaos/store/plan-file.ts';
-import { readRuns } from '../../../chaos/store/run-folder.ts';
+import { readMergedRuns } from '../../../chaos/shards/saved-shards.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
 
-export function readSavedRuns(out: string): readonly SavedRun[] {
-  return readRuns(out).map(({ folder, report }) => ({
-    ...report,
-    customWorkerScenarios: readPlanSources(join(folder, 'plan.json'))
-      .filter(usesCustomWorker)
-      .map(({ name }) => name),
-  }));
+export function readSavedRuns(out: string): Pick<SavedEvidence, 'runs' | 'tests'> {
+  const saved = readMergedRuns(out);
+  const runs = saved
+    .filter((run) => 'folder' in run)
+    .map(({ folder, report }) => ({
+      ...report,
+      customWorkerScenarios: readPlanSources(join(folder, 'plan.json'))
+        .filter(usesCustomWorker)
+        .map(({ name }) => name),
+    }));
+  return { runs, tests: saved.filter((run) => 'kind' in run) };
 }
 
 /** The example workers that ship with fencepost are not the team's program. */

@@ -1,4 +1,4 @@
-/** `fencepost report`: renders a finished run again, from its folder. */
+/** `fencepost report`: prints a saved run, or merges its shards. */
 import { addOutputOption, runFormats, type RunFormat } from '../../output.ts';
 import type { RegisterCommand } from '../command.ts';
 
@@ -6,28 +6,36 @@ const details = `
 Examples:
   fencepost report
   fencepost report latest -o html > report.html
-  fencepost report 20261202-031500-k3f9 --out ci-runs -o junit`;
+  fencepost report 20261202-031500-k3f9 --out ci-runs -o junit
+  fencepost report downloaded-shards -o md
+
+For a run without shards, the exit code is 0. For shards, it is the exit code
+of the merged result. A missing, duplicated or mismatched shard is inconclusive
+(exit 3).`;
 
 interface ReportOptions {
   readonly out: string;
   readonly output: RunFormat;
 }
 
-export const registerReport: RegisterCommand = (program, io) => {
+export const registerReport: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('report')
     .summary('show a finished run again')
-    .description('Render a finished run again. Exits 0: the verdict is in the report.')
-    .argument('[run]', 'id or folder of a run', 'latest')
-    .option('--out <folder>', 'where the folders of runs are', 'fencepost-runs');
+    .description('Print the report of a saved run or test, merging its shards.')
+    .argument('[run...]', 'ID or folder of a run, or folders of shards (default: latest)')
+    .option('--out <folder>', 'folder of saved runs', 'fencepost-runs');
   addOutputOption(command, runFormats).addHelpText('after', details);
-  command.action(async (run: string, options: ReportOptions) => {
-    const { readRun } = await import('../../../chaos/store/run-folder.ts');
+  command.action(async (runs: readonly string[], options: ReportOptions) => {
+    const { readMergedRun, reportOf } = await import('../../../chaos/shards/saved-shards.ts');
     const { printRun } = await import('../run/output.ts');
+    const { exitOf } = await import('../run/places.ts');
     const { printAppReport } = await import('../test/output.ts');
-    const found = readRun(run, options.out);
+    const found = readMergedRun(runs, options.out);
     await ('folder' in found
       ? printRun(found, options.output, io)
       : printAppReport(found, options.output, io));
+    const report = reportOf(found);
+    if (report.merged !== undefined) setExit(exitOf(report, []));
   });
 };

@@ -1,6 +1,12 @@
 /** `fencepost run`: options and wiring of chaos scenarios. */
 import { Option, type Command } from 'commander';
-import { countValue, durationValue, listValue, wordsValue } from '../../option-values.ts';
+import {
+  countValue,
+  durationValue,
+  listValue,
+  shardValue,
+  wordsValue,
+} from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
 import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
@@ -23,6 +29,12 @@ is proven, and every control went red. What is not proven is inconclusive (exit
 3), never a pass. The seed fixes the plan (who, which fault, for how long), not
 how the machine interleaves it.`;
 
+function shardOption(): Option {
+  return new Option('--shard <shard>', 'run part I/N of the scenarios; `report` merges the parts')
+    .argParser(shardValue)
+    .conflicts(['plan', 'list']);
+}
+
 export const registerRun: RegisterCommand = (program, io, setExit) => {
   const command: Command = program
     .command('run')
@@ -33,6 +45,7 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
     .option('--list', 'tell what the scenarios (default: those shipped) are about and need')
     .option('--worker-schema', 'print the messages of a worker as JSON Schema, and do nothing else')
     .option('--filter <glob>', 'run only the scenarios whose name matches')
+    .addOption(shardOption())
     .option('--lab', 'start throwaway servers for the run')
     .option('--matrix <list>', 'columns: redis, redlock, etcd, zookeeper, protocol ids, or all')
     .option('--seed <seed>', 'root of every random choice (default: the file, else random)')

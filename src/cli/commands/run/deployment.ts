@@ -27,6 +27,7 @@ import { readScenarios, toScenario } from './scenario-files.ts';
 import type { ChaosCatalog } from '../../../chaos/catalog.ts';
 import { loadFeature } from '../../../domain/feature.ts';
 import { labRecipe, systemOf } from '../../../systems/registry.ts';
+import type { Shard } from '../../../domain/run/shard.ts';
 
 interface ChosenDeployment {
   readonly driver: Driver;
@@ -43,6 +44,7 @@ interface ChosenRun {
   readonly seed: string;
   readonly repeat: number;
   readonly varySeed: boolean;
+  readonly shard?: Shard | undefined;
   /** The plan that is played again. */
   readonly played: PlayedPlan | undefined;
 }
@@ -66,6 +68,7 @@ export function chooseRun(
     seed: options.seed ?? seeded ?? randomBytes(4).readUInt32BE().toString(),
     repeat: options.repeat,
     varySeed: options.varySeed === true,
+    shard: options.shard,
     played: undefined,
   };
 }

@@ -1,6 +1,7 @@
 /** The options of `run`, as commander gives them. */
 import type { RunFormat } from '../../output.ts';
 import type { TargetOptions } from '../../target-options.ts';
+import type { Shard } from '../../../domain/run/shard.ts';
 
 export interface RunOptions extends TargetOptions {
   readonly lab?: true;
@@ -14,6 +15,7 @@ export interface RunOptions extends TargetOptions {
   readonly list?: true;
   readonly workerSchema?: true;
   readonly filter?: string;
+  readonly shard?: Shard;
   readonly failFast?: true;
   /** Milliseconds. */
   readonly deadline?: number;

@@ -25,6 +25,7 @@ import { queryTarget, type Permitted } from './permission.ts';
 import { chooseRun, chooseDeployment } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
 import { chaosCatalog } from '../../../systems/registry.ts';
+import { recordShard } from '../../../chaos/shards/scenario-shards.ts';
 
 /** Runs the scenarios of `files` and renders what came out. */
 export async function run(
@@ -76,7 +77,8 @@ export async function run(
   try {
     const ran = await runScenarios(request, plan, context);
     progress.clear();
-    const { report, lost } = saveReport(folder, ran);
+    const inputs = { sources, givenSeed: options.seed, env: io.env };
+    const { report, lost } = saveReport(folder, await recordShard(ran, request, inputs));
     await printRun({ folder, report }, options.output, io);
     const unwritten = [...lost, ...writeReports({ folder, report }, options)];
     printFiles(folder, unwritten, io);
@@ -142,7 +144,8 @@ async function shrink(
     io.err(`fencepost: ${steps} steps ${fails ? 'still violate' : 'do not'}\n`);
   };
   const parse: Shrinking['parse'] = (text, file) => toScenario(what.request.catalog, text, file);
-  const shrunk = await shrinkFailing(report, { ...what, parse, onTry });
+  const request = { ...what.request, shard: undefined };
+  const shrunk = await shrinkFailing(report, { ...what, request, parse, onTry });
   if (shrunk === undefined) {
     io.err('fencepost: nothing to shrink: no invariant was violated\n');
     return;

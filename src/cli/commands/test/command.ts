@@ -1,7 +1,13 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option } from 'commander';
 import { appFaultChoices, appFaultNames } from '../../../domain/run/app-faults.ts';
-import { choiceListValue, countValue, durationValue, wordsValue } from '../../option-values.ts';
+import {
+  choiceListValue,
+  countValue,
+  durationValue,
+  shardValue,
+  wordsValue,
+} from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
 import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
@@ -38,6 +44,12 @@ function faultsValue(text: string, before: readonly string[] | undefined): reado
   return text.split(',').reduce((faults, name) => add(name.trim(), faults), before ?? []);
 }
 
+function shardOption(): Option {
+  return new Option('--shard <shard>', 'run part I/N of the trials; `report` merges the parts')
+    .argParser(shardValue)
+    .conflicts(['only', 'list']);
+}
+
 export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
@@ -49,6 +61,7 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     .addOption(
       new Option('--only <trial>', 'run one trial').argParser(trialValue).conflicts('list'),
     )
+    .addOption(shardOption())
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
     .option('--allow-writes <name>', 'allow writes to a dependency that has a url', wordsValue)
     .addOption(

@@ -9,7 +9,16 @@ export interface TestOptions
     TargetOptions,
     Pick<
       RunOptions,
-      'lab' | 'list' | 'out' | 'junit' | 'summary' | 'failFast' | 'deadline' | 'dryRun' | 'output'
+      | 'lab'
+      | 'shard'
+      | 'list'
+      | 'out'
+      | 'junit'
+      | 'summary'
+      | 'failFast'
+      | 'deadline'
+      | 'dryRun'
+      | 'output'
     > {
   readonly fault?: readonly string[];
   readonly only?: string;

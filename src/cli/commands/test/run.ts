@@ -22,6 +22,7 @@ import { defaultAppFile, type TestOptions } from './options.ts';
 import { printAppReport, writeAppReports } from './output.ts';
 import { systemsFor } from '../../../chaos/app/services.ts';
 import { appSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
+import { identityOf } from './identity.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
   const systems = await appSystems();
@@ -53,6 +54,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
   try {
     const report = await runAppTest({
       ...request,
+      ...identityOf(path, request, options),
       runId,
       folder,
       signal: io.signal,

@@ -47,7 +47,7 @@ describe('a checklist', () => {
     ['scpoe: {}', /c\.yaml:4:3: there is no point "scpoe"/],
     ['isolation: { checks: [R04, R404] }', /c\.yaml:4:30: there is no check "R404"/],
     ['isolation: { maxAge: 7 }', /c\.yaml:4:24: duration "7" has no unit/],
-    [`writers: { answer: { ${signed.replace('2026-12-01', '2026-12-24')} } }`, /has not come yet/],
+    [`writers: { answer: { ${signed.replace('2026-12-01', '2026-12-24')} } }`, /is in the future/],
     [`writers: { answer: { ${signed.replace('2027-06-01', '2026-11-01')} } }`, /is not after/],
     ['writers: { answer: { who: Ana } }', /"expires" is missing/],
   ])('names line and value of %j', (text, message) => {

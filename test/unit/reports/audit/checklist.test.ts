@@ -42,13 +42,13 @@ const report: ChecklistReport = {
 
 describe('a checklist', () => {
   test('as text tells each point, its sources, what comes next, and the decisions under 11', () => {
-    expect(renderChecklist(report, plainPaint)).toEqual([
+    expect(renderChecklist(report, plainPaint, { verbose: true })).toEqual([
       'Checklist of <orders> at 2026-12-10T12:00:00.000Z',
       'yes   1  Which one?',
       String.raw`          ok: Ana: this | that\x1b[2J`,
       'NO   11  What else?',
-      '          says no: Bo: an index would do',
-      '          · p (twice: c)',
+      '          failed: Bo: an index would do',
+      '          · p (cost of a duplicate: c)',
       '            unique index; lock: none',
       'OPEN 12  Tested?',
       '          missing: scenario x: no run; next: run it',
@@ -60,7 +60,10 @@ describe('a checklist', () => {
     const question =
       'Which business resource does the lock protect, and is the key exactly its scope?';
     const points = report.points.map((point) => ({ ...point, question }));
-    const lines = renderChecklist({ ...report, points }, plainPaint, 60);
+    const lines = renderChecklist({ ...report, points }, plainPaint, {
+      columns: 60,
+      verbose: true,
+    });
     expect(lines.filter((line) => line.length > 60)).toEqual([]);
     expect(lines.join(' ').replace(/\s+/g, ' ')).toContain(question);
   });

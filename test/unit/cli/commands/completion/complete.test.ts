@@ -6,7 +6,7 @@ import { buildProgram } from '../../../../../src/cli/program.ts';
 
 /** What people make up themselves, or only the server knows: no list has it. */
 const open = new Set(
-  `duration n glob url owner token text command key user name username day variable seed
+  `duration n glob url owner token text command key user name username day variable seed shard
   [host]:port guard=reason glob=key name=url name=value new-name pattern run trial words`.split(
     /\s+/,
   ),

@@ -1,0 +1,216 @@
+/** What saved application tests show about each point. A pass counts only for what its trials tested. */
+import type { PointId, SourceResult } from '../../domain/audit/checklist.ts';
+import {
+  builtInInvariants,
+  trialId,
+  type AppReport,
+  type Finding,
+  type TrialReport,
+} from '../../domain/run/app-report.ts';
+import { staleText } from './staleness.ts';
+import { newestFirst } from '../../domain/run/shard.ts';
+
+interface Rule {
+  /** The faults that bear on the point. Undefined: all. */
+  readonly faults?: readonly string[];
+  readonly failsOn: (finding: Finding) => boolean;
+  /** What a passed test left untested, given the trials of one fault. */
+  readonly gap: (trials: readonly TrialReport[], test: AppReport) => string | undefined;
+  /** If set, only this fault can answer the point. The others can still fail it. */
+  readonly requires?: string;
+}
+
+const failoverFaults: readonly string[] = ['lose-primary', 'change-leader'];
+const isAboutData = ({ kind }: Finding): boolean => kind !== 'lock';
+const always = (): boolean => true;
+
+const rules: Readonly<Partial<Record<PointId, Rule>>> = {
+  ttl: { faults: ['cut'], failsOn: always, gap: invariantGap },
+  owner: {
+    requires: 'pause',
+    failsOn: ({ invariant }) => ['no-foreign-release', 'no-foreign-renewal'].includes(invariant),
+    gap: ownerGap,
+  },
+  failover: { faults: failoverFaults, failsOn: always, gap: invariantGap },
+  'fence-checked': {
+    faults: ['pause', 'cut'],
+    requires: 'pause',
+    failsOn: isAboutData,
+    gap: staleWriteGap,
+  },
+  idempotence: { faults: ['crash', 'lose-reply'], failsOn: isAboutData, gap: invariantGap },
+  'fault-tests': { failsOn: always, gap: invariantGap },
+};
+
+function invariantGap(
+  _trials: readonly TrialReport[],
+  { invariants }: AppReport,
+): string | undefined {
+  return invariants.length > builtInInvariants.length
+    ? undefined
+    : 'the application file has no invariants';
+}
+
+/** Only in a pair does B still hold the lock when A resumes. An expired session cannot deliver its request. */
+function ownerGap(trials: readonly TrialReport[], { points }: AppReport): string | undefined {
+  const tested = trials
+    .filter(
+      ({ pair, takeover, outcome }) =>
+        pair !== undefined && takeover && ['passed', 'not-delivered'].includes(outcome),
+    )
+    .map(({ point }) => point.lockEffect);
+  const renews = points.some(({ lockEffect }) => lockEffect === 'renew');
+  if (!tested.includes('release'))
+    return 'no trial sent a release while another instance held the lock';
+  return renews && !tested.includes('renew')
+    ? 'no trial sent a renewal while another instance held the lock'
+    : undefined;
+}
+
+function staleWriteGap(trials: readonly TrialReport[], test: AppReport): string | undefined {
+  const tested = trials.some(
+    ({ point, takeover, delivered, outcome }) =>
+      point.writes &&
+      point.lockEffect === undefined &&
+      takeover &&
+      delivered &&
+      outcome === 'passed',
+  );
+  return tested ? invariantGap(trials, test) : 'no trial delivered a write after a takeover';
+}
+
+interface Age {
+  readonly maxAgeMs: number;
+  readonly nowMs: number;
+}
+
+/** The tests of one application, newest first. */
+interface Application {
+  readonly name: string;
+  readonly file: string | undefined;
+  readonly tests: readonly AppReport[];
+}
+
+export function appResults(
+  id: PointId,
+  saved: readonly AppReport[],
+  age: Age,
+): readonly SourceResult[] {
+  const rule = rules[id];
+  if (rule === undefined) return [];
+  return applications(saved).flatMap((app) => {
+    const faults = new Set<string>(app.tests.flatMap((test) => test.faults));
+    if (rule.requires !== undefined || id === 'fault-tests') faults.add('pause');
+    const results = [...faults]
+      .filter((fault) => rule.faults?.includes(fault) ?? true)
+      .flatMap((fault) => {
+        const result = faultResult(app, fault, rule, age);
+        return fault === (rule.requires ?? fault) || result.state === 'contradicted' ? result : [];
+      });
+    const lacksFailover =
+      id === 'fault-tests' && !failoverFaults.some((fault) => faults.has(fault));
+    return lacksFailover ? [...results, failoverMissing(app)] : results;
+  });
+}
+
+/** The examples that ship with fencepost are not the team's code. */
+function applications(saved: readonly AppReport[]): readonly Application[] {
+  const own = saved
+    .filter(({ origin, outcome }) => origin?.example === false && outcome !== 'listed')
+    .sort(newestFirst);
+  return [...new Set(own.map(({ name }) => name))].map((name) => {
+    const tests = own.filter((test) => test.name === name);
+    return { name, file: tests[0]?.origin?.file, tests };
+  });
+}
+
+function faultResult(
+  { name, file, tests }: Application,
+  fault: string,
+  rule: Rule,
+  age: Age,
+): SourceResult {
+  const source = `test ${name} (${fault})`;
+  const need = { kind: 'test', file, fault } as const;
+  const relevant = tests.filter(({ faults }) => faults.some((one) => one === fault));
+  const violations = ({ findings }: AppReport): readonly Finding[] =>
+    findings.filter((one) => one.fault === fault && one.confirmed);
+  // A partial test that found nothing does not replace an earlier result.
+  const test =
+    relevant.find(
+      (one) => isComplete(one, fault) || one.problems.length + violations(one).length > 0,
+    ) ?? relevant[0];
+  if (test === undefined)
+    return { source, state: 'unknown', text: 'no saved test', absent: true, need };
+  const next = `fencepost report ${test.runId}`;
+  const violated = violations(test)
+    .filter(rule.failsOn)
+    .map(({ invariant }) => invariant);
+  if (violated.length > 0)
+    return {
+      source,
+      state: 'contradicted',
+      text: `violated ${violated.join(', ')} in run ${test.runId}`,
+      next,
+    };
+  const tooOld = staleText(test.startedAt, age.maxAgeMs, age.nowMs);
+  if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, need };
+  const [problem] = test.problems;
+  if (problem !== undefined)
+    return { source, state: 'missing', text: `inconclusive: ${problem.message}`, next, need };
+  if (!isComplete(test, fault)) {
+    const text = 'some trials were not run (--only, --max-points or --fail-fast)';
+    return { source, state: 'unknown', text, next, need };
+  }
+  return { source, ...completedResult(test, fault, rule), next };
+}
+
+function completedResult(
+  test: AppReport,
+  fault: string,
+  rule: Rule,
+): Pick<SourceResult, 'state' | 'text'> {
+  const trials = test.trials.filter((trial) => trial.fault === fault);
+  const count = (outcome: TrialReport['outcome']): number =>
+    trials.filter((trial) => trial.outcome === outcome).length;
+  if (count('violated') > 0)
+    return { state: 'unknown', text: 'the test violated another invariant' };
+  const gap = count('passed') === 0 ? 'no trial passed' : rule.gap(trials, test);
+  if (gap !== undefined) return { state: 'unknown', text: gap };
+  return {
+    state: 'ok',
+    text: `${count('passed')} of ${trials.length} trials passed in run ${test.runId}`,
+  };
+}
+
+function isComplete({ origin, planned, trials }: AppReport, fault: string): boolean {
+  const ran = new Set(trials.map(({ id }) => id));
+  return (
+    origin?.only === undefined &&
+    planned.every((spec) => spec.fault !== fault || ran.has(trialId(spec)))
+  );
+}
+
+/** `all` selects the failover that suits the lock service. */
+function failoverMissing({ name, file, tests }: Application): SourceResult {
+  const source = `test ${name} (failover)`;
+  const skipped = (tests[0]?.skippedFaults ?? []).filter(({ fault }) =>
+    failoverFaults.includes(fault),
+  );
+  if (skipped.length > 0) {
+    const text = skipped.map(({ fault, reason }) => `${fault} was skipped: ${reason}`).join('; ');
+    return {
+      source,
+      state: 'unknown',
+      text,
+      next: 'sign an answer under points.fault-tests.answer',
+    };
+  }
+  return {
+    source,
+    state: 'unknown',
+    text: 'no saved test',
+    absent: true,
+    need: { kind: 'test', file, fault: 'all' },
+  };
+}

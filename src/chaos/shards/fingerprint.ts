@@ -1,0 +1,37 @@
+/** Identifies the inputs of a sharded run, independently of the machine and the checkout's path. */
+import { readFileSync, statSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import { systemCode } from '../../domain/errors.ts';
+import type { Environment } from '../recovery/undo-journal.ts';
+import { sha256 } from '../store/run-seal.ts';
+
+const maxScriptBytes = 1024 ** 2;
+
+/** Includes the commit that GitHub Actions or GitLab is building. */
+export function fingerprintOf(inputs: unknown, env: Environment): string {
+  return sha256(JSON.stringify([inputs, env['GITHUB_SHA'] ?? env['CI_COMMIT_SHA']]));
+}
+
+/** Digests of the scripts that a command names. Binaries are omitted, because each job may build its own. */
+export function scriptDigests(
+  command: string | readonly string[],
+  folder: string,
+): readonly string[] {
+  const words = [command].flat().flatMap((word) => [...new Set([word, ...word.split(/\s+/)])]);
+  return words
+    .filter((word) => !isAbsolute(word))
+    .flatMap((word) => scriptDigest(join(folder, word)) ?? []);
+}
+
+function scriptDigest(path: string): string | undefined {
+  try {
+    const stats = statSync(path);
+    if (!stats.isFile() || stats.size > maxScriptBytes) return undefined;
+    const bytes = readFileSync(path);
+    return bytes.includes(0) ? undefined : sha256(bytes);
+  } catch (error) {
+    // Most words of a command are not files.
+    if (systemCode(error, '') === '') throw error;
+    return undefined;
+  }
+}

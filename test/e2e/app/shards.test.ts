@@ -1,0 +1,133 @@
+/** One sharded test of a real program, merged by `report` and used by `checklist`. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { appResults } from '../../../src/audit/checklist/app-evidence.ts';
+import { readMergedRuns } from '../../../src/chaos/shards/saved-shards.ts';
+import { mergeTrialShards, type TrialShard } from '../../../src/chaos/shards/trial-shards.ts';
+import type { PointId } from '../../../src/domain/audit/checklist.ts';
+import {
+  builtInInvariants,
+  type AppReport,
+  type Finding,
+} from '../../../src/domain/run/app-report.ts';
+import { fencepost } from '../../helpers/fencepost.ts';
+import { mailer } from './harness.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'fencepost-shards-'));
+let shards: [TrialShard, TrialShard, TrialShard];
+let merged: AppReport;
+
+async function runShard(index: number) {
+  const args = [
+    '--lab',
+    '--shard',
+    `${index}/3`,
+    '--out',
+    join(folder, `job-${index}`),
+    '-o',
+    'json',
+  ];
+  const { code, stdout, stderr } = await fencepost(['test', join(folder, 'app.yaml'), ...args], {
+    XDG_STATE_HOME: join(folder, `state-${index}`),
+  });
+  expect(code, stdout + stderr).toBe(0);
+  return JSON.parse(stdout) as TrialShard;
+}
+
+beforeAll(async () => {
+  writeFileSync(join(folder, 'app.yaml'), stringify(mailer('', { env: { LEASE_MS: '10000' } })));
+  shards = await Promise.all([runShard(1), runShard(2), runShard(3)]);
+  merged = mergeTrialShards(shards);
+});
+afterAll(() => {
+  rmSync(folder, { recursive: true });
+});
+
+const states = (id: PointId, ...tests: AppReport[]) =>
+  appResults(id, tests, { maxAgeMs: 3_600_000, nowMs: Date.now() }).map(({ state }) => state);
+
+test('the two points and four pairs run once each, although a shard is empty', async () => {
+  expect(shards.map(({ outcome }) => outcome)).toContain('empty');
+  const { code, stdout } = await fencepost(['report', folder, '-o', 'json']);
+  const ids = (JSON.parse(stdout) as AppReport).trials.map(({ id }) => id);
+  expect([code, ids.length, new Set(ids).size]).toEqual([0, 6, 6]);
+});
+
+test('a missing shard is inconclusive in the report and in the checklist', async () => {
+  const { code, stdout } = await fencepost([
+    'report',
+    join(folder, 'job-1'),
+    join(folder, 'job-3'),
+    '-o',
+    'junit',
+  ]);
+  expect(code).toBe(3);
+  expect(stdout).toContain('<error message="shard 2/3 is missing"');
+  for (const job of ['job-1', 'job-2', 'job-3'])
+    expect(states('owner', ...(readMergedRuns(join(folder, job)) as AppReport[]))).toEqual([
+      'missing',
+    ]);
+});
+
+test('a duplicate, other inputs, or a trial that no shard ran is inconclusive', () => {
+  const [first, ...rest] = shards;
+  const changed = (change: object) =>
+    mergeTrialShards([...rest, { ...first, shard: { ...first.shard, ...change } }]);
+  expect(mergeTrialShards([first, ...shards])).toMatchObject({
+    exitCode: 3,
+    problems: [{ code: 'shard-duplicated' }],
+  });
+  for (const change of [{ fingerprint: 'other' }, { planned: ['pause:db:3fa2c1'] }])
+    expect(changed(change)).toMatchObject({
+      exitCode: 3,
+      problems: [{ code: 'shard-mismatched' }],
+    });
+});
+
+test('shards that are all empty do not pass', () => {
+  const empty = shards.map((one) => ({ ...one, trials: [], shard: { ...one.shard, planned: [] } }));
+  expect(mergeTrialShards(empty as unknown as typeof shards)).toMatchObject({
+    exitCode: 3,
+    problems: [{ code: 'no-work' }],
+  });
+});
+
+test('the checklist credits only what the trials tested', () => {
+  expect(states('owner', merged)).toEqual(['ok']);
+  expect(states('fence-checked', merged)).toEqual(['ok']);
+  expect(states('fault-tests', merged)).toEqual(['ok', 'unknown']);
+  expect(states('idempotence', merged)).toEqual([]);
+  expect(
+    states('owner', { ...merged, trials: merged.trials.filter(({ pair }) => pair === undefined) }),
+  ).toEqual(['unknown']);
+  expect(states('fence-checked', { ...merged, invariants: builtInInvariants })).toEqual([
+    'unknown',
+  ]);
+  expect(states('fence-checked', { ...merged, trials: merged.trials.slice(1) })).toEqual([
+    'unknown',
+  ]);
+  expect(states('owner', { ...merged, startedAt: '2020-01-01T00:00:00Z' })).toEqual(['stale']);
+  expect(states('owner', { ...merged, origin: { example: true } })).toEqual([]);
+});
+
+test('a violation outranks a missing shard, and only a complete test clears it', () => {
+  const finding = {
+    fault: 'pause',
+    invariant: 'one-mail',
+    kind: 'at-most-once',
+    confirmed: true,
+  } as Finding;
+  const failed = mergeTrialShards([
+    { ...shards[0], startedAt: '2020-01-01T00:00:00Z', findings: [finding] },
+  ]);
+  const replay = { ...merged, origin: { example: false, only: 'pause:mail:3fa2c1' } };
+  expect(failed.exitCode).toBe(1);
+  expect(states('fence-checked', failed, replay)).toEqual(['contradicted']);
+  expect(states('fence-checked', failed, merged)).toEqual(['ok']);
+  const late = { ...shards[1], startedAt: new Date().toISOString(), findings: [finding] };
+  const around = mergeTrialShards([{ ...shards[0], startedAt: failed.startedAt }, late]);
+  expect(states('fence-checked', merged, around)).toEqual(['contradicted']);
+});
