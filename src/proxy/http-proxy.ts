@@ -10,7 +10,7 @@ import { systemCode } from '../domain/errors.ts';
 import { endToEnd } from './headers.ts';
 import { listenOnLoopback, type Listener } from './listen.ts';
 import { maskName } from './mask.ts';
-import type { CompleteRequest, RequestGate, WireReply, WireRequest } from './wire.ts';
+import type { CompleteRequest, ReplyLoss, RequestGate, WireReply, WireRequest } from './wire.ts';
 
 export interface StubResponse {
   readonly status: number;
@@ -62,12 +62,12 @@ interface Call {
 async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
   const { request, response } = call;
   const { upstream, gate, describe, tls } = options;
+  gate.connected?.(request.socket);
   const body = await buffer(request);
   const complete = await gate.admit(describe?.(request.url ?? '/', body) ?? decode(request, body));
   if (complete === undefined) response.destroy();
   else if (upstream instanceof URL) await forward(call, body, { upstream, tls }, complete);
-  else {
-    await complete(replyOf(upstream.status));
+  else if (!dropReply(await complete(replyOf(upstream.status)), response)) {
     response.statusCode = upstream.status;
     for (const [name, value] of Object.entries(upstream.headers)) response.setHeader(name, value);
     response.end(upstream.body);
@@ -82,6 +82,7 @@ async function forward(
 ): Promise<void> {
   const length = body.length > 0 ? { 'content-length': body.length } : {};
   let reply: http.IncomingMessage | undefined;
+  let loss: ReplyLoss | undefined;
   try {
     const outgoing = (upstream.protocol === 'https:' ? https : http).request(upstream.origin, {
       ...tls,
@@ -94,10 +95,22 @@ async function forward(
     outgoing.on('error', () => response.destroy());
     [reply] = (await once(outgoing.end(body), 'response')) as [http.IncomingMessage];
   } finally {
-    await complete(reply?.statusCode === undefined ? undefined : replyOf(reply.statusCode));
+    loss = await complete(reply?.statusCode === undefined ? undefined : replyOf(reply.statusCode));
+  }
+  if (dropReply(loss, response)) {
+    reply.destroy();
+    return;
   }
   response.writeHead(reply.statusCode ?? 502, endToEnd(reply.headers));
   await pipeline(reply, response);
+}
+
+/** Closes the connection if the gate requires the reply to be lost. @returns whether it did */
+function dropReply(loss: ReplyLoss | undefined, response: http.ServerResponse): boolean {
+  if (loss === undefined) return false;
+  response.destroy();
+  loss.onClosed();
+  return true;
 }
 
 function decode(request: http.IncomingMessage, body: Buffer): WireRequest {

@@ -15,6 +15,7 @@ import {
   type ServerHttp2Session,
   type ServerHttp2Stream,
 } from 'node:http2';
+import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { displayEndpoint } from '../domain/target.ts';
@@ -45,8 +46,14 @@ export async function startHttp2Relay(
   const halves = new Halves(sessions);
   const { workerTls } = options;
   const server = workerTls === undefined ? createServer() : createSecureServer({ ...workerTls });
+  // A session does not let its socket be destroyed. It begins in the event that accepts the socket.
+  let socket: Socket;
+  server.prependListener(
+    workerTls === undefined ? 'connection' : 'secureConnection',
+    (accepted: Socket) => (socket = accepted),
+  );
   server.on('session', (worker: ServerHttp2Session) => {
-    const session = new RelaySession(worker, options, faults);
+    const session = new RelaySession(worker, socket, options, faults);
     sessions.add(session);
     worker.once('close', () => sessions.delete(session));
   });
@@ -84,6 +91,7 @@ export async function startHttp2Relay(
 
 /** One connection of the worker, and ours to the server for it. */
 class RelaySession {
+  readonly client: Socket;
   readonly #worker: ServerHttp2Session;
   readonly #server: ClientHttp2Session;
   /** Something was cut from it: its two ends no longer agree on what was said. */
@@ -91,7 +99,13 @@ class RelaySession {
   /** The worker is not to learn of anything any more. */
   halved = false;
 
-  constructor(worker: ServerHttp2Session, options: Http2RelayOptions, faults: ProxyFaults) {
+  constructor(
+    worker: ServerHttp2Session,
+    client: Socket,
+    options: Http2RelayOptions,
+    faults: ProxyFaults,
+  ) {
+    this.client = client;
     this.#worker = worker;
     const { upstream, tls } = options;
     const scheme = tls === undefined ? 'http' : 'https';
@@ -191,14 +205,17 @@ class RelayCall {
     path: string,
     options: Http2RelayOptions,
     faults: ProxyFaults,
-    session: Pick<RelaySession, 'halved' | 'outOfStep'>,
+    session: Pick<RelaySession, 'client' | 'halved' | 'outOfStep'>,
   ) {
     this.#worker = worker;
     this.#server = server;
     this.#faults = faults;
     this.#session = session;
     const writeTo = (stream: Writable) => (bytes: Buffer) => stream.writable && stream.write(bytes);
-    this.#tap = options.tap?.({ toServer: writeTo(server), toClient: writeTo(worker) }, path);
+    this.#tap = options.tap?.(
+      { client: session.client, toServer: writeTo(server), toClient: writeTo(worker) },
+      path,
+    );
     server.on('error', () => undefined);
     this.#takeRequests((bytes) => options.requestAction({ bytes, path }));
     this.#takeReplies();

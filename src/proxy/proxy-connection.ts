@@ -28,6 +28,7 @@ export class ProxyConnection {
     this.#options = options;
     this.#faults = faults;
     this.#tap = options.tap?.({
+      client: worker,
       toServer: (bytes) => this.#write('to-server', bytes),
       toClient: (bytes) => this.#write('to-worker', bytes),
     });

@@ -1,8 +1,11 @@
 /** Passes the traffic of one proxied connection through a codec and a gate. */
+import type { Socket } from 'node:net';
 import type { CompleteRequest, RequestGate, WireCodec, WireReply, WireRequest } from './wire.ts';
 
 /** The proxy's side of a tap. */
 export interface TapOutput {
+  /** The client's connection. */
+  readonly client: Socket;
   toServer(bytes: Buffer): void;
   toClient(bytes: Buffer): void;
 }
@@ -21,6 +24,7 @@ export class Tap {
     this.#codec = codec;
     this.#gate = gate;
     this.#output = output;
+    gate.connected?.(output.client);
   }
 
   async fromClient(chunk: Buffer): Promise<void> {
@@ -36,6 +40,7 @@ export class Tap {
   async fromServer(chunk: Buffer): Promise<void> {
     for (const { bytes, completed } of this.#decode(() => this.#codec.fromServer(chunk))) {
       for (const [request, reply] of completed) await this.#complete(request, reply);
+      await this.#gate.untilReachable?.();
       this.#output.toClient(bytes);
     }
   }
@@ -44,6 +49,7 @@ export class Tap {
   async serverClosed(reply?: WireReply): Promise<void> {
     this.#serverClosed = true;
     for (const request of [...this.#inFlight.keys()]) await this.#complete(request, reply);
+    await this.#gate.untilReachable?.();
   }
 
   async #admit(request: WireRequest): Promise<void> {
@@ -57,7 +63,11 @@ export class Tap {
   }
 
   async #complete(request: WireRequest, reply: WireReply | undefined): Promise<void> {
-    await this.#inFlight.get(request)?.(reply);
+    const loss = await this.#inFlight.get(request)?.(reply);
+    if (loss !== undefined) {
+      this.#output.client.destroy();
+      loss.onClosed();
+    }
     this.#inFlight.delete(request);
     if (this.#inFlight.size === 0) this.#onIdle?.();
   }

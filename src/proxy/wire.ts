@@ -1,4 +1,5 @@
 /** Protocol-independent view of the requests that a program sends through a proxy. */
+import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Listener } from './listen.ts';
 import type { Endpoint } from '../domain/target.ts';
@@ -22,6 +23,8 @@ export interface WireRequest {
   readonly unconditional?: boolean;
   /** Independent servers: the same request, which the client sent to another server first. */
   readonly copyOf?: WireRequest;
+  /** A control request that renews a lease or a session. */
+  readonly keepalive?: boolean;
   /** The server may delay the reply until another client acts. */
   readonly blocking?: boolean;
   /** Database: it only begins or ends a transaction, locks rows, or changes a setting. */
@@ -83,13 +86,23 @@ export interface WireCodec {
   fromServer(chunk: Buffer): readonly ServerFrame[];
 }
 
+/** Tells a proxy to close the client's connection instead of delivering a reply. */
+export interface ReplyLoss {
+  /** Called once it has done so. */
+  onClosed(): void;
+}
+
 /** Reports the reply, or `undefined` if the connection closed first. The proxy waits for it. */
-export type CompleteRequest = (reply: WireReply | undefined) => Promise<void>;
+export type CompleteRequest = (reply: WireReply | undefined) => Promise<ReplyLoss | undefined>;
 
 /** Decides when the requests of one proxy are forwarded. No method rejects. */
 export interface RequestGate {
   /** Resolves when the request may be forwarded, or with `undefined` if it must be dropped. */
   admit(request: WireRequest): Promise<CompleteRequest | undefined>;
+  /** Resolves when the client may receive what the server has sent, or learn that it has closed. */
+  untilReachable?(): Promise<void>;
+  /** Reports a connection of the client, possibly more than once. */
+  connected?(client: Socket): void;
   /** Reports traffic that could not be decoded. */
   undecodable(reason: string): void;
 }

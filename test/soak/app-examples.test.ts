@@ -10,3 +10,15 @@ describe.each(Object.entries(exampleViolations))('%s', (name, invariants) => {
     await expectExit(0, example(`${name}/fixed`));
   });
 });
+
+describe.each([
+  ['deposit-job', 'crash', 'deposit-credited'],
+  ['charge-job', 'lose-reply', 'charged-once'],
+  ['ticket-job', 'cut', 'not-oversold'],
+])('%s under %s', (name, fault, invariant) => {
+  it.each(rounds.slice(0, 5))('fails, and its fixed version passes: round %i', async () => {
+    const faulty = await expectExit(1, example(`${name}/faulty`), '--fail-fast');
+    expect(faulty.findings).toMatchObject([{ fault, invariant, confirmed: true }]);
+    await expectExit(0, example(`${name}/fixed`));
+  });
+});

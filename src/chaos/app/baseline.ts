@@ -1,6 +1,11 @@
 /** Runs the program without a fault, to find its lock and its pause points. */
 import { amount } from '../../domain/amount.ts';
-import type { AppProblem, InstanceName, Violation } from '../../domain/run/app-report.ts';
+import type {
+  AppProblem,
+  InstanceName,
+  PausePoint,
+  Violation,
+} from '../../domain/run/app-report.ts';
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { requireDetectable } from './at-most-once.ts';
 import {
@@ -18,7 +23,7 @@ import { directConnections, requireNoBypass } from './instance/bypass.ts';
 import { loopIterations } from './instance/completion.ts';
 import type { Instance } from './instance/instance.ts';
 import { profileOf, type Profile } from './instance/profile.ts';
-import type { Exchange } from './instance/trace.ts';
+import { pointOf, type Exchange } from './instance/trace.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
 import { LockDiscovery } from './lock/discovery.ts';
 import { requireEffectivePause } from './pause-check.ts';
@@ -27,6 +32,10 @@ import { selectPoints, type PointSelection } from './points.ts';
 export interface Baseline extends ProgramModel, PointSelection {
   readonly profile: Profile;
   readonly lockNames: readonly string[];
+  /** The first request that took the lock. Only its reply comes under the lock. */
+  readonly acquirePoints: readonly PausePoint[];
+  /** The first renewal of an etcd lease or a ZooKeeper session. */
+  readonly keepalivePoints: readonly PausePoint[];
   /** The requests of A and B when they ran one after the other. */
   readonly faultFree: readonly Exchange[];
   /** Prevents a pass, but trials can still find a violation. */
@@ -84,6 +93,7 @@ class BaselineRuns {
     const notCovered = [...this.#limits(warmUp), ...selection.notCovered];
     return {
       ...selection,
+      ...replyPoints(first),
       scope,
       profile,
       lockNames,
@@ -246,6 +256,16 @@ class BaselineRuns {
     else if (app.trigger === undefined)
       yield `The service was stopped after ${amount(app.rounds, 'critical section')} (app.rounds).`;
   }
+}
+
+function replyPoints({
+  gate: { trace, keepalive },
+}: Instance): Pick<Baseline, 'acquirePoints' | 'keepalivePoints'> {
+  const acquire = trace.exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
+  return {
+    acquirePoints: acquire === undefined ? [] : [pointOf(acquire)],
+    keepalivePoints: keepalive === undefined ? [] : [pointOf(keepalive)],
+  };
 }
 
 function requireNone([violation]: readonly Violation[], situation: string): void {

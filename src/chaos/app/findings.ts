@@ -50,8 +50,10 @@ function findingsOfFault(trials: readonly TrialReport[], command: string): reado
 }
 
 function fixFor({ kind, invariant }: Violation, fault: AppFaultName): string {
+  if (fault === 'lose-reply' && invariant === 'lock-expires')
+    return 'Create the lock with its expiry, and look for your own lock before you retry an acquire';
   if (kind === 'at-most-once')
-    return 'Make both instances send the same idempotency key and body, or claim the work with a conditional write first';
+    return 'Send the same idempotency key and body in every attempt, or claim the work with a conditional write first';
   return lockFixes[invariant] ?? appFaults[fault].fix;
 }
 

@@ -21,6 +21,7 @@ import { isInShard } from './shard-share.ts';
 
 export interface SweepOptions {
   readonly faults: readonly AppFaultName[];
+  /** Trial IDs, separated by commas. */
   readonly only: string | undefined;
   readonly shard: Shard | undefined;
   readonly naturalExpiry: boolean;
@@ -86,11 +87,15 @@ export class Sweep {
 
   async run(): Promise<void> {
     const { only, faults } = this.#options;
+    if (only !== undefined) this.notCovered.push(`--only restricted the test to ${only}.`);
     for (const fault of faults) {
       if (only === undefined) await this.#runAll(fault);
       else {
-        this.notCovered.push(`Only the trial ${only} was run (--only).`);
-        await this.#runEach('trial', [await this.#findPlan(fault, only)]);
+        const plans: TrialPlan[] = [];
+        for (const id of new Set(only.split(','))) {
+          if (id.startsWith(`${fault}:`)) plans.push(await this.#findPlan(fault, id));
+        }
+        await this.#runEach(`${fault} trial`, plans);
       }
       await this.#confirm(fault);
     }
@@ -111,10 +116,11 @@ export class Sweep {
         .map((spec) => ({ ...spec, naturalExpiry })),
     );
     if (!appFaults[fault].pairs) return;
+    const { selectPairs } = appFaults[fault];
     const pairs = singles
       .filter(({ report }) => report.outcome !== 'inconclusive')
       .flatMap(({ report, pointsOfB }) =>
-        pointsOfB.map((pair) => ({
+        (selectPairs?.(report.point, pointsOfB) ?? pointsOfB).map((pair) => ({
           fault,
           point: report.point,
           timing: report.timing,
@@ -128,11 +134,12 @@ export class Sweep {
       maxPairs,
       ({ point, pair }) => priority(point) + priority(pair),
     );
-    this.#noteUnreached(
-      `${fault} pair`,
-      singles,
-      specs.map(({ point }) => point),
-    );
+    if (selectPairs === undefined)
+      this.#noteUnreached(
+        `${fault} pair`,
+        singles,
+        specs.map(({ point }) => point),
+      );
     const ran = await this.#runEach(`${fault} pair`, chosen);
     if (ran.length === chosen.length)
       this.#noteLimit(chosen.length, pairs.length, `${fault} pair`, '--max-pairs');

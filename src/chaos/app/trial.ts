@@ -84,6 +84,10 @@ export class Trial {
     return this.execution.start('A', rules);
   }
 
+  get reached(): boolean {
+    return this.#reached;
+  }
+
   /** Records that A has reached the point, with the event that describes it. */
   reach(kind: TrialEvent['kind'], text: string): void {
     this.#reached = true;
@@ -105,17 +109,27 @@ export class Trial {
    * @param situation completes "the lock had no expiry when A"
    * @returns false if it can never expire, which is a violation
    */
-  async endLease(situation: string, natural = this.plan.naturalExpiry): Promise<boolean> {
+  async endLease(situation: string, natural = false): Promise<boolean> {
     const { tracker } = this.execution;
     await tracker.refresh();
     if (tracker.checkExpiry('A', situation)) return false;
-    // Deleting a lock that clients expire would skip the program's own takeover code.
-    const shortened =
-      !natural && (await tracker.endLeases('A', ({ expiry }) => expiry === 'server'));
-    this.#expiry = shortened ? 'shortened' : 'natural';
+    const shortened = !natural && (await this.shortenLease());
+    if (this.#expiry === 'none') this.#expiry = 'natural';
     await this.execution.waitForExpiry('A', this.records);
-    this.step('A', 'expire', this.#expiry);
+    this.step('A', 'expire', shortened ? 'shortened' : 'natural');
     return true;
+  }
+
+  /** Ends A's lease on the server, if the plan allows it. @returns whether it did */
+  async shortenLease(): Promise<boolean> {
+    if (this.plan.naturalExpiry) return false;
+    // Deleting a lock that clients expire would skip the program's own takeover code.
+    const shortened = await this.execution.tracker.endLeases(
+      'A',
+      ({ expiry }) => expiry === 'server',
+    );
+    if (shortened) this.#expiry = 'shortened';
+    return shortened;
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The faults of `fencepost test`, and how reports name them. `chaos/app/faults` implements them. */
 
 /** In the order in which they run. */
-export const appFaultNames = ['pause'] as const;
+export const appFaultNames = ['pause', 'crash', 'lose-reply', 'cut'] as const;
 export type AppFaultName = (typeof appFaultNames)[number];
 
 /** The values of `--fault` and `faults:`. */
@@ -10,6 +10,9 @@ export const appFaultChoices = [...appFaultNames, 'all'] as const;
 /** Each is followed by a request. */
 export const faultHeadings: Readonly<Record<AppFaultName, string>> = {
   pause: 'A paused before',
+  crash: 'A killed',
+  'lose-reply': 'A lost the reply to',
+  cut: 'A cut off at',
 };
 
 /** A fault that `all` includes, but that does not apply to the test. */

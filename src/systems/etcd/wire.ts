@@ -28,6 +28,7 @@ const keyMethods = ['Range', 'Put', 'DeleteRange', 'Unlock', 'Leader', ...waitin
 const dataMethods = [...keyMethods, ...readMethods, 'Txn', 'LeaseRevoke', 'Resign', 'Proclaim'];
 
 function requestOf(method: string, keys: readonly string[]): WireRequest {
+  if (method === 'LeaseKeepAlive') return { text: method, effect: 'control', keepalive: true };
   if (!dataMethods.includes(method)) return { text: method, effect: 'control' };
   const blocking = waitingMethods.includes(method);
   return {
@@ -110,7 +111,8 @@ function transactionKeys({ success = [], failure = [] }: ITxnRequest): readonly 
 /** A request to the JSON gateway, such as `POST /v3/kv/txn`. Keys are in base64. */
 export function describeGatewayRequest(path: string, body: Buffer): WireRequest {
   const name = /(?:lease\/)?\w*$/.exec(path)?.[0].replace('/', '');
-  const method = dataMethods.find((known) => known.toLowerCase() === name) ?? 'gateway';
+  const method =
+    [...dataMethods, 'LeaseKeepAlive'].find((known) => known.toLowerCase() === name) ?? 'gateway';
   const keys = [...body.toString().matchAll(/"(?:key|name)"\s*:\s*"([^"]*)"/g)];
   return requestOf(
     method,

@@ -131,7 +131,10 @@ function decodeRequest(reader: JuteReader): WireRequest {
   };
 }
 
+const pingOpcode = 11;
+
 function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
+  if (opcode === pingOpcode) return { text: 'ping', effect: 'control', keepalive: true };
   const name = pathOperations[opcode];
   if (name === undefined) return { text: `opcode ${opcode}`, effect: 'control' };
   const path = reader.string();

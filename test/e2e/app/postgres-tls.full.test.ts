@@ -54,7 +54,7 @@ async function throughProxy(url: string, parameters: string) {
   const proxy = await openProxy(service, {
     admit({ text }) {
       seen.push(text);
-      return Promise.resolve(() => Promise.resolve());
+      return Promise.resolve(() => Promise.resolve(undefined));
     },
     undecodable: (reason) => seen.push(reason),
   });

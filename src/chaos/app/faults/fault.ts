@@ -1,5 +1,5 @@
 /** What a fault of an application test implements. */
-import type { TrialSpec } from '../../../domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../../domain/run/app-report.ts';
 import type { Baseline } from '../baseline.ts';
 import type { EnvironmentRequest } from '../environment.ts';
 import type { Trial, Verdict } from '../trial.ts';
@@ -11,6 +11,11 @@ export interface AppFault {
   plan(baseline: Baseline): readonly Pick<TrialSpec, 'point' | 'timing'>[];
   /** Each trial is repeated with B held at each point that it reached after its takeover. */
   readonly pairs: boolean;
+  /** Restricts the pairs of a point. */
+  readonly selectPairs?: (
+    point: PausePoint,
+    pointsOfB: readonly PausePoint[],
+  ) => readonly PausePoint[];
   /**
    * Runs the instances and injects the fault. A trial passes only if this adds to `trial.evidence`,
    * and all of it holds.

@@ -6,11 +6,17 @@ import {
   type SkippedFault,
 } from '../../../domain/run/app-faults.ts';
 import type { EnvironmentRequest } from '../environment.ts';
+import { crash } from './crash.ts';
+import { cut } from './cut.ts';
 import type { AppFault } from './fault.ts';
+import { loseReply } from './lose-reply.ts';
 import { pause } from './pause.ts';
 
 export const appFaults: Readonly<Record<AppFaultName, AppFault>> = {
   pause,
+  crash,
+  'lose-reply': loseReply,
+  cut,
 };
 
 export interface FaultSelection {

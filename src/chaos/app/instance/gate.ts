@@ -1,9 +1,18 @@
 /** Records the requests of one instance on all its proxies, and holds them when a trial requires it. */
+import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lockChannel, type InstanceName } from '../../../domain/run/app-report.ts';
-import type { CompleteRequest, RequestGate, WireReply, WireRequest } from '../../../proxy/wire.ts';
+import type {
+  CompleteRequest,
+  ReplyLoss,
+  RequestGate,
+  WireReply,
+  WireRequest,
+} from '../../../proxy/wire.ts';
 import { Inconclusive } from '../inconclusive.ts';
 import type { LockTracker } from '../lock/tracker.ts';
+import { deferred } from '../deferred.ts';
+import { Partition } from './partition.ts';
 import { pointOf, Trace, type Exchange } from './trace.ts';
 
 export interface GateRules {
@@ -11,6 +20,10 @@ export interface GateRules {
   readonly holdAt?: string | undefined;
   /** Called when that request arrives. If it is set, all later requests are held too. */
   readonly onHold?: (() => void) | undefined;
+  /** Called when a request arrives, before it is held or forwarded. */
+  readonly onRequest?: (exchange: Exchange) => void;
+  /** Called when the server has answered or closed the connection. The reply waits for the result. */
+  readonly onReply?: (exchange: Exchange) => Promise<ReplyLoss | undefined> | undefined;
   /** Holds all traffic, without recording it, until `activate` is called. */
   readonly standby?: boolean;
   /** Whether the request begins work beyond what a trial runs. It is never forwarded. */
@@ -28,6 +41,9 @@ const maxRequests = 20_000;
 
 export class InstanceGate {
   readonly trace = new Trace();
+  readonly partition = new Partition();
+  /** The first keepalive under the lock. It is not part of the trace. */
+  keepalive: Exchange | undefined;
   /** The request at the pause point, once it has arrived. */
   held: Exchange | undefined;
   /** A request exceeded the bound. */
@@ -38,6 +54,7 @@ export class InstanceGate {
   readonly #active = deferred<undefined>();
   readonly #released = deferred<undefined>();
   readonly #closed = deferred<undefined>();
+  readonly #connections = new Set<Socket>();
   #armed = true;
   #open = true;
 
@@ -52,8 +69,18 @@ export class InstanceGate {
     return {
       admit: async (request) => {
         await this.#active.promise;
-        return request.effect === 'control' ? this.#admitControl() : this.#admit(channel, request);
+        return request.effect === 'control'
+          ? this.#admitControl(channel, request)
+          : this.#admit(channel, request);
       },
+      untilReachable: async () => {
+        // The tracker is waiting for the replies to requests from before the partition.
+        const draining = [...this.trace.inFlight].some(
+          (one) => one.channel === channel && one.request.blocking !== true,
+        );
+        if (!draining) await this.partition.untilReachable(channel);
+      },
+      connected: (client) => this.#connections.add(client),
       undecodable: (reason) => {
         const message = `cannot decode what ${this.#name} sends to "${channel}": ${reason}`;
         this.#rules.onError(
@@ -82,6 +109,7 @@ export class InstanceGate {
   /** Drops the held requests and all later ones. */
   close(): void {
     this.#open = false;
+    this.partition.heal();
     this.#active.resolve(undefined);
     this.#released.resolve(undefined);
     this.#closed.resolve(undefined);
@@ -98,18 +126,34 @@ export class InstanceGate {
     return [held, ...retries].some(({ reply }) => reply !== undefined);
   }
 
+  get openConnections(): number {
+    return [...this.#connections].filter(({ destroyed }) => !destroyed).length;
+  }
+
   get #frozen(): boolean {
     return this.held !== undefined && this.#rules.onHold !== undefined;
   }
 
-  async #admitControl(): Promise<CompleteRequest | undefined> {
+  async #admitControl(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
     if (this.#frozen) await this.#released.promise;
+    await this.partition.holdRequest(channel);
     if (!this.#open) return undefined;
-    return (reply) => {
+    const keepalive = this.#recordKeepalive(channel, request);
+    return async (reply) => {
       if (reply?.session !== undefined)
         this.#tracker.sessions.push({ ...reply.session, owner: this.#name });
-      return Promise.resolve();
+      return keepalive && this.#rules.onReply?.({ ...keepalive, reply });
     };
+  }
+
+  #recordKeepalive(channel: string, request: WireRequest): Exchange | undefined {
+    if (request.keepalive !== true || this.keepalive !== undefined) return undefined;
+    if (this.#tracker.heldBy(this.#name).length === 0) return undefined;
+    this.keepalive = {
+      ...new Trace().add(this.#name, channel, request, true),
+      lockEffect: 'renew',
+    };
+    return this.keepalive;
   }
 
   async #admit(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
@@ -130,6 +174,7 @@ export class InstanceGate {
       this.#tracker.heldBy(this.#name).length > 0,
     );
     await this.#hold(exchange);
+    await this.partition.holdRequest(channel);
     return this.#open ? this.#forward(exchange) : undefined;
   }
 
@@ -140,6 +185,7 @@ export class InstanceGate {
       exchange.occurrence = 0;
       return this.#closed.promise;
     }
+    this.#rules.onRequest?.(exchange);
     if (this.#armed && pointOf(exchange).id === holdAt) {
       this.held = exchange;
       onHold?.();
@@ -166,16 +212,10 @@ export class InstanceGate {
         admitted.resolve(false);
       });
     if (!(await admitted.promise)) return undefined;
-    return (reply) => {
+    return async (reply) => {
       replied.resolve(reply);
-      return finished;
+      await finished;
+      return this.#rules.onReply?.(exchange);
     };
   }
-}
-
-/** `Promise.withResolvers`, which Node 20 lacks. */
-function deferred<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
-  let resolve: (value: T) => void = () => undefined;
-  const promise = new Promise<T>((settle) => (resolve = settle));
-  return { promise, resolve };
 }

@@ -23,6 +23,7 @@ Examples:
 
 For each request that the program sends while it holds its lock, instance A is
 paused before the request, its lease ends, instance B takes over, and A resumes.
+The other faults are injected at the same requests (docs/app-test-method.md).
 Exit codes: 0 passed, 1 violated, 2 bad input, 3 inconclusive.`;
 
 const initDetails = `
@@ -32,8 +33,8 @@ Examples:
 
 function trialValue(text: string): string {
   const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?`;
-  if (new RegExp(`^(?:${appFaultNames.join('|')}):${point}(?::after)?(?:\\+${point})?$`).test(text))
-    return text;
+  const id = new RegExp(`^(?:${appFaultNames.join('|')}):${point}(?::after)?(?:\\+${point})?$`);
+  if (text.split(',').every((one) => id.test(one))) return text;
   throw new InvalidArgumentError(
     'write a trial ID from a report or from --list, such as pause:db:3fa2c1',
   );
@@ -59,7 +60,9 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     .option('--lab', 'start a temporary lock service')
     .option('--list', 'run the program without faults and list the trials')
     .addOption(
-      new Option('--only <trial>', 'run one trial').argParser(trialValue).conflicts('list'),
+      new Option('--only <trial>', 'run one trial, or several separated by commas')
+        .argParser(trialValue)
+        .conflicts('list'),
     )
     .addOption(shardOption())
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')

@@ -38,7 +38,8 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
   };
   const base = { ...lockService, file, systems, parseTarget, labRecipe, env: io.env, onProgress };
   // A trial ID begins with its fault.
-  const wanted = options.only?.split(':', 1) ?? options.fault ?? file.faults;
+  const wanted =
+    options.only?.split(',').flatMap((id) => id.split(':', 1)) ?? options.fault ?? file.faults;
   const request = { ...base, ...(await selectFaults(wanted, base)) };
   const plan = planOf(request, options);
   const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;

@@ -1,0 +1,19 @@
+// Charges an order, and retries if the request fails.
+// Bug: a request that failed may have taken effect, so the retry charges again.
+import Redis from 'ioredis';
+import Redlock from 'redlock';
+
+const redis = new Redis(process.env.REDIS_URL);
+const charge = () =>
+  fetch(`${process.env.PAYMENTS_URL}/charges`, { method: 'POST', body: 'order=42' });
+
+const lock = await new Redlock([redis]).lock('lock:charges', 3000);
+try {
+  if (!(await redis.exists('charged:42'))) {
+    await charge().catch(charge);
+    await redis.set('charged:42', 'yes');
+  }
+} finally {
+  await lock.unlock();
+  redis.disconnect();
+}

@@ -1,0 +1,18 @@
+// Sells a ticket if one is left. The lock library renews the lease in the background.
+// Bug: the job continues after its renewals have failed, and sells a ticket that is gone.
+import { Etcd3 } from 'etcd3';
+import pg from 'pg';
+
+const etcd = new Etcd3({ hosts: process.env.ETCD_HOSTS });
+const db = new pg.Client(process.env.DATABASE_URL);
+await db.connect();
+
+const lock = await etcd.lock('/locks/tickets').ttl(3).acquire();
+try {
+  const { rows } = await db.query('SELECT tickets FROM concert');
+  if (rows[0].tickets > 0) await db.query('UPDATE concert SET tickets = tickets - 1');
+} finally {
+  await db.end();
+  await lock.release();
+  etcd.close();
+}

@@ -1,0 +1,2 @@
+CREATE TABLE concert (tickets int);
+INSERT INTO concert VALUES (1);
