@@ -174,6 +174,7 @@ async function applyUntil(
   undo: Undo,
   secrets: HealSecrets,
 ): Promise<void> {
+  if (undo.type === 'ends-with-run') return;
   for (;;) {
     try {
       await apply(systems, undo, secrets);
@@ -185,7 +186,11 @@ async function applyUntil(
   }
 }
 
-async function apply(systems: ChaosSystems, undo: Undo, secrets: HealSecrets): Promise<void> {
+async function apply(
+  systems: ChaosSystems,
+  undo: Exclude<Undo, { type: 'ends-with-run' }>,
+  secrets: HealSecrets,
+): Promise<void> {
   if (isServerChange(undo)) return revertServer(systems, undo, secrets.password);
   switch (undo.type) {
     case 'kill-group':
@@ -217,8 +222,6 @@ async function apply(systems: ChaosSystems, undo: Undo, secrets: HealSecrets): P
     }
     case 'await-command':
       return awaitCommand(undo);
-    case 'ends-with-run':
-      return;
     case 'not-known':
       throw unknownUndo();
   }

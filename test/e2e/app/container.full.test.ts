@@ -4,35 +4,8 @@ import { expect, it } from 'vitest';
 import { listJournals } from '../../../src/chaos/recovery/undo-journal.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
 import { until } from '../../helpers/until.ts';
-import {
-  allSavedText,
-  expectExit,
-  fixture,
-  mailer,
-  pidLog,
-  scratchFolder,
-  startTest,
-} from './harness.ts';
-
-const engine = (verb: string) => ['sh', fixture('engine.sh'), verb, '${container}'];
-
-function inContainer(variants: string, changes: object = {}) {
-  const state = scratchFolder();
-  const { file, alive } = pidLog();
-  const spec = mailer(variants, {
-    app: {
-      command: [...engine('run'), ...mailer(variants).app.command],
-      container: {
-        pause: engine('pause'),
-        resume: engine('unpause'),
-        stop: engine('rm'),
-        ...changes,
-      },
-    },
-    env: { ENGINE_STATE: state, PID_FILE: file, LEASE_MS: 60_000, API_TOKEN: 'mail-credential' },
-  });
-  return { spec, state, alive };
-}
+import { inContainer } from './engine.ts';
+import { allSavedText, expectExit, startTest } from './harness.ts';
 
 it('tests a container through the proxy address', async () => {
   const { spec, alive } = inContainer('log-secrets', { proxyAddress: '127.0.0.2' });
