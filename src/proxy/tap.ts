@@ -29,11 +29,10 @@ export class Tap {
 
   async fromClient(chunk: Buffer): Promise<void> {
     const frames = this.#decode(() => this.#codec.fromClient(chunk));
-    for (const { bytes, request, localReply } of frames) {
+    for (const { bytes, request } of frames) {
       if (request !== undefined) await this.#admit(request);
       if (this.#dropping) return;
-      if (localReply === undefined) this.#output.toServer(bytes);
-      else this.#output.toClient(localReply);
+      this.#output.toServer(bytes);
     }
   }
 

@@ -68,8 +68,6 @@ export interface ClientFrame {
   readonly bytes: Buffer;
   /** Absent if the frame has no reply of its own. */
   readonly request?: WireRequest;
-  /** The proxy sends this reply itself and does not forward the frame. */
-  readonly localReply?: Buffer;
 }
 
 /** Bytes from the server, and the requests that they complete. */
