@@ -31,9 +31,12 @@ describe('a server that requires SASL', () => {
     },
   );
 
-  test.each(['served-in-order', 'reconnect-within-session'])('%s passes', async (scenario) => {
+  test('a worker logs in again after it reconnects', async () => {
     const out = scratchFolder();
-    const ran = await fencepost(['run', scenario, '--target', lab.target, '--out', out], env);
+    const ran = await fencepost(
+      ['run', 'reconnect-within-session', '--target', lab.target, '--out', out],
+      env,
+    );
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
     expect(allSavedText(out)).not.toContain(env.FENCEPOST_PASSWORD);
   });

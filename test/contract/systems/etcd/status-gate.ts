@@ -17,7 +17,7 @@ export async function statusGate(target: string): Promise<string> {
   const server = createServer().on('stream', (stream, headers) => {
     // Clients cancel their streams when they close.
     stream.on('error', () => undefined);
-    if (headers[':path']?.endsWith('/Status') === true && headers['token'] === undefined) {
+    if (headers[':path']?.endsWith('/Status') === true && headers.token === undefined) {
       stream.resume().respond(refusal, { endStream: true });
       return;
     }

@@ -18,7 +18,7 @@ const lab = useLab({
   options: { 'sasl-user': 'app', 'sasl-password': password },
 });
 const app = `app:${encodeURIComponent(password)}@`;
-const plainPort = (): string => String(lab.lab.servers[0]?.otherPorts['plaintext']);
+const plainPort = (): string => String(lab.lab.servers[0]?.otherPorts.plaintext);
 const plain = (account = ''): string => `zk://${account}127.0.0.1:${plainPort()}?admin=off`;
 
 function secure(account: string, ...omitted: string[]): string {
