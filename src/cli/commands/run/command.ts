@@ -58,11 +58,7 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
     .option('--junit <file>', 'also write JUnit XML there')
     .option('--summary <file>', 'also write Markdown there, for the summary of a CI job')
     .option('--fail-fast', 'begin nothing more once an invariant was violated')
-    .option(
-      '--deadline <duration>',
-      'undo everything and end inconclusive after this long',
-      durationValue,
-    )
+    .option('--deadline <duration>', 'stop and clean up after this time (exit 3)', durationValue)
     .option(
       '--resource <url>',
       'PostgreSQL database for the business side (also: FENCEPOST_RESOURCE; default: embedded)',
