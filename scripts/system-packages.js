@@ -23,6 +23,7 @@ const requirements = [
   ['libcurator-recipes-java', 'Curator locks', hasCurator],
   ['libpostgresql-jdbc-java', 'Java applications that use PostgreSQL', hasJdbc],
   ['default-jdk-headless', 'compiling the Curator client', hasCommand('javac')],
+  ['pgbouncer', 'session locks behind a pooler', existsSync('/usr/sbin/pgbouncer')],
   ['chromium', 'the HTML report', hasBrowser],
   ['prometheus', 'validating metrics and alert rules with promtool', hasCommand('promtool')],
   ['libxml2-utils', 'validating JUnit reports with xmllint', hasCommand('xmllint')],

@@ -9,7 +9,7 @@ import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../d
 import { contextPassword, contextsOf, type ConfigOption } from './contexts.ts';
 import { clientVariableHints } from './client-variables.ts';
 import type { Io } from './io.ts';
-import { givenPassword, withPassword, type PasswordOptions } from './passwords.ts';
+import { givenPassword, withPassword, type PasswordOptions, clientPassword } from './passwords.ts';
 import { parseTarget } from '../systems/registry.ts';
 
 export interface ChoiceOptions extends PasswordOptions, ConfigOption {
@@ -64,7 +64,9 @@ export async function eachChosen(
   for (const one of chosen) if ('target' in one) warnIfUnverified(one.target, io);
   const password = await givenPassword(options, io);
   return chosen.map((one) =>
-    'failure' in one ? one : { ...one, target: withPassword(one.target, password) },
+    'failure' in one
+      ? one
+      : { ...one, target: withPassword(one.target, password ?? clientPassword(one.target, io)) },
   );
 }
 

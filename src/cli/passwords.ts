@@ -22,6 +22,15 @@ export function withPassword(target: Target, given: GivenPassword | undefined): 
   return { ...target, password: given.secret };
 }
 
+/** The password in a variable such as PGPASSWORD, for the schemes that read one. */
+export function clientPassword({ scheme }: Target, { env }: Io): GivenPassword | undefined {
+  const value =
+    scheme.readsPasswordVariable === true ? env[scheme.passwordVariable ?? ''] : undefined;
+  return value === undefined || value === ''
+    ? undefined
+    : { secret: new Secret(value), overrides: false };
+}
+
 /**
  * What the command line or FENCEPOST_PASSWORD gives.
  * @throws {UsageError} `password-file`

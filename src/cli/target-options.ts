@@ -20,7 +20,8 @@ import {
 import type { Io } from './io.ts';
 import { durationValue, listValue, wordsValue } from './option-values.ts';
 import type { PasswordOptions } from './passwords.ts';
-import { openBackend, parseTarget } from '../systems/registry.ts';
+import { openBackend, parseTarget, urlSchemes } from '../systems/registry.ts';
+import { findScheme } from '../domain/target.ts';
 
 /** What commander hands to the action of a command with target options. */
 export interface TargetOptions extends ChoiceOptions {
@@ -176,6 +177,8 @@ export function targetFlag(options: TargetOptions): readonly string[] {
 /** A word alone before the `@` may be a password itself: a user name is one that a password goes with. */
 function typedUrl(url: string, options: TargetOptions): string {
   const typed = withoutPassword(url);
+  if (findScheme(url.replace(/:\/\/.*/s, ''), urlSchemes())?.scheme.requiresUser === true)
+    return typed;
   const given = options.passwordFile ?? options.askPassword ?? options.passwordInEnvironment;
   return given === undefined && typed === url ? redactSecrets(url) : typed;
 }

@@ -45,7 +45,7 @@ export const verifyOption: ClientOption = choiceOption(/^verify(?:peer)?$/, {
   full: {},
 });
 
-/** How to supply a missing password. The variables of other clients are never read implicitly. */
+/** How to supply a missing password. */
 export function passwordHint({ passwordVariable }: UrlScheme): string {
   const hint = 'set FENCEPOST_PASSWORD, or use --password-file FILE';
   return passwordVariable === undefined

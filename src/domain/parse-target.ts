@@ -114,8 +114,8 @@ function prefixes(schemes: readonly UrlScheme[]): readonly string[] {
 
 function unknownScheme(url: string, schemes: readonly UrlScheme[]): UsageError {
   const hint = `use one of ${prefixes(schemes).join(', ')}`;
-  if (/^(?:sql|postgres|postgresql|mysql|mariadb):/.test(url)) {
-    return new UsageError(`"${redactUrl(url)}": SQL targets are not supported yet`, {
+  if (url.startsWith('sql:')) {
+    return new UsageError(`"${redactUrl(url)}": a database file is not a target`, {
       code: 'target-not-supported',
       hint,
       definite: true,
@@ -148,7 +148,7 @@ function parseQuery(
   const natMap: NatEntry[] = [];
   let followsSecret = false;
   for (const [name, value] of query) {
-    const field = tlsFields.get(name);
+    const field = match.scheme.tlsName === undefined ? undefined : tlsFields.get(name);
     if (field !== undefined) settings.push({ tls: { [field]: value } });
     else if (![...match.scheme.options, toleratedOption].includes(name)) {
       const setting = findClientOption(match.scheme, name)?.read(value);
@@ -159,6 +159,7 @@ function parseQuery(
         );
       }
       settings.push(setting);
+      Object.assign(options, setting.options);
       followsSecret ||= /password/i.test(name);
     } else if (name === 'nat') natMap.push(parseNat(value, match));
     else options[name] = value;

@@ -20,6 +20,8 @@ export interface ClientSetting {
   readonly usesTls?: boolean;
   readonly tls?: TlsOptions;
   readonly pathParts?: PathParts;
+  /** Added to `Target.options`. The scheme must accept these names again, because stored URLs use them. */
+  readonly options?: Readonly<Record<string, string>>;
 }
 
 export interface ClientOption {
@@ -49,8 +51,12 @@ export interface UrlScheme {
   readonly commaOptions?: true;
   /** Environment variables that hold the address for other clients. Used only in hints. */
   readonly addressVariables?: readonly string[];
-  /** The environment variable that holds the password for other clients. Used only in hints. */
+  /** The environment variable that holds the password for other clients. */
   readonly passwordVariable?: string;
+  /** Reads `passwordVariable` if no password is given. Otherwise it appears only in hints. */
+  readonly readsPasswordVariable?: true;
+  /** Every login has a user name, so a word alone before the `@` of a working URL is no password. */
+  readonly requiresUser?: true;
   readonly defaultPort: number;
   /** The default port in `nat=`, if it differs from `defaultPort`. */
   readonly announcedPort?: number;

@@ -6,6 +6,7 @@ import type { Target, TargetKind, UrlScheme } from '../domain/target.ts';
 import type { Backend, BackendOptions } from '../locks/backend.ts';
 import { etcd } from './etcd/system.ts';
 import { redis } from './redis/system.ts';
+import { mysql } from './sql/mysql/system.ts';
 import { postgres } from './sql/postgres/system.ts';
 import { runDatabase } from './sql/system.ts';
 import type { LockSystem } from './system.ts';
@@ -18,7 +19,7 @@ import type { ChaosSystems } from '../chaos/systems.ts';
 import type { ChaosCatalog } from '../chaos/catalog.ts';
 import type { AppSystem, AppSystems } from '../chaos/app/services.ts';
 
-const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, runDatabase];
+const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, mysql, runDatabase];
 
 export const systems: readonly LockSystem[] = registered;
 

@@ -7,6 +7,7 @@ export interface Sizes {
   /** Strings on Redis; two hashes come with every hundred. */
   readonly redisKeys: number;
   readonly etcdKeys: number;
+  readonly leaseRows: number;
   /** Lock parents on ZooKeeper, three contenders each. */
   readonly zookeeperLocks: number;
   /** Operations of the judged history: an invocation and a completion each. */

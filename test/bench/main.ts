@@ -11,6 +11,7 @@ import { etcdListing } from './etcd-listing.ts';
 import { proxies } from './proxies.ts';
 import { redisListing } from './redis-listing.ts';
 import { toJson, toTable } from './report.ts';
+import { sqlListing } from './sql-listing.ts';
 import { startUp } from './start-up.ts';
 import { zooKeeperListing } from './zookeeper-listing.ts';
 
@@ -19,6 +20,7 @@ const benches: readonly Bench[] = [
   redisListing,
   etcdListing,
   zooKeeperListing,
+  sqlListing,
   checkHistories,
   proxies,
   appSweep,
@@ -28,6 +30,7 @@ const full: Sizes = {
   redisKeys: 1_000_000,
   etcdKeys: 100_000,
   zookeeperLocks: 20_000,
+  leaseRows: 100_000,
   operations: 1_000_000,
   requests: 3000,
 };
@@ -79,6 +82,7 @@ function scaled(sizes: Sizes, scale: number): Sizes {
     redisKeys: at(sizes.redisKeys),
     etcdKeys: at(sizes.etcdKeys),
     zookeeperLocks: at(sizes.zookeeperLocks),
+    leaseRows: at(sizes.leaseRows),
     operations: at(sizes.operations),
     requests: at(sizes.requests),
   };

@@ -11,7 +11,7 @@ test('a word alone before the @ is in no complaint about any target, or about th
   const urls = schemes.map((scheme) => `${scheme}://${word}@127.0.0.1:${deadPort}`);
   const complaints = [
     ...urls.map((url) => ['ls', '--target', url, '--connect-timeout', '300ms']),
-    ['ls', '--target', `postgres://${word}@127.0.0.1/shop`],
+    ['ls', '--target', `postgres://${word}@127.0.0.1,127.0.0.2/shop`],
     ['ls', '--output', `etcd://${word}@127.0.0.1`],
     [`redis://${word}@127.0.0.1`],
   ];

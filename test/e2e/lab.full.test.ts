@@ -206,6 +206,7 @@ describe('fencepost lab up, status and down', () => {
       'zookeeper',
       'java',
       'postgres',
+      'mysql',
     ]);
     for (const { version } of servers) expect(version).toMatch(/^\d+\.\d+/);
   });

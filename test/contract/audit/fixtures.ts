@@ -4,6 +4,7 @@
  */
 const redis =
   'R01 R02 R03 R04 R05 R06 R07 R08 R09 R10 R11 R12 R13 R14 R15 R16 R17 R18 R19 R20 R22 X02 X03';
+const sql = 'Q01 Q02 Q03 Q04 Q05 Q06 Q07 Q08';
 const names = 'N01 N02 N03 N04 N05 N06';
 
 export const fixtures = {
@@ -21,6 +22,7 @@ export const fixtures = {
     pass: 'Z01 Z02 Z03 Z04 Z05 Z06 Z07 Z08 Z09 Z10 Z11 Z12 Z13 Z14 Z15 Z16',
     fail: 'Z01 Z02 Z03 Z04 Z05 Z06 Z07 Z08 Z09 Z10 Z11 Z12 Z13 Z14 Z15 Z16',
   },
+  'sql/audit': { pass: sql, fail: sql },
   /** What only a moved threshold, a profile, users or two clusters under one name shows. */
   'audit-edges': {
     pass: 'E03 E04 E11 E14 E16 R21 R23 X01',

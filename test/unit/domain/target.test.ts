@@ -18,11 +18,10 @@ function refusal(url: string): FencepostError {
 }
 
 describe('a target URL', () => {
-  test('of a SQL server is told apart from a slip: it is not supported yet', () => {
-    for (const url of ['postgres://me:secret@db/app', 'sql:file.db', 'mysql://db']) {
+  test('of a database file is not supported', () => {
+    for (const url of ['sql:file.db', 'sql://me:secret@db/app']) {
       const error = refusal(url);
       expect(error).toMatchObject({ code: 'target-not-supported', exitCode: 2 });
-      expect(error.message).toContain('SQL targets are not supported yet');
       expect(error.message).not.toContain('secret');
     }
   });

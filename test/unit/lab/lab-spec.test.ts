@@ -19,7 +19,7 @@ describe('parseLabSpec', () => {
 
   test('gives each topology its usual number of servers', () => {
     const members = labTopologies.map((name) => parseTestSpec(name, undefined, []).members);
-    expect(members).toEqual([1, 6, 6, 5, 1, 1, 1]);
+    expect(members).toEqual([1, 6, 6, 5, 1, 1, 1, 1]);
   });
 
   test('has TLS for Redis in every topology, and sends others to their own options', () => {

@@ -1,16 +1,21 @@
 import type { LockSystem } from '../../system.ts';
+import type { SqlBackend } from '../backend/sql-backend.ts';
+import { postgresScheme } from './target.ts';
 
-const dependencyOnly = { unsupported: 'it is supported only as a dependency in `fencepost test`' };
-
-export const postgres: LockSystem = {
+export const postgres: LockSystem<SqlBackend> = {
   id: 'postgres',
   title: 'PostgreSQL',
-  schemes: [],
-  conventions: dependencyOnly,
-  chaos: dependencyOnly,
+  schemes: [postgresScheme],
+  backend: { load: async () => (await import('./backend/dialect.ts')).openPostgresBackend },
+  conventions: {
+    load: async () => (await import('../conventions/catalog.ts')).sqlCatalog('postgres'),
+  },
+  audit: {
+    load: async () =>
+      (await import('../audit/suite.ts')).sqlSuite('postgres', () => import('./audit/settings.ts')),
+  },
+  lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
+  chaos: { unsupported: 'scenarios use their own lease table; run them with --lab --matrix sql' },
   wire: { load: async () => (await import('./app/proxy.ts')).openProxy },
   app: { load: async () => (await import('./chaos.ts')).app },
-  lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
-  audit: dependencyOnly,
-  backend: dependencyOnly,
 };

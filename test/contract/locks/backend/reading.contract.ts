@@ -43,7 +43,9 @@ export function describeReading(world: World): void {
       expect(await collect(listing.locks)).toEqual([]);
       expect(listing.tally.others).toBeGreaterThan(0);
       const all = await world.listed({ pattern: world.subject.pattern('plain-thing'), all: true });
-      expect(all.map((row) => [row.ref.name, row.state])).toEqual([[other, 'unknown']]);
+      expect(all.map((row) => [row.ref.name, row.state])).toEqual([
+        [other, world.facts.otherRecords ?? 'unknown'],
+      ]);
     });
 
     test('a reader that stops after the first row leaves the adapter usable', async () => {

@@ -19,6 +19,8 @@ export interface BackendFacts {
   readonly lease: 'ttl' | 'session';
   /** What is left of a lock that nobody holds: nothing, or a record that says so. */
   readonly whenFree: 'gone' | 'free';
+  /** Set if the records that are not listed are free locks, and not other data. */
+  readonly otherRecords?: 'free';
   /** Whether the operator's record can take the lock's place in one step. */
   readonly hold: 'replaces' | 'refused';
   /** What `history` gives for the lock that `Seeder.take` makes. */

@@ -1,0 +1,79 @@
+/** What one listing or inspection works with. */
+import { known } from '../../../domain/known.ts';
+import type { LockRef, ServerView } from '../../../domain/lock/lock.ts';
+import type { SqlConnection } from '../client/connection.ts';
+import { sessionLockId } from '../conventions/built-in.ts';
+import type { Claims, Database, Dialect, Reader } from './dialect.ts';
+import { recognitionOf, type Origin } from './row-snapshot.ts';
+import { isClaimed } from './row-statements.ts';
+import type { SessionLock } from './session-snapshot.ts';
+import type { Catalogue, LeaseTable } from './tables.ts';
+
+export interface SqlContext extends Reader, Origin {
+  readonly dialect: Dialect;
+  readonly catalogue: Catalogue;
+  /** False if the user's context leaves out the convention of session locks. */
+  readonly readsSessions: boolean;
+}
+
+export function isPooled({ handshakeId }: SqlConnection, { sessionId }: Database): boolean {
+  return handshakeId !== sessionId;
+}
+
+export function serverView(connection: SqlConnection, database: Database): ServerView {
+  return {
+    endpoint: connection.endpoint,
+    role: known(database.readOnly ? 'replica' : 'primary'),
+    ...(isPooled(connection, database) && { via: 'a connection pooler' }),
+    ...(database.readOnly && {
+      doubts: [
+        'this server is read-only: its rows may be stale, and it does not see the session locks of the primary',
+      ],
+    }),
+  };
+}
+
+/** Groups claims by lock. */
+export function sessionLocks(
+  { dialect: { sessions }, database }: SqlContext,
+  { claims, waitersGap }: Claims,
+): readonly SessionLock[] {
+  const byName = new Map(claims.map(({ name }) => [name, [] as (typeof claims)[number][]]));
+  for (const claim of claims) byName.get(claim.name)?.push(claim);
+  const tools = sessions.knownKeys(database);
+  return [...byName].map(([name, group]) => {
+    const tool = tools.get(name);
+    const title = tool === undefined ? sessions.title : `${tool} migration lock`;
+    return {
+      ref: { name },
+      recognition: recognitionOf({ id: sessionLockId, title }),
+      claims: group,
+      waitersGap,
+      isMigration: tool !== undefined,
+    };
+  });
+}
+
+/** The lock of a migration table, if an open transaction holds its row. */
+export async function uncommittedLock(
+  context: SqlContext,
+  table: LeaseTable,
+): Promise<SessionLock | undefined> {
+  if (table.description.migration !== true) return undefined;
+  const ref: LockRef = { name: table.name };
+  const claims = await context.dialect.sessions.readUncommitted(context, {
+    ...ref,
+    sql: table.sql,
+    isHeld: isClaimed(table),
+  });
+  const holder = claims.find(({ granted }) => granted)?.session;
+  if (holder === undefined) return undefined;
+  const waitersGap = 'id' in holder ? undefined : { reason: holder.reason, remedy: holder.remedy };
+  return {
+    ref,
+    recognition: recognitionOf(table.convention),
+    claims,
+    waitersGap,
+    isMigration: true,
+  };
+}

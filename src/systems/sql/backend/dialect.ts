@@ -1,0 +1,121 @@
+/** What differs between the databases. Everything else in this folder is shared. */
+import type { Known } from '../../../domain/known.ts';
+import type { Preflight } from '../../../domain/lock/release.ts';
+import type { Text } from '../../../domain/text.ts';
+import type { Driver, Row, SqlConnection } from '../client/connection.ts';
+
+export interface Column {
+  /** Quoted. */
+  readonly sql: string;
+  /** An `instant` has a time zone; a `local-time` has none. */
+  readonly kind: 'instant' | 'local-time' | 'number' | 'boolean' | 'binary' | 'text' | 'other';
+  readonly nullable: boolean;
+}
+
+/** Builds SQL expressions. Every identifier goes through `quote`, and every value through `literal`. */
+export interface Syntax {
+  quote(identifier: string): string;
+  literal(value: string): string;
+  kindOf(type: string): Column['kind'];
+  /** The column's value as text that is the same in every session. */
+  text(column: Column): string;
+  /** The inverse of `text`, for comparisons that must use an index. */
+  value(column: Column, text: string): string;
+  /** Compares `text(column)` exactly, whatever the column's collation. */
+  equals(column: Column, text: string): string;
+  /** The current time, for comparison with a time column. */
+  now(column: Column, inUtc: boolean): string;
+  msBetween(from: string, to: string): string;
+  readonly epochMs: string;
+}
+
+export interface Database {
+  readonly version: string;
+  /** The current database and the default schema. Empty if there is none. */
+  readonly name: string;
+  readonly schema: string;
+  readonly clusterId: string;
+  readonly readOnly: boolean;
+  readonly clockMs: number;
+  /** The ID of our own session. */
+  readonly sessionId: string;
+}
+
+/** A part of the database that could not be read. */
+export interface Gap {
+  readonly reason: string;
+  readonly remedy: string;
+}
+
+export interface Session {
+  readonly id: string;
+  /** Distinguishes sessions that had the same ID. Null if this account may not see it. */
+  readonly incarnation: string | null;
+  readonly host: string | null;
+  /** Its user, state and so on. Null values are hidden from this account. */
+  readonly details: Readonly<Record<string, string | null>>;
+}
+
+/** One session's hold on a lock, or its place in the queue. */
+export interface Claim {
+  readonly name: Text;
+  readonly granted: boolean;
+  readonly shared: boolean;
+  /** For a holder without a visible session: what it is, and how to end it. */
+  readonly session: Session | (Gap & { readonly label: string });
+  /** A condition that is true while the session has this hold. Only the dialect interprets it. */
+  readonly condition: string;
+}
+
+export interface Claims {
+  /** Waiters are in the order of their arrival. */
+  readonly claims: readonly Claim[];
+  /** Set if locks, or waiters, may be missing. */
+  readonly locksGap?: Gap | undefined;
+  readonly waitersGap?: Gap | undefined;
+  readonly hints?: readonly string[];
+}
+
+export interface Reader {
+  readonly connection: SqlConnection;
+  readonly database: Database;
+  readonly signal: AbortSignal;
+}
+
+export interface MigrationTable {
+  readonly name: Text;
+  readonly sql: string;
+  /** A condition that is true if the row is held. */
+  readonly isHeld: string;
+}
+
+export interface SessionLocks {
+  readonly title: string;
+  /** The migration tool that uses each lock name by default. */
+  knownKeys(database: Database): ReadonlyMap<string, string>;
+  /** The stored form of a name as typed. */
+  normalize(name: Text, database: Database): Text;
+  /** @param name a lock to look for, even if the server cannot list locks */
+  read(reader: Reader, name?: Text): Promise<Claims>;
+  /** The claims of open transactions on a migration table, whose row still reads as free. */
+  readUncommitted(reader: Reader, table: MigrationTable): Promise<readonly Claim[]>;
+  /** The IDs of the sessions that block a session on locks that `read` does not return. */
+  otherBlockers?(reader: Reader, sessionId: string): Promise<readonly string[]>;
+  mayEnd(reader: Reader, session: Session): Promise<Preflight>;
+  /** Ends the session if it still has the hold. Resolves with false if it does not. */
+  end(reader: Reader, session: Session, condition: string, generation: number): Promise<boolean>;
+}
+
+export interface Dialect {
+  readonly system: string;
+  readonly driver: Driver;
+  readonly syntax: Syntax;
+  readonly sessions: SessionLocks;
+  describe(connection: SqlConnection, signal: AbortSignal): Promise<Database>;
+  /**
+   * Reads schema, table, column, type and nullability (`YES`) of the columns with these names.
+   * Partial if tables may be hidden from this account.
+   * @param names a SQL list of lower-case literals
+   */
+  readColumns(reader: Reader, names: string): Promise<Known<readonly Row[]>>;
+}

@@ -1,0 +1,61 @@
+/** The identity of a grant: what a release compares, and the token that names it. */
+import { createHash } from 'node:crypto';
+import type { IdentityRecord, LockIdentity, LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { Text } from '../../../domain/text.ts';
+import type { Session } from './dialect.ts';
+import type { LeaseRow } from './row-statements.ts';
+
+export interface RowGrant {
+  readonly table: Text;
+  readonly row: LeaseRow;
+}
+
+export interface SessionGrant {
+  readonly session: Session;
+  readonly condition: string;
+  /** Of the connection that read it. */
+  readonly generation: number;
+}
+
+/** Most listings print no identity, so its two parts are computed on use. */
+export class GrantIdentity implements LockIdentity {
+  readonly #clusterId: string;
+  readonly #grant: RowGrant | SessionGrant;
+
+  constructor(clusterId: string, grant: RowGrant | SessionGrant) {
+    this.#clusterId = clusterId;
+    this.#grant = grant;
+  }
+
+  get expect(): string {
+    const grant = this.#grant;
+    const parts =
+      'row' in grant
+        ? [
+            grant.table,
+            grant.row.key,
+            grant.row.owner,
+            grant.row.acquired,
+            grant.row.fence,
+            grant.row.version,
+          ]
+        : [grant.session.id, grant.session.incarnation, grant.condition];
+    return `s1.${createHash('sha256')
+      .update(JSON.stringify([this.#clusterId, parts]))
+      .digest('hex')
+      .slice(0, 12)}`;
+  }
+
+  get record(): IdentityRecord {
+    return Buffer.from(JSON.stringify(this.#grant)).toString('base64') as IdentityRecord;
+  }
+
+  toJSON(): LockIdentity {
+    return { expect: this.expect, record: this.record };
+  }
+
+  /** Undefined unless this process read the lock: a stored identity never becomes a statement. */
+  static of({ identity }: LockSnapshot): RowGrant | SessionGrant | undefined {
+    return identity instanceof GrantIdentity ? identity.#grant : undefined;
+  }
+}

@@ -1,0 +1,98 @@
+/** Lists the session locks, and then each lease table. */
+import { globMatcher, isWholeName } from '../../../domain/glob.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { sleep } from '../../../domain/waiting.ts';
+import type { ListTally, LockQuery } from '../../../locks/backend.ts';
+import { ahead } from '../../../locks/streams.ts';
+import { Rejected } from '../client/connection.ts';
+import { sessionLockId } from '../conventions/built-in.ts';
+import { sessionLocks, uncommittedLock, type SqlContext } from './context.ts';
+import type { Gap } from './dialect.ts';
+import { rowSnapshot } from './row-snapshot.ts';
+import { rowPages } from './rows.ts';
+import { sessionSnapshot } from './session-snapshot.ts';
+import type { LeaseTable } from './tables.ts';
+
+const maxPageRows = 1000;
+
+type Pages = AsyncGenerator<readonly LockSnapshot[]>;
+
+export async function* listPages(
+  open: () => Promise<SqlContext>,
+  query: LockQuery,
+  tally: ListTally,
+): Pages {
+  const context = await open();
+  const { pattern, all } = query;
+  const matches = pattern === undefined ? () => true : globMatcher([pattern], 'exact');
+  tally.server = context.server;
+  for await (const page of allPages(context, query, tally)) {
+    const named = page.filter(({ ref }) => ref.name === pattern || matches(ref.name));
+    const listed = named.filter(({ state, notes }) => all || state !== 'free' || notes.length > 0);
+    tally.read += page.length;
+    tally.others += named.length - listed.length;
+    yield listed;
+  }
+}
+
+function addGap(tally: ListTally, { reason, remedy }: Gap): void {
+  (tally.outOfReach ??= []).push(`${reason}; ${remedy}`);
+}
+
+async function* allPages(context: SqlContext, query: LockQuery, tally: ListTally): Pages {
+  const { tables, gaps, hints } = context.catalogue;
+  const isWanted = (id: string): boolean => query.conventions?.includes(id) ?? true;
+  tally.hints = [...hints];
+  for (const gap of gaps) addGap(tally, gap);
+  if (context.readsSessions && isWanted(sessionLockId))
+    yield await sessionPage(context, query, tally);
+  for (const table of tables.filter(({ convention }) => isWanted(convention.id))) {
+    try {
+      yield* tablePages(context, table, query, tally);
+    } catch (error) {
+      if (!(error instanceof Rejected)) throw error;
+      const reason = `table ${table.name} could not be read: ${error.message}`;
+      if (error.kind === 'denied')
+        addGap(tally, { reason, remedy: 'grant SELECT on all of its rows' });
+      else tally.holes.push(`${reason}; ${error.remedy ?? ''}`);
+    }
+  }
+}
+
+async function sessionPage(
+  context: SqlContext,
+  { pattern }: LockQuery,
+  tally: ListTally,
+): Promise<readonly LockSnapshot[]> {
+  const name = pattern !== undefined && isWholeName(pattern) ? pattern : undefined;
+  const claims = await context.dialect.sessions.read(context, name);
+  if (claims.locksGap !== undefined) addGap(tally, claims.locksGap);
+  tally.hints?.push(...(claims.hints ?? []));
+  return sessionLocks(context, claims).map((lock) => sessionSnapshot(lock, context));
+}
+
+async function* tablePages(
+  context: SqlContext,
+  table: LeaseTable,
+  { ratePerSecond = Infinity }: LockQuery,
+  tally: ListTally,
+): Pages {
+  const uncommitted = await uncommittedLock(context, table);
+  if (uncommitted !== undefined) {
+    yield [sessionSnapshot(uncommitted, context)];
+    return;
+  }
+  const pageRows = Math.min(maxPageRows, Math.ceil(ratePerSecond));
+  let hasDuplicates = false;
+  for await (const rows of ahead(rowPages(context, table, pageRows))) {
+    const page = rows.map((row) => rowSnapshot(table, row, context));
+    hasDuplicates ||= page.some(({ ref }, index) => ref.name === page[index + 1]?.ref.name);
+    yield page;
+    await sleep((rows.length * 1000) / ratePerSecond, context.signal);
+  }
+  if (hasDuplicates)
+    addGap(tally, {
+      reason: `several rows of ${table.name} have the same name`,
+      remedy: 'use the columns of its primary key as the name',
+    });
+}

@@ -1,0 +1,154 @@
+/** Describes what a release would do, or why it is impossible. */
+import { known, unknown } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { PreviewOptions, ReleasePreview } from '../../../domain/lock/release.ts';
+import type { Ability } from '../../../domain/lock/server-info.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import { partialMigration } from '../conventions/built-in.ts';
+import { GrantIdentity, type RowGrant, type SessionGrant } from './grant.ts';
+import { zoneRemedy } from './row-snapshot.ts';
+import { assignments, comparedColumns, hasKnownZone } from './row-statements.ts';
+import type { LeaseTable } from './tables.ts';
+
+export const noHold: Ability = {
+  can: false,
+  reason: '--hold is not supported in a database',
+  remedy: 'remove --hold',
+};
+
+/** @param table the table of the lock, if it has one */
+export function previewRelease(
+  seen: LockSnapshot,
+  how: PreviewOptions,
+  table: LeaseTable | undefined,
+): ReleasePreview {
+  const grant = GrantIdentity.of(seen);
+  const base = basePreview(seen, table);
+  const forbidden = table?.convention.forbidden;
+  if (forbidden !== undefined) return { ...base, possible: { can: false, reason: forbidden } };
+  if (how.hold !== undefined) return { ...base, possible: noHold };
+  if (grant === undefined) return base;
+  if ('session' in grant)
+    return {
+      ...base,
+      ...sessionPreview(seen, grant, how),
+      warnings: [sessionWarning, ...base.warnings],
+    };
+  return table === undefined
+    ? base
+    : { ...base, ...rowPreview(seen, grant, table), possible: rowAbility(table, how) };
+}
+
+const sessionWarning =
+  'ending the session rolls back its open transaction and releases all of its locks; behind a pooler, another client may be using the session';
+
+function basePreview(
+  { waiters, notes, mode }: LockSnapshot,
+  table: LeaseTable | undefined,
+): ReleasePreview {
+  const sessionless = notes.find(({ code }) => code === 'no-session');
+  return {
+    deletes: [],
+    wakes: [],
+    raisesFence: undefined,
+    alsoFalls: known([]),
+    next:
+      waiters.kind === 'exact'
+        ? known(waiters.list[0] ?? 'nobody')
+        : unknown('the waiters are not visible'),
+    atomicity: 'nothing would be sent',
+    warnings: [
+      ...(table?.description.warnings ?? []),
+      ...(notes.some(({ code }) => code === 'migration-lock') ? [partialMigration] : []),
+    ],
+    possible:
+      mode === 'shared' && sessionless === undefined
+        ? {
+            can: false,
+            reason: 'several sessions hold this lock',
+            remedy: 'select one with --holder ID',
+          }
+        : { can: false, reason: sessionless?.text ?? 'there is no grant to release' },
+  };
+}
+
+function sessionPreview(
+  { lease }: LockSnapshot,
+  { session }: SessionGrant,
+  { endSession }: PreviewOptions,
+): Partial<ReleasePreview> {
+  return {
+    deletes: [
+      {
+        record: stringToText(`session ${session.id}`),
+        condition: 'it is the same session and still holds the lock',
+      },
+    ],
+    atomicity:
+      'no. The session can release the lock, or acquire it again, between the check and its end',
+    alsoFalls:
+      (lease.kind === 'session' ? lease.shared : undefined) ??
+      unknown('the other locks of the session were not read'),
+    possible:
+      endSession === true
+        ? { can: true }
+        : {
+            can: false,
+            reason: "only ending its holder's session releases this lock",
+            remedy: 'add --end-session',
+          },
+  };
+}
+
+function rowPreview(
+  { ref, fence }: LockSnapshot,
+  { row }: RowGrant,
+  table: LeaseTable,
+): Partial<ReleasePreview> {
+  const compared = comparedColumns(table, row).map(
+    ([{ sql }, value]) => `${sql} is ${value ?? 'NULL'}`,
+  );
+  const record = (
+    ref.name === table.name ? `the row of ${table.name}` : `row ${ref.name} of ${table.name}`
+  ) as Text;
+  return {
+    deletes: [
+      {
+        record,
+        condition: stringToText(['it is still held', ...compared].join(' and ')),
+        ...(table.description.release !== 'delete' && { writes: stringToText(assignments(table)) }),
+      },
+    ],
+    atomicity: 'one conditional statement',
+    raisesFence:
+      fence.kind === 'token'
+        ? {
+            from: fence.token,
+            to: fence.token + 1n,
+            record: stringToText(table.columns.fence?.sql ?? ''),
+          }
+        : undefined,
+  };
+}
+
+function rowAbility(table: LeaseTable, { endSession }: PreviewOptions): Ability {
+  const { expiry, held, owner } = table.columns;
+  if (endSession === true)
+    return { can: false, reason: 'a row has no session to end', remedy: 'remove --end-session' };
+  if (expiry !== undefined && !hasKnownZone(table, expiry)) {
+    return {
+      can: false,
+      reason: 'the time zone of the expiry column is unknown',
+      remedy: zoneRemedy,
+    };
+  }
+  const canClear =
+    (held ?? expiry) !== undefined || owner?.nullable === true || owner?.kind === 'text';
+  return canClear || table.description.release === 'delete'
+    ? { can: true }
+    : {
+        can: false,
+        reason: 'the owner column cannot be cleared',
+        remedy: 'if the application deletes the row, set release: delete in its convention',
+      };
+}

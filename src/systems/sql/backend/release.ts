@@ -1,0 +1,175 @@
+/** Releases one grant: a row by one conditional statement, a session lock by ending the session. */
+import { FencepostError, Interrupted } from '../../../domain/errors.ts';
+import { known, valueOf } from '../../../domain/known.ts';
+import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { sleep } from '../../../domain/waiting.ts';
+import { orUnknown } from '../client/connection.ts';
+import type { SqlContext } from './context.ts';
+import { GrantIdentity, type RowGrant, type SessionGrant } from './grant.ts';
+import { inspectLock } from './inspect.ts';
+import { rowSnapshot } from './row-snapshot.ts';
+import { hasKey, releaseStatement } from './row-statements.ts';
+import { readRows } from './rows.ts';
+import type { LeaseTable } from './tables.ts';
+
+const pollIntervalMs = 50;
+
+export function refused(
+  { reason, remedy }: { readonly reason: string; readonly remedy?: string | undefined },
+  reply = 'nothing was sent',
+): ReleaseResult {
+  return { outcome: 'refused', reason, ...(remedy && { remedy }), reply, fenceRaisedTo: undefined };
+}
+
+function undecided(reason: string, reply: string): ReleaseResult {
+  return { outcome: 'unknown', reason, reply, fenceRaisedTo: undefined };
+}
+
+/** The outcome of a write that failed. */
+function failed(error: unknown): ReleaseResult {
+  if (!(error instanceof FencepostError) || error instanceof Interrupted) throw error;
+  const { message, remedy, definite } = error;
+  return definite
+    ? refused({ reason: message, remedy }, message)
+    : undecided(
+        `the reply was lost, and the statement may have taken effect: ${message}`,
+        'no reply',
+      );
+}
+
+/** Reads that follow a write are not interrupted: the outcome must still be recorded. */
+function uninterrupted(context: SqlContext): SqlContext {
+  return { ...context, signal: new AbortController().signal };
+}
+
+/** Explains a statement that matched nothing, from a second read. */
+function unmatched(seen: LockSnapshot, now: LockSnapshot | undefined): ReleaseResult {
+  const result = { reply: 'the condition matched nothing', fenceRaisedTo: undefined };
+  if (now === undefined || now.state === 'free' || now.state === 'orphan-waiters')
+    return { ...result, outcome: 'already-gone' };
+  if (now.identity?.expect === seen.identity?.expect) {
+    return refused(
+      {
+        reason:
+          'the lock is still held by the same owner, who may have renewed it or acquired it again',
+        remedy: 'check the owner, then plan the release again',
+      },
+      result.reply,
+    );
+  }
+  return {
+    ...result,
+    outcome: 'changed-hands',
+    now: `held by ${valueOf(now.holders)?.[0]?.owner ?? 'an unknown owner'}`,
+  };
+}
+
+/** EXPLAIN checks the privileges of the real statement without running it. */
+export async function preflightRow(
+  { connection, signal }: SqlContext,
+  table: LeaseTable,
+  { row }: RowGrant,
+): Promise<Preflight> {
+  const plan = await orUnknown(connection.write(`EXPLAIN ${releaseStatement(table, row)}`, signal));
+  return plan.kind === 'known'
+    ? { result: 'ok' }
+    : { result: 'denied', reason: plan.reason, remedy: plan.remedy ?? '' };
+}
+
+export async function rereadRow(
+  context: SqlContext,
+  table: LeaseTable,
+  { row }: RowGrant,
+): Promise<LockSnapshot | undefined> {
+  const [now] = await readRows(context, table, hasKey(table, row.key), 1);
+  return now && rowSnapshot(table, now, context);
+}
+
+export async function releaseRow(
+  context: SqlContext,
+  seen: LockSnapshot,
+  table: LeaseTable,
+  grant: RowGrant,
+): Promise<ReleaseResult> {
+  try {
+    const { changedRows } = await context.connection.write(
+      releaseStatement(table, grant.row),
+      context.signal,
+    );
+    if (changedRows === 0)
+      return unmatched(seen, await rereadRow(uninterrupted(context), table, grant));
+    const fenceRaisedTo = seen.fence.kind === 'token' ? seen.fence.token + 1n : undefined;
+    return {
+      outcome: 'released',
+      reply: `${changedRows} row changed`,
+      woken: known(0),
+      fenceRaisedTo,
+    };
+  } catch (error) {
+    return failed(error);
+  }
+}
+
+export async function endSession(
+  context: SqlContext,
+  seen: LockSnapshot,
+  grant: SessionGrant,
+  timeoutMs: number,
+): Promise<ReleaseResult> {
+  const { sessions } = context.dialect;
+  const { session, condition, generation } = grant;
+  const after = uninterrupted(context);
+  const ref = {
+    name: seen.ref.name,
+    convention: seen.recognition.convention,
+    holder: stringToText(session.id),
+  };
+  const reread = (): Promise<LockSnapshot | undefined> => inspectLock(after, ref);
+  let reply = `session ${session.id} was told to end`;
+  try {
+    const allowed = await sessions.mayEnd(context, session);
+    if (allowed.result === 'denied') return refused(allowed);
+    if (!(await sessions.end(context, session, condition, generation)))
+      return unmatched(seen, await reread());
+  } catch (error) {
+    // Through a pooler, the statement can end the session that runs it.
+    const result = failed(error);
+    if (result.outcome === 'refused') return result;
+    reply = result.reply;
+  }
+  const problem = await waitForEnd(reread, timeoutMs, after.signal);
+  if (problem !== undefined) return undecided(problem, reply);
+  return {
+    outcome: 'released',
+    reply,
+    woken: known(0),
+    fenceRaisedTo: undefined,
+    session: {
+      ended: known(true),
+      text: `session ${session.id} ended, with its transaction and its other locks`,
+    },
+  };
+}
+
+/** A session that was told to end keeps its locks until it has rolled back. */
+async function waitForEnd(
+  reread: () => Promise<LockSnapshot | undefined>,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const deadlineMs = performance.now() + timeoutMs;
+  try {
+    do {
+      const now = await reread();
+      const grant = now && GrantIdentity.of(now);
+      if (grant === undefined || 'row' in grant) return undefined;
+      await sleep(pollIntervalMs, signal);
+    } while (performance.now() < deadlineMs);
+  } catch (error) {
+    if (!(error instanceof FencepostError)) throw error;
+    return `the lock could not be read afterwards: ${error.message}`;
+  }
+  return 'the session still holds the lock: it may be rolling back, or its server process may be stopped';
+}

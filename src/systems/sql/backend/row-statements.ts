@@ -1,0 +1,182 @@
+/** The statements that read and release the rows of a lease table. All times are the database's. */
+import type { Row } from '../client/connection.ts';
+import type { ColumnRole } from '../conventions/lease-table.ts';
+import type { Column } from './dialect.ts';
+import type { LeaseTable } from './tables.ts';
+
+export interface LeaseRow {
+  readonly key: readonly string[];
+  /** A column marks it as held. Its lease may have ended. */
+  readonly claimed: boolean;
+  readonly owner: string | null;
+  readonly acquired: string | null;
+  readonly fence: string | null;
+  readonly version: string | null;
+  /** The stored value of the column that a renewal changes: the expiry, or else the heartbeat. */
+  readonly renewal: string | null;
+  /** Relative to now, and so negative in the past. */
+  readonly renewalMs: number | undefined;
+  readonly acquiredMs: number | undefined;
+}
+
+const grantRoles = ['owner', 'acquired', 'fence', 'version'] as const;
+
+/** Larger epoch times are milliseconds (from 1973), and smaller ones are seconds. */
+const minEpochMs = 100_000_000_000;
+
+export function hasKnownZone({ description }: LeaseTable, column: Column): boolean {
+  return column.kind !== 'local-time' || description['time-zone'] !== undefined;
+}
+
+/** Whether the columns distinguish two grants of one owner. */
+export function identifiesGrant({ columns, description }: LeaseTable): boolean {
+  const uniqueOwner = description['unique-owner'] === true ? columns.owner : undefined;
+  return (uniqueOwner ?? columns.acquired ?? columns.fence ?? columns.version) !== undefined;
+}
+
+export function renewalColumn({ columns }: LeaseTable): Column | undefined {
+  return columns.expiry ?? columns.heartbeat;
+}
+
+function now(table: LeaseTable, column: Column): string {
+  return table.syntax.now(
+    column,
+    table.description['time-zone'] === 'utc' || !hasKnownZone(table, column),
+  );
+}
+
+function msFromNow(table: LeaseTable, column: Column | undefined): string {
+  if (column === undefined) return 'NULL';
+  const { sql, kind } = column;
+  return kind === 'number'
+    ? `(${sql} * (CASE WHEN ${sql} < ${minEpochMs} THEN 1000.0 ELSE 1.0 END) - ${table.syntax.epochMs})`
+    : table.syntax.msBetween(now(table, column), sql);
+}
+
+export function isClaimed({ columns: { held, owner, expiry }, syntax }: LeaseTable): string {
+  if (held !== undefined) return held.kind === 'boolean' ? held.sql : `${held.sql} <> 0`;
+  return owner === undefined
+    ? `${expiry?.sql ?? 'NULL'} IS NOT NULL`
+    : `${syntax.text(owner)} <> ''`;
+}
+
+export function hasKey({ keys, syntax }: LeaseTable, key: readonly string[]): string {
+  return keys
+    .slice(0, key.length)
+    .map((column, index) => `${column.sql} = ${syntax.value(column, key[index] ?? '')}`)
+    .join(' AND ');
+}
+
+/** The rows after `key`, or all rows. Both forms are given, because each database indexes only one. */
+export function isAfter(table: LeaseTable, key: readonly string[] | undefined): string {
+  const { keys, syntax } = table;
+  const named = keys.map(({ sql }) => `${sql} IS NOT NULL`).join(' AND ');
+  if (key === undefined) return named;
+  const values = keys.map((column, index) => syntax.value(column, key[index] ?? ''));
+  const alternatives = keys.map(({ sql }, index) =>
+    [hasKey(table, key.slice(0, index)), `${sql} > ${values[index] ?? ''}`]
+      .filter(Boolean)
+      .join(' AND '),
+  );
+  return `${named} AND (${keys.map(({ sql }) => sql).join(', ')}) > (${values.join(', ')}) AND (${alternatives.join(' OR ')})`;
+}
+
+export function selectRows(table: LeaseTable, condition: string, limit: number): string {
+  const { syntax, columns, keys } = table;
+  const text = (column: Column | undefined): string =>
+    column === undefined ? 'NULL' : syntax.text(column);
+  const values = [
+    `CASE WHEN ${isClaimed(table)} THEN 1 END`,
+    ...grantRoles.map((role) => text(columns[role])),
+    text(renewalColumn(table)),
+    msFromNow(table, renewalColumn(table)),
+    msFromNow(table, columns.acquired),
+    ...keys.map(text),
+  ];
+  // The alias makes ORDER BY use the indexed column, and not its text of the same name.
+  return `SELECT ${values.join(', ')} FROM ${table.sql} t WHERE ${condition} ORDER BY ${keys.map(({ sql }) => `t.${sql}`).join(', ')} LIMIT ${limit}`;
+}
+
+/** Parses a row of `selectRows`. */
+export function parseRow(row: Row): LeaseRow {
+  const [claimed, owner = null, acquired = null, fence = null, version = null, renewal = null] =
+    row;
+  return {
+    key: row.slice(8).map(String),
+    claimed: claimed !== null,
+    owner,
+    acquired,
+    fence,
+    version,
+    renewal,
+    renewalMs: row[6] === null ? undefined : Math.round(Number(row[6])),
+    acquiredMs: row[7] === null ? undefined : Math.round(Number(row[7])),
+  };
+}
+
+/** The columns that a release compares, with the values seen. */
+export function comparedColumns(
+  table: LeaseTable,
+  row: LeaseRow,
+): readonly (readonly [Column, string | null])[] {
+  const pairs = grantRoles.map((role) => [table.columns[role], row[role]] as const);
+  // Without a grant column, a renewal cannot be told from a new grant, so both prevent the release.
+  if (!identifiesGrant(table)) pairs.push([renewalColumn(table), row.renewal]);
+  return pairs.flatMap(([column, value]) =>
+    column === undefined ? [] : [[column, value] as const],
+  );
+}
+
+/** One second ago: a column with whole seconds could round the current time up. */
+function justPast(table: LeaseTable, column: Column): string {
+  return column.kind === 'number'
+    ? `FLOOR((${table.syntax.epochMs} - 1000) / (CASE WHEN ${column.sql} >= ${minEpochMs} THEN 1 ELSE 1000 END))`
+    : `${now(table, column)} - INTERVAL '1' SECOND`;
+}
+
+/** The SET list of a release. */
+export function assignments(table: LeaseTable): string {
+  const clears = table.description.release !== 'expire';
+  const cleared = ({ nullable, kind }: Column): string | undefined => {
+    if (!clears) return undefined;
+    if (nullable) return 'NULL';
+    return kind === 'text' ? "''" : undefined;
+  };
+  const raised = ({ sql }: Column): string => `COALESCE(${sql}, 0) + 1`;
+  const values: readonly (readonly [ColumnRole, (column: Column) => string | undefined])[] = [
+    ['held', ({ kind }) => (kind === 'boolean' ? 'FALSE' : '0')],
+    ['owner', cleared],
+    ['acquired', cleared],
+    ['heartbeat', cleared],
+    ['expiry', (column) => justPast(table, column)],
+    ['fence', raised],
+    ['version', raised],
+  ];
+  return values
+    .flatMap(([role, valueFor]) => {
+      const column = table.columns[role];
+      const value = column && valueFor(column);
+      return column === undefined || value === undefined ? [] : [`${column.sql} = ${value}`];
+    })
+    .join(', ');
+}
+
+/** Changes the row only if it still has the grant that was seen. */
+export function releaseStatement(table: LeaseTable, row: LeaseRow): string {
+  const { syntax, columns, description } = table;
+  const conditions = [
+    hasKey(table, row.key),
+    isClaimed(table),
+    ...comparedColumns(table, row).map(([column, value]) =>
+      value === null ? `${column.sql} IS NULL` : syntax.equals(column, value),
+    ),
+  ];
+  if (columns.expiry !== undefined && columns.held === undefined) {
+    conditions.push(`COALESCE(${msFromNow(table, columns.expiry)}, 1) > 0`);
+  }
+  const action =
+    description.release === 'delete'
+      ? `DELETE FROM ${table.sql}`
+      : `UPDATE ${table.sql} SET ${assignments(table)}`;
+  return `${action} WHERE ${conditions.join(' AND ')}`;
+}

@@ -1,0 +1,71 @@
+/** Reads the rows of a lease table: all of them in pages, or one by its lock name. */
+import { textToBytes, type Text } from '../../../domain/text.ts';
+import { Rejected } from '../client/connection.ts';
+import type { Reader } from './dialect.ts';
+import { hasKey, isAfter, parseRow, selectRows, type LeaseRow } from './row-statements.ts';
+import type { LeaseTable } from './tables.ts';
+
+/** Bounds the statements for a name with many slashes. */
+const maxKeyCandidates = 200;
+
+export async function readRows(
+  { connection, signal }: Pick<Reader, 'connection' | 'signal'>,
+  table: LeaseTable,
+  condition: string,
+  limit: number,
+): Promise<readonly LeaseRow[]> {
+  return (await connection.read(selectRows(table, condition, limit), signal)).map(parseRow);
+}
+
+/** Each page is one short statement, so a listing holds no transaction open. */
+export async function* rowPages(
+  reader: Reader,
+  table: LeaseTable,
+  pageRows: number,
+): AsyncGenerator<readonly LeaseRow[]> {
+  let after: readonly string[] | undefined;
+  do {
+    const rows = await readRows(reader, table, isAfter(table, after), pageRows);
+    after = rows[pageRows - 1]?.key;
+    yield rows;
+  } while (after !== undefined);
+}
+
+/** More than one row means that the name is ambiguous. */
+export async function rowsNamed(
+  reader: Reader,
+  table: LeaseTable,
+  name: Text,
+): Promise<readonly LeaseRow[]> {
+  if (table.description.migration === true) {
+    return isNameOf(table, name) ? readRows(reader, table, isAfter(table, undefined), 2) : [];
+  }
+  const joined = rawText(name.slice(table.prefix.length));
+  if (!name.startsWith(table.prefix) || joined.includes('\0')) return [];
+  const rows: LeaseRow[] = [];
+  for (const key of splits(joined, table.keys.length).slice(0, maxKeyCandidates)) {
+    try {
+      rows.push(...(await readRows(reader, table, hasKey(table, key), 2)));
+    } catch (error) {
+      if (!(error instanceof Rejected && error.kind === 'invalid-value')) throw error;
+    }
+  }
+  // MySQL compares 'abc' as equal to the number 0.
+  return rows.filter(({ key }) => key.join('/').toLowerCase() === joined.toLowerCase());
+}
+
+export function isNameOf(table: LeaseTable, name: Text): boolean {
+  return table.name.toLowerCase() === name.toLowerCase();
+}
+
+export function rawText(escaped: string): string {
+  return Buffer.from(textToBytes(escaped)).toString();
+}
+
+/** Every way to divide a name at slashes into the values of `count` key columns. */
+function splits(name: string, count: number): readonly (readonly string[])[] {
+  if (count === 1) return [[name]];
+  return [...name.matchAll(/\//g)].flatMap(({ index }) =>
+    splits(name.slice(index + 1), count - 1).map((rest) => [name.slice(0, index), ...rest]),
+  );
+}

@@ -1,0 +1,134 @@
+/** Interprets the claims on one session lock. */
+import { known, partial, unknown, type Known } from '../../../domain/known.ts';
+import type { Holder, Waiters } from '../../../domain/lock/holder.ts';
+import type { Lease } from '../../../domain/lock/lease.ts';
+import type { LockNote, LockRef, LockSnapshot, Recognition } from '../../../domain/lock/lock.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import type { Claim, Claims, Gap, Reader, Session } from './dialect.ts';
+import { GrantIdentity } from './grant.ts';
+import type { Origin } from './row-snapshot.ts';
+
+export interface SessionLock {
+  readonly ref: LockRef;
+  readonly recognition: Recognition;
+  readonly claims: readonly Claim[];
+  readonly waitersGap: Gap | undefined;
+  readonly isMigration: boolean;
+}
+
+export function ownerOf({ session }: Claim): Text {
+  return stringToText('id' in session ? session.id : session.label);
+}
+
+export function describeSession({ id, details }: Session): string {
+  const visible = Object.entries(details).filter(([, value]) => value !== null && value !== '');
+  return stringToText([`session ${id}`, ...visible.map((entry) => entry.join(' '))].join(', '));
+}
+
+/** @param all every claim on the server, to name the other locks of the holder */
+export function sessionSnapshot(
+  lock: SessionLock,
+  reader: Reader & Origin,
+  all?: Claims,
+): LockSnapshot {
+  const { ref, claims } = lock;
+  // A session can hold one key in both modes. Its exclusive hold comes last, and so it is kept.
+  const granted = claims
+    .filter((claim) => claim.granted)
+    .sort((a, b) => Number(b.shared) - Number(a.shared));
+  const holders = [...new Map(granted.map((claim) => [ownerOf(claim), claim])).values()];
+  const selected = holders.filter((claim) => (ref.holder ?? ownerOf(claim)) === ownerOf(claim));
+  const only = selected.length === 1 ? selected[0] : undefined;
+  const { generation } = reader.connection;
+  return {
+    ref,
+    state: holders.length === 0 ? 'orphan-waiters' : 'held',
+    recognition: lock.recognition,
+    mode: holders.some(({ shared }) => shared) ? 'shared' : 'exclusive',
+    holders: known(holders.map((claim) => ({ ...participant(claim), holds: 1 }))),
+    lease:
+      only === undefined
+        ? { kind: 'unknown', reason: 'each hold ends with its own session' }
+        : leaseOf(only, all),
+    waiters: waitersOf(lock),
+    fence: { kind: 'none' },
+    heldForMs: unknown('the server does not record when it granted the lock'),
+    helpers: [],
+    notes: [
+      ...holders.flatMap((claim) => holderNotes(claim, reader)),
+      ...(lock.isMigration ? [migrationNote] : []),
+    ],
+    identity:
+      only !== undefined && 'id' in only.session
+        ? new GrantIdentity(reader.clusterId, {
+            session: only.session,
+            condition: only.condition,
+            generation,
+          })
+        : undefined,
+    server: reader.server,
+  };
+}
+
+const migrationNote: LockNote = {
+  code: 'migration-lock',
+  severity: 'info',
+  text: 'no other migration can start until the holder finishes or its session ends',
+};
+
+function participant(claim: Claim): Omit<Holder, 'holds'> {
+  const host = 'id' in claim.session ? claim.session.host : null;
+  return {
+    owner: ownerOf(claim),
+    place:
+      host === null
+        ? unknown('the server shows no client address to this account')
+        : known({ host: stringToText(host), source: 'session' }),
+    ...(claim.shared ? { mode: 'read' } : {}),
+  };
+}
+
+function leaseOf(claim: Claim, all?: Claims): Lease {
+  const { session } = claim;
+  if (!('id' in session))
+    return { kind: 'unknown', reason: session.reason, remedy: session.remedy };
+  return {
+    kind: 'session',
+    sessionId: ownerOf(claim),
+    timeoutMs: unknown('a session lasts as long as its connection'),
+    ...(all && { shared: otherLocks(claim, all) }),
+  };
+}
+
+function otherLocks(holder: Claim, { claims, locksGap }: Claims): Known<readonly Text[]> {
+  const held = claims.filter(
+    (claim) => claim.granted && claim.name !== holder.name && ownerOf(claim) === ownerOf(holder),
+  );
+  const names = [...new Set(held.map(({ name }) => name))];
+  if (locksGap === undefined) return known(names);
+  return names.length > 0
+    ? partial(names, locksGap.reason, locksGap.remedy)
+    : unknown(locksGap.reason, locksGap.remedy);
+}
+
+function waitersOf({ claims, waitersGap }: SessionLock): Waiters {
+  if (waitersGap !== undefined) return { kind: 'unknown', ...waitersGap };
+  const list = claims
+    .filter(({ granted }) => !granted)
+    .map((claim, index) => ({ ...participant(claim), position: index + 1 }));
+  return { kind: 'exact', list };
+}
+
+function holderNotes({ session }: Claim, { database }: Reader): readonly LockNote[] {
+  if (!('id' in session))
+    return [{ code: 'no-session', severity: 'warn', text: `${session.reason}; ${session.remedy}` }];
+  // fencepost takes no locks, so its own session can only have inherited this one.
+  if (session.id !== database.sessionId) return [];
+  return [
+    {
+      code: 'stranded-in-pool',
+      severity: 'warn',
+      text: 'a pooler shares the session that holds this lock, so every client on that session can acquire it too',
+    },
+  ];
+}

@@ -1,0 +1,154 @@
+/** Finds lease tables in the catalogue, by their names and columns. */
+import { globMatcher } from '../../../domain/glob.ts';
+import { valueOf } from '../../../domain/known.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import type { Row } from '../client/connection.ts';
+import {
+  columnRoles,
+  type ColumnRole,
+  type SqlConvention,
+  type TableDescription,
+} from '../conventions/lease-table.ts';
+import type { Column, Dialect, Gap, Reader, Syntax } from './dialect.ts';
+
+export interface LeaseTable {
+  readonly convention: SqlConvention;
+  readonly description: TableDescription;
+  readonly syntax: Syntax;
+  /** Quoted, with its schema. */
+  readonly sql: string;
+  /** With its schema, unless that is the default. */
+  readonly name: Text;
+  /** Precedes the names of its locks. */
+  readonly prefix: string;
+  readonly keys: readonly Column[];
+  readonly columns: Readonly<Partial<Record<ColumnRole, Column>>>;
+}
+
+export interface Catalogue {
+  readonly tables: readonly LeaseTable[];
+  readonly gaps: readonly Gap[];
+  readonly hints: readonly string[];
+}
+
+interface CatalogueTable {
+  readonly schema: string;
+  readonly name: string;
+  readonly sql: string;
+  readonly columns: Map<string, Column>;
+}
+
+export async function findTables(
+  dialect: Dialect,
+  reader: Reader,
+  conventions: ConventionSet<SqlConvention>,
+): Promise<Catalogue> {
+  const { syntax } = dialect;
+  const names = new Set(conventions.every.flatMap(columnNames));
+  const found = await dialect.readColumns(
+    reader,
+    [...names].map((name) => syntax.literal(name)).join(', '),
+  );
+  const gaps: Gap[] =
+    found.kind === 'known' ? [] : [{ reason: found.reason, remedy: found.remedy ?? '' }];
+  const candidates = groupByTable(valueOf(found) ?? [], syntax);
+  const tables = new Map<CatalogueTable, LeaseTable>();
+  const hints: string[] = [];
+  for (const convention of conventions.all) {
+    const { description, id } = convention;
+    if (description === undefined) continue;
+    const isCustom = conventions.custom.includes(convention);
+    const named = candidates.filter(nameMatcher(description));
+    if (isCustom && named.length === 0)
+      hints.push(`This database has no table for the convention "${id}".`);
+    for (const table of named.filter((one) => !tables.has(one))) {
+      const problem = misfit(table, convention);
+      if (problem === undefined)
+        tables.set(table, {
+          convention,
+          description,
+          syntax,
+          ...bind(table, description, reader.database.schema),
+        });
+      else if (isCustom)
+        gaps.push({
+          reason: stringToText(`table ${table.name} ${problem}`),
+          remedy: `correct the convention "${id}"`,
+        });
+    }
+  }
+  return { tables: [...tables.values()], gaps, hints };
+}
+
+function columnNames({ description }: SqlConvention): readonly string[] {
+  return Object.values(description?.columns ?? {})
+    .flat()
+    .flatMap((name) => name?.toLowerCase() ?? []);
+}
+
+function groupByTable(rows: readonly Row[], syntax: Syntax): readonly CatalogueTable[] {
+  const tables = new Map<string, CatalogueTable>();
+  for (const row of rows) {
+    const [schema = '', name = '', column = '', type = '', nullable] = row.map(String);
+    const sql = `${syntax.quote(schema)}.${syntax.quote(name)}`;
+    const table = tables.get(sql) ?? { schema, name, sql, columns: new Map<string, Column>() };
+    tables.set(sql, table);
+    table.columns.set(column.toLowerCase(), {
+      sql: syntax.quote(column),
+      kind: syntax.kindOf(type),
+      nullable: nullable === 'YES',
+    });
+  }
+  return [...tables.values()];
+}
+
+function nameMatcher({ table }: TableDescription): (table: CatalogueTable) => boolean {
+  const matchesName = globMatcher(table);
+  const matchesQualified = globMatcher(table.filter((glob) => glob.includes('.')));
+  return ({ schema, name }) =>
+    matchesName(stringToText(name)) || matchesQualified(stringToText(`${schema}.${name}`));
+}
+
+const timeKinds = ['instant', 'local-time', 'number'] as const;
+const allowedKinds: Readonly<Partial<Record<ColumnRole, readonly Column['kind'][]>>> = {
+  held: ['boolean', 'number'],
+  expiry: timeKinds,
+  acquired: timeKinds,
+  heartbeat: timeKinds,
+  fence: ['number'],
+  version: ['number'],
+};
+
+/** Why the convention does not fit the table. */
+function misfit({ columns }: CatalogueTable, convention: SqlConvention): string | undefined {
+  const missing = columnNames(convention).filter((name) => !columns.has(name));
+  if (missing.length > 0) return `has no column ${missing.join(', ')}`;
+  for (const role of columnRoles) {
+    const column = columns.get(convention.description?.columns[role]?.toLowerCase() ?? '');
+    if (column !== undefined && allowedKinds[role]?.includes(column.kind) === false) {
+      return `has a column ${column.sql} whose type cannot be used as "${role}"`;
+    }
+  }
+  return undefined;
+}
+
+function bind(
+  table: CatalogueTable,
+  description: TableDescription,
+  defaultSchema: string,
+): Omit<LeaseTable, 'convention' | 'description' | 'syntax'> {
+  const qualified = `${table.schema}.${table.name}`;
+  const name = stringToText(table.schema === defaultSchema ? table.name : qualified);
+  const isPrimary = [name, qualified].some(
+    (one) => one.toLowerCase() === description.table[0]?.toLowerCase(),
+  );
+  const find = (column = ''): Column | undefined => table.columns.get(column.toLowerCase());
+  return {
+    sql: table.sql,
+    name,
+    prefix: isPrimary ? '' : `${name}:`,
+    keys: description.columns.name.flatMap((column) => find(column) ?? []),
+    columns: Object.fromEntries(columnRoles.map((role) => [role, find(description.columns[role])])),
+  };
+}

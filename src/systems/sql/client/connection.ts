@@ -1,0 +1,224 @@
+/** One lazily opened database connection. It sends one statement at a time, and never resends one. */
+import type { ConnectionOptions } from 'node:tls';
+import pLimit from 'p-limit';
+import { formatDuration } from '../../../domain/duration.ts';
+import {
+  type FencepostError,
+  Interrupted,
+  PermissionError,
+  TargetError,
+} from '../../../domain/errors.ts';
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { stringToText } from '../../../domain/text.ts';
+import { untilAborted } from '../../../domain/waiting.ts';
+import type { BackendOptions } from '../../../locks/backend.ts';
+import { tlsPolicy } from './tls.ts';
+
+/** Every value is text, so that 64-bit numbers and microseconds are exact. */
+export type Row = readonly (string | null)[];
+
+export interface Result {
+  readonly rows: readonly Row[];
+  readonly changedRows: number;
+}
+
+/** A client library's connection. Statements run with statement and lock timeouts. */
+export interface Client {
+  /** Resolves with the session ID from the handshake. */
+  connect(): Promise<string>;
+  query(statement: string, access: 'read' | 'write'): Promise<Result>;
+  close(): void;
+}
+
+export type RejectionKind = 'denied' | 'invalid-value' | 'timeout' | 'other';
+
+export interface Driver {
+  create(
+    target: Target,
+    options: BackendOptions,
+    tls: ConnectionOptions | undefined,
+    onLost: () => void,
+  ): Client;
+  /** Undefined unless the server answered with an error and kept the connection open. */
+  rejection(error: unknown): { readonly kind: RejectionKind; readonly code: string } | undefined;
+  connectFailure(error: unknown): 'login' | 'database' | 'no-tls' | undefined;
+}
+
+const rejectionHints: Readonly<Record<RejectionKind, string>> = {
+  denied: 'grant the privileges in docs/sql.md, or use another account',
+  timeout: 'another transaction may hold a lock on the table or row; end it, or raise --timeout',
+  'invalid-value': 'check the columns in your conventions file',
+  other: 'see the server log',
+};
+
+/** The server rejected a statement, which had no effect. */
+export class Rejected extends TargetError {
+  readonly kind: RejectionKind;
+  readonly serverCode: string;
+
+  constructor(message: string, kind: RejectionKind, serverCode: string) {
+    super(message, { code: 'target-refused', hint: rejectionHints[kind], definite: true });
+    this.kind = kind;
+    this.serverCode = serverCode;
+  }
+}
+
+/** Turns a rejected statement into an unknown fact. Connection failures are still thrown. */
+export async function orUnknown<T>(read: Promise<T>): Promise<Known<T>> {
+  try {
+    return known(await read);
+  } catch (error) {
+    if (error instanceof Rejected) return unknown(error.message, error.remedy);
+    throw error;
+  }
+}
+
+/** Lets the server report its own statement timeout before the client gives up. */
+const timeoutMarginMs = 500;
+
+export class SqlConnection {
+  readonly endpoint: string;
+  /** Increases with every new connection. */
+  generation = 0;
+  /** A pooler reports an ID of its own here, which differs from the server's session ID. */
+  handshakeId = '';
+  readonly #driver: Driver;
+  readonly #target: Target;
+  readonly #options: BackendOptions;
+  readonly #serial = pLimit(1);
+  #client: Client | undefined;
+  #closed = false;
+
+  constructor(driver: Driver, target: Target, options: BackendOptions) {
+    this.#driver = driver;
+    this.#target = target;
+    this.#options = options;
+    this.endpoint = displayEndpoint(target.endpoints[0]);
+  }
+
+  async read(statement: string, signal: AbortSignal): Promise<readonly Row[]> {
+    const result = this.#serial(async () =>
+      this.#send(await this.#ready(signal), statement, 'read'),
+    );
+    return (await untilAborted(result, signal)).rows;
+  }
+
+  /** The first row, or an empty row. */
+  async readRow(statement: string, signal: AbortSignal): Promise<Row> {
+    return (await this.read(statement, signal))[0] ?? [];
+  }
+
+  /**
+   * An interruption has no effect once the statement is sent.
+   * @param generation sends the statement only on this connection
+   * @throws {FencepostError} `definite` is false if the statement may have taken effect
+   */
+  write(statement: string, signal: AbortSignal, generation?: number): Promise<Result> {
+    return this.#serial(async () => {
+      const client = await this.#ready(signal);
+      if ((generation ?? this.generation) !== this.generation) {
+        throw this.#unreachable('the connection was lost after the lock was read', true);
+      }
+      return this.#send(client, statement, 'write');
+    });
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#discard();
+  }
+
+  #discard(): void {
+    const client = this.#client;
+    this.#client = undefined;
+    client?.close();
+  }
+
+  async #ready(signal: AbortSignal): Promise<Client> {
+    if (this.#closed) throw this.#unreachable('the connection is closed', true);
+    const client = this.#client ?? (await this.#connect(tlsPolicy(this.#target)));
+    if (signal.aborted) throw new Interrupted({ definite: true });
+    return client;
+  }
+
+  async #connect({ tls, required }: ReturnType<typeof tlsPolicy>): Promise<Client> {
+    const client = this.#driver.create(this.#target, this.#options, tls, () => {
+      if (this.#client === client) this.#discard();
+    });
+    this.#client = client;
+    try {
+      this.handshakeId = await withDeadline(client.connect(), this.#options.connectTimeoutMs);
+      this.generation += 1;
+      return client;
+    } catch (error) {
+      this.#discard();
+      const failure = this.#driver.connectFailure(error);
+      if (failure === 'no-tls' && !required)
+        return this.#connect({ tls: undefined, required: true });
+      throw this.#connectError(error, failure);
+    }
+  }
+
+  #connectError(error: unknown, failure: ReturnType<Driver['connectFailure']>): FencepostError {
+    if (failure === undefined) return this.#unreachable(messageOf(error), true);
+    const { username, password } = this.#target;
+    // In `scheme://WORD@host`, the word may be a password without its colon.
+    const text =
+      username !== undefined && password === undefined
+        ? messageOf(error).replaceAll(stringToText(username), '***')
+        : messageOf(error);
+    const hint = {
+      login:
+        'check the user name in the URL, and give the password with --password-file or --ask-password',
+      database: 'check the database name at the end of the URL',
+      'no-tls': 'enable TLS on the server, or use sslmode=disable',
+    }[failure];
+    return new PermissionError(`${this.endpoint} refused the connection: ${text}`, {
+      code: 'target-refused',
+      hint,
+      definite: true,
+    });
+  }
+
+  async #send(client: Client, statement: string, access: 'read' | 'write'): Promise<Result> {
+    try {
+      return await withDeadline(
+        client.query(statement, access),
+        this.#options.requestTimeoutMs + timeoutMarginMs,
+      );
+    } catch (error) {
+      const rejection = this.#driver.rejection(error);
+      if (rejection !== undefined)
+        throw new Rejected(messageOf(error), rejection.kind, rejection.code);
+      this.#discard();
+      throw this.#unreachable(messageOf(error), access === 'read');
+    }
+  }
+
+  #unreachable(reason: string, definite: boolean): TargetError {
+    return new TargetError(`cannot reach ${this.endpoint}: ${reason}`, {
+      code: 'target-unreachable',
+      hint: /certificate/i.test(reason)
+        ? 'check the host name, and give the CA file with sslrootcert=FILE'
+        : 'check the address and that the server is running; for a slow network, raise --connect-timeout and --timeout',
+      definite,
+    });
+  }
+}
+
+function messageOf(error: unknown): string {
+  if (error instanceof AggregateError) return messageOf(error.errors[0]);
+  return stringToText(error instanceof Error ? error.message : String(error));
+}
+
+async function withDeadline<T>(work: Promise<T>, timeoutMs: number): Promise<T> {
+  const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
+  try {
+    return await untilAborted(work, signal);
+  } catch (error) {
+    throw error instanceof Interrupted
+      ? new Error(`no answer within ${formatDuration(timeoutMs)}`)
+      : error;
+  }
+}

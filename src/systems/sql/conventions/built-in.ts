@@ -1,0 +1,89 @@
+import { tableConvention, type SqlConvention, type TableDescription } from './lease-table.ts';
+
+export const sessionLockId = 'session-lock';
+
+export const partialMigration =
+  'the migration may be partly applied: check the schema before you run it again';
+
+const spring = {
+  table: ['int_lock', '*lock'],
+  'time-zone': 'utc',
+  clock: 'client',
+  release: 'delete',
+} as const;
+
+/** The first description that fits a table applies. */
+const tables: readonly TableDescription[] = [
+  {
+    name: 'shedlock',
+    title: 'ShedLock',
+    table: ['shedlock', '*'],
+    columns: { name: ['name'], owner: 'locked_by', expiry: 'lock_until', acquired: 'locked_at' },
+    'time-zone': 'utc',
+    // A running process never inserts a row again once it has seen it.
+    release: 'expire',
+  },
+  {
+    name: 'liquibase',
+    title: 'Liquibase migration lock',
+    table: ['databasechangeloglock', '*'],
+    // LOCKGRANTED is in the time zone of the JVM.
+    columns: { name: ['id'], held: 'locked', owner: 'lockedby', acquired: 'lockgranted' },
+    migration: true,
+  },
+  {
+    name: 'knex',
+    title: 'Knex migration lock',
+    table: ['knex_migrations_lock', '*_lock'],
+    columns: { name: ['index'], held: 'is_locked' },
+    migration: true,
+  },
+  {
+    ...spring,
+    name: 'spring-integration',
+    title: 'Spring Integration JDBC lock',
+    columns: { name: ['region', 'lock_key'], owner: 'client_id', expiry: 'expired_after' },
+  },
+  {
+    ...spring,
+    name: 'spring-integration-6',
+    title: 'Spring Integration JDBC lock (before 7.0)',
+    columns: { name: ['region', 'lock_key'], owner: 'client_id', heartbeat: 'created_date' },
+  },
+  {
+    name: 'db-scheduler',
+    title: 'db-scheduler execution',
+    table: ['scheduled_tasks', '*'],
+    // The version is no fence: replacing an execution resets it.
+    columns: {
+      name: ['task_name', 'task_instance'],
+      held: 'picked',
+      owner: 'picked_by',
+      heartbeat: 'last_heartbeat',
+      version: 'version',
+    },
+    clock: 'client',
+    warnings: ['another scheduler will run the task again'],
+  },
+  {
+    name: 'laravel',
+    title: 'Laravel database lock',
+    table: ['cache_locks', '*lock*'],
+    columns: { name: ['key'], owner: 'owner', expiry: 'expiration' },
+    clock: 'client',
+    release: 'delete',
+    'unique-owner': true,
+  },
+];
+
+export function builtInConventions(system: string): readonly SqlConvention[] {
+  return [
+    {
+      id: sessionLockId,
+      title: 'session lock',
+      system,
+      recognises: 'an advisory lock or GET_LOCK name that a session holds',
+    },
+    ...tables.map((table) => tableConvention(system, table)),
+  ];
+}

@@ -1,0 +1,71 @@
+import { z } from 'zod';
+import type { ConventionCatalog } from '../../../locks/conventions/catalog.ts';
+import { commonFields } from '../../../locks/conventions/custom/entry.ts';
+import { builtInConventions } from './built-in.ts';
+import { tableConvention } from './lease-table.ts';
+
+const identifier = z.string().min(1).max(200);
+const identifiers = z.preprocess(
+  (value) => (typeof value === 'string' ? [value] : value),
+  z.array(identifier).min(1).max(3),
+);
+const column = identifier.optional();
+
+const entryShape = z
+  .strictObject(commonFields)
+  .omit({ key: true, owner: true, confidence: true })
+  .extend({
+    table: identifiers,
+    columns: z.strictObject({
+      name: identifiers,
+      owner: column,
+      held: column,
+      expiry: column,
+      acquired: column,
+      heartbeat: column,
+      fence: column,
+      version: column,
+    }),
+    'time-zone': z
+      .string()
+      .toLowerCase()
+      .pipe(z.enum(['utc', 'database']))
+      .optional(),
+    clock: z.enum(['client', 'database']).optional(),
+    release: z.enum(['clear', 'expire', 'delete']).optional(),
+    'unique-owner': z.boolean().optional(),
+    migration: z.boolean().optional(),
+  });
+
+export function sqlCatalog(system: string): ConventionCatalog {
+  return {
+    builtIn: builtInConventions(system),
+    parseCustom(value, entry) {
+      const description = entry.check(entryShape, value);
+      if (description === undefined) return undefined;
+      const { columns, release } = description;
+      const names = Object.values(columns).flat();
+      if (new Set(names).size < names.length) {
+        entry.report(['columns'], 'a column has two roles', 'name each column once');
+      }
+      if ((columns.owner ?? columns.held ?? columns.expiry) === undefined) {
+        entry.report(
+          ['columns'],
+          'no column shows whether a row is held',
+          'add owner, held or expiry',
+        );
+      }
+      if (release === 'expire' && (columns.expiry === undefined || columns.held !== undefined)) {
+        entry.report(
+          ['release'],
+          '"expire" requires an expiry column and no held column',
+          'use release: clear',
+        );
+      }
+      if (release === 'delete' && columns.fence !== undefined) {
+        entry.report(['release'], 'deleting the row would reset its fence', 'use release: clear');
+      }
+      return tableConvention(system, description);
+    },
+  };
+}

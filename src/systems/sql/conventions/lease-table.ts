@@ -1,0 +1,53 @@
+/** A lease table is described as data. The built-in ones have the same form as a user's. */
+import { stringToText } from '../../../domain/text.ts';
+import type { ConventionInfo } from '../../../locks/conventions/convention.ts';
+
+/** The optional columns of a lease table, by their meaning. docs/sql.md describes each. */
+export const columnRoles = [
+  'owner',
+  'held',
+  'expiry',
+  'acquired',
+  'heartbeat',
+  'fence',
+  'version',
+] as const;
+export type ColumnRole = (typeof columnRoles)[number];
+
+export interface TableDescription {
+  readonly name: string;
+  readonly title?: string | undefined;
+  /** Globs over table names. The locks of the first, in the default schema, have no name prefix. */
+  readonly table: readonly string[];
+  readonly columns: { readonly name: readonly string[] } & Readonly<
+    Partial<Record<ColumnRole, string | undefined>>
+  >;
+  /** The zone of the time columns that store none. */
+  readonly 'time-zone'?: 'utc' | 'database' | undefined;
+  /** Whose clock writes the times. */
+  readonly clock?: 'client' | 'database' | undefined;
+  readonly release?: 'clear' | 'expire' | 'delete' | undefined;
+  /** Every grant has a new owner value. */
+  readonly 'unique-owner'?: boolean | undefined;
+  /** The table has one row, which guards schema migrations. The lock has the table's name. */
+  readonly migration?: boolean | undefined;
+  readonly 'never-release'?: string | undefined;
+  readonly warnings?: readonly string[] | undefined;
+}
+
+export interface SqlConvention extends ConventionInfo {
+  /** Undefined for session locks. */
+  readonly description?: TableDescription;
+}
+
+export function tableConvention(system: string, description: TableDescription): SqlConvention {
+  const { name, title = name, table, columns, 'never-release': forbidden } = description;
+  return {
+    id: name,
+    title: stringToText(title),
+    system,
+    description,
+    recognises: stringToText(`${table[0] ?? ''}(${Object.values(columns).flat().join(', ')})`),
+    ...(forbidden === undefined ? {} : { forbidden }),
+  };
+}

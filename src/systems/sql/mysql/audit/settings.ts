@@ -1,0 +1,39 @@
+import { known, unknown } from '../../../../domain/known.ts';
+import { stringToText } from '../../../../domain/text.ts';
+import type { ReadSettings, ServerSettings } from '../../audit/facts.ts';
+import type { Reader } from '../../backend/dialect.ts';
+import { readPrivileges } from '../backend/grants.ts';
+
+export const readSettings: ReadSettings = async (context) => {
+  const has = await readPrivileges(context);
+  const [account, waitS] = await context.connection.readRow(
+    'SELECT CURRENT_USER(), @@GLOBAL.wait_timeout',
+    context.signal,
+  );
+  return {
+    account: known(stringToText(account ?? '')),
+    mayWrite: known(
+      has('anywhere', 'INSERT', 'UPDATE', 'DELETE', 'DROP', 'SUPER', 'CONNECTION ADMIN'),
+    ),
+    timeoutsMs: known({ wait_timeout: Number(waitS) * 1000 }),
+    replication: await readReplication(context, has('global', 'PROCESS')),
+  };
+};
+
+async function readReplication(
+  { connection, database, signal }: Reader,
+  seesSessions: boolean,
+): Promise<ServerSettings['replication']> {
+  if (database.readOnly) return unknown('this server is read-only', 'audit the primary');
+  const status = await connection.read(
+    "SHOW GLOBAL STATUS WHERE Variable_name IN ('Rpl_semi_sync_master_status', 'Rpl_semi_sync_source_status', 'wsrep_connected')",
+    signal,
+  );
+  if (status.some(([, value]) => value === 'ON')) return known('synchronous');
+  if (!seesSessions) return unknown('the connections of replicas are hidden', 'grant PROCESS');
+  const [replicas] = await connection.readRow(
+    "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'",
+    signal,
+  );
+  return known(replicas === '0' ? 'none' : 'asynchronous');
+}

@@ -1,0 +1,61 @@
+import { partial } from '../../../../domain/known.ts';
+import type { OpenBackend } from '../../../../locks/backend.ts';
+import type { Dialect } from '../../backend/dialect.ts';
+import { SqlBackend } from '../../backend/sql-backend.ts';
+import { orUnknown } from '../../client/connection.ts';
+import { driver } from '../client/driver.ts';
+import { readPrivileges } from './grants.ts';
+import { namedLocks } from './named-locks.ts';
+import { syntax } from './syntax.ts';
+
+export const dialect: Dialect = {
+  system: 'mysql',
+  driver,
+  syntax,
+  sessions: namedLocks,
+  async describe(connection, signal) {
+    const row = await connection.readRow(
+      `SELECT VERSION(), DATABASE(), CONCAT(@@read_only, @@innodb_read_only), ${syntax.epochMs}, CONNECTION_ID(), CONCAT(@@hostname, ':', @@port, '/', @@server_id)`,
+      signal,
+    );
+    const [version = '', name = '', readOnly = '', clockMs, sessionId = '', server = ''] = row.map(
+      (value) => value ?? '',
+    );
+    return {
+      version: `${version.includes('MariaDB') ? 'MariaDB' : 'MySQL'} ${version.replace(/-.*/, '')}`,
+      name,
+      schema: name,
+      sessionId,
+      clusterId: `${server}/${name}`,
+      readOnly: !/^(?:0|OFF)+$/.test(readOnly),
+      clockMs: Number(clockMs),
+    };
+  },
+  async readColumns(reader, names) {
+    const { connection, database, signal } = reader;
+    const schemas =
+      database.name === ''
+        ? "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')"
+        : '= DATABASE()';
+    const columns = await orUnknown(
+      connection.read(
+        `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, IS_NULLABLE FROM information_schema.COLUMNS
+        WHERE TABLE_SCHEMA ${schemas} AND LOWER(COLUMN_NAME) IN (${names}) ORDER BY 1, 2`,
+        signal,
+      ),
+    );
+    if (
+      columns.kind !== 'known' ||
+      (await readPrivileges(reader))('database', 'SELECT', 'REFERENCES')
+    )
+      return columns;
+    return partial(
+      columns.value,
+      'lease tables may be hidden from this account',
+      'name the database in the URL, and grant SELECT on DATABASE.*',
+    );
+  },
+};
+
+export const openMysqlBackend: OpenBackend<SqlBackend> = (target, options) =>
+  new SqlBackend(dialect, target, options);

@@ -1,0 +1,40 @@
+/** The privileges of this account and its active roles. */
+import { globMatcher } from '../../../../domain/glob.ts';
+import { stringToText } from '../../../../domain/text.ts';
+import type { Reader } from '../../backend/dialect.ts';
+
+/** `database`: on every table of the current database. `anywhere`: on at least one object. */
+export type HasPrivilege = (
+  scope: 'global' | 'database' | 'anywhere',
+  ...anyOf: readonly string[]
+) => boolean;
+
+/** The output of SHOW GRANTS contains password hashes, and must not leave this function. */
+export async function readPrivileges({
+  connection,
+  database,
+  signal,
+}: Reader): Promise<HasPrivilege> {
+  const grants = (await connection.read('SHOW GRANTS', signal)).map(([line]) => {
+    const [, list = '', object = ''] = /^GRANT (.+?) ON (.+?) TO /s.exec(line ?? '') ?? [];
+    const schema = /^[`"](.*)[`"]\.\*$/s.exec(object)?.[1];
+    const glob = schema?.replaceAll(/\\.|[%_]/g, (part) => ({ '%': '*', _: '?' })[part] ?? part);
+    const global = object === '*.*';
+    return {
+      names: list
+        .replaceAll(/ \(.*?\)/g, '')
+        .replaceAll('_', ' ')
+        .split(/, ?/),
+      global,
+      database:
+        global || (glob !== undefined && globMatcher([glob], 'exact')(stringToText(database.name))),
+      anywhere: true,
+    };
+  });
+  return (scope, ...anyOf) =>
+    grants.some(
+      (grant) =>
+        grant[scope] &&
+        grant.names.some((name) => name === 'ALL PRIVILEGES' || anyOf.includes(name)),
+    );
+}

@@ -1,0 +1,230 @@
+/** GET_LOCK locks. Their names are server-wide, and only instrumentation can list them. */
+import { valueOf } from '../../../../domain/known.ts';
+import { stringToText, type Text } from '../../../../domain/text.ts';
+import type { Claim, Database, Gap, Reader, Session, SessionLocks } from '../../backend/dialect.ts';
+import { golangMigrateKey, javaHashCode, railsKey } from '../../backend/known-keys.ts';
+import { rawText } from '../../backend/rows.ts';
+import { orUnknown, Rejected, type Row } from '../../client/connection.ts';
+import { normalizeStatement } from '../../statement.ts';
+import { readPrivileges } from './grants.ts';
+import { syntax } from './syntax.ts';
+
+const unknownThreadError = '1094';
+const maxClaims = 100_000;
+
+const isMariaDb = ({ version }: Database): boolean => version.startsWith('MariaDB');
+
+/** MySQL stores names in lower case. MariaDB keeps their case. */
+const storedName = (name: string, database: Database): string =>
+  isMariaDb(database) ? name : name.toLowerCase();
+
+const instrumentRemedy =
+  'start the server with performance_schema=ON and performance_schema_instrument=wait/lock/metadata/sql/mdl=ON';
+
+/** Rows of name, connection ID and status, or why there are none. */
+async function readInstrumented({ connection, signal }: Reader): Promise<readonly Row[] | Gap> {
+  try {
+    // While the instrument is off, the table is empty and no error is reported.
+    const [enabled] = await connection.readRow(
+      `SELECT i.ENABLED FROM performance_schema.setup_instruments i, performance_schema.setup_consumers c
+        WHERE i.NAME = 'wait/lock/metadata/sql/mdl' AND c.NAME = 'global_instrumentation' AND c.ENABLED = 'YES'`,
+      signal,
+    );
+    if (enabled !== 'YES')
+      return { reason: 'metadata lock instrumentation is off', remedy: instrumentRemedy };
+    // OWNER_THREAD_ID is not the ID that KILL takes.
+    return await connection.read(
+      `SELECT COALESCE(NULLIF(m.OBJECT_NAME, ''), m.OBJECT_SCHEMA), t.PROCESSLIST_ID, m.LOCK_STATUS FROM performance_schema.metadata_locks m
+        JOIN performance_schema.threads t ON t.THREAD_ID = m.OWNER_THREAD_ID
+        WHERE m.OBJECT_TYPE = 'USER LEVEL LOCK' AND m.LOCK_STATUS IN ('GRANTED', 'PENDING') LIMIT ${maxClaims}`,
+      signal,
+    );
+  } catch (error) {
+    if (!(error instanceof Rejected)) throw error;
+    return {
+      reason: 'this account may not read performance_schema',
+      remedy: 'grant SELECT on performance_schema.*',
+    };
+  }
+}
+
+/** MariaDB's metadata_lock_info plugin shows holders only. Undefined if it is not installed. */
+async function readPlugin({
+  connection,
+  database,
+  signal,
+}: Reader): Promise<readonly Row[] | undefined> {
+  if (!isMariaDb(database)) return undefined;
+  const statement = `SELECT TABLE_SCHEMA, THREAD_ID, 'GRANTED' FROM information_schema.METADATA_LOCK_INFO WHERE LOCK_TYPE = 'User lock' LIMIT ${maxClaims}`;
+  return valueOf(await orUnknown(connection.read(statement, signal)));
+}
+
+/** IS_USED_LOCK requires no privilege and no instrumentation. */
+async function readByName(
+  { connection, database, signal }: Reader,
+  name: Text | undefined,
+): Promise<readonly Row[]> {
+  const isValid = (one: string): boolean =>
+    one !== '' &&
+    (isMariaDb(database)
+      ? Buffer.byteLength(one) <= 192
+      : /^[^\u{10000}-\u{10ffff}]{1,64}$/u.test(one));
+  const names = [...knownKeys(database).keys(), storedName(rawText(name ?? ''), database)].filter(
+    isValid,
+  );
+  const holders = await connection.readRow(
+    `SELECT ${names.map((one) => `IS_USED_LOCK(${syntax.literal(one)})`).join(', ')}`,
+    signal,
+  );
+  return holders.flatMap((id, index) => (id === null ? [] : [[names[index] ?? '', id, 'GRANTED']]));
+}
+
+/** By ID, the longest in its current state first. Other users' sessions require PROCESS. */
+async function readSessions(
+  { connection, database, signal }: Reader,
+  ids: ReadonlySet<number>,
+): Promise<ReadonlyMap<string, Session>> {
+  if (ids.size === 0) return new Map();
+  const rows = await connection.read(
+    `SELECT ID, HOST, USER, CONCAT(COMMAND, ' for ', TIME, 's'), LEFT(INFO, 1024) FROM information_schema.PROCESSLIST
+      WHERE ID IN (${[...ids].join(', ')}) ORDER BY ${isMariaDb(database) ? 'TIME_MS' : 'TIME'} DESC, ID`,
+    signal,
+  );
+  return new Map(
+    rows.map(([id, address = null, user = null, state = null, query = null]) => [
+      String(id),
+      {
+        id: String(id),
+        incarnation: address,
+        host: address?.replace(/:\d+$/, '') ?? null,
+        details: { user, state, statement: query && firstWords(query) },
+      },
+    ]),
+  );
+}
+
+/** The start of a statement, before any value. */
+function firstWords(statement: string): string {
+  return normalizeStatement(statement.replace(/['"].*/s, '…'));
+}
+
+function knownKeys(database: Database): ReadonlyMap<string, string> {
+  const { name } = database;
+  return new Map([
+    ['prisma_migrate', 'Prisma'],
+    [railsKey(name), 'Rails'],
+    [golangMigrateKey(`${name}:schema_migrations`), 'golang-migrate'],
+    [
+      storedName(
+        `Flyway-${javaHashCode(`${syntax.quote(name)}.\`flyway_schema_history\``)}`,
+        database,
+      ),
+      'Flyway',
+    ],
+  ]);
+}
+
+function listingGap(instrumentGap: Gap, database: Database): Gap {
+  const plugin = isMariaDb(database) ? "run INSTALL SONAME 'metadata_lock_info', or " : '';
+  return {
+    reason: `GET_LOCK locks are unknown: ${instrumentGap.reason}`,
+    remedy: `${plugin}${instrumentGap.remedy}; \`fencepost show NAME\` works without it`,
+  };
+}
+
+export const namedLocks: SessionLocks = {
+  title: 'GET_LOCK lock',
+  knownKeys,
+  normalize: (name, database) => stringToText(storedName(rawText(name), database)),
+  async read(reader, name) {
+    const instrumented = await readInstrumented(reader);
+    const [listed, waitersGap] =
+      'reason' in instrumented ? [[], instrumented] : [instrumented, undefined];
+    const fromPlugin = await readPlugin(reader);
+    const all = [...listed, ...(fromPlugin ?? []), ...(await readByName(reader, name))];
+    // A lock has one holder: the latest read names it.
+    const rows = [
+      ...new Map(
+        all.map((row) => [JSON.stringify([row[0], row[2] === 'GRANTED' || row[1]]), row]),
+      ).values(),
+    ];
+    const sessions = await readSessions(reader, new Set(rows.map(([, id]) => Number(id))));
+    const order = new Map([...sessions.keys()].map((id, index) => [id, index]));
+    const rank = ([, id]: Row): number => order.get(String(id)) ?? order.size;
+    const claims = rows
+      .sort((a, b) => rank(a) - rank(b))
+      .map(([lock, id, status]): Claim => ({
+        name: stringToText(lock ?? ''),
+        granted: status === 'GRANTED',
+        shared: false,
+        session: sessions.get(String(id)) ?? {
+          id: String(id),
+          incarnation: null,
+          host: null,
+          details: {},
+        },
+        condition: `IS_USED_LOCK(${syntax.literal(lock ?? '')}) = ${Number(id)}`,
+      }));
+    if (rows.length >= maxClaims) {
+      const gap = {
+        reason: `only ${maxClaims} GET_LOCK locks were read`,
+        remedy: 'use `fencepost show NAME`',
+      };
+      return { claims, locksGap: gap, waitersGap: gap };
+    }
+    return {
+      claims,
+      waitersGap,
+      locksGap:
+        fromPlugin === undefined
+          ? waitersGap && listingGap(waitersGap, reader.database)
+          : undefined,
+    };
+  },
+  async readUncommitted({ connection, signal }, { name, sql, isHeld }) {
+    const count = `SELECT COUNT(*) FROM ${sql} WHERE ${isHeld}`;
+    // Queued together, so that no other statement comes between them. The level applies to one statement.
+    const [, [dirty], [committed]] = await Promise.all([
+      connection.read('SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED', signal),
+      connection.readRow(count, signal),
+      connection.readRow(count, signal),
+    ]);
+    if (dirty === '0' || committed !== '0') return [];
+    const session = {
+      label: 'open transaction',
+      reason: 'a transaction has set the row and has not committed',
+      remedy:
+        'stop the migration process, or find its session in information_schema.INNODB_TRX and KILL it',
+    };
+    return [{ name, granted: true, shared: false, session, condition: 'FALSE' }];
+  },
+  async mayEnd(reader, { id, details }) {
+    const has = await readPrivileges(reader);
+    const [user] = await reader.connection.readRow(
+      "SELECT SUBSTRING_INDEX(USER(), '@', 1)",
+      reader.signal,
+    );
+    if (user === details['user'] || has('global', 'CONNECTION ADMIN', 'SUPER'))
+      return { result: 'ok' };
+    const privilege = isMariaDb(reader.database) ? 'CONNECTION ADMIN' : 'CONNECTION_ADMIN';
+    return {
+      result: 'denied',
+      reason: `this account may not end session ${id}`,
+      remedy: `grant it ${privilege}`,
+    };
+  },
+  async end({ connection, signal }, { id }, condition, generation) {
+    try {
+      // A restarted server reuses IDs, so this must go over the connection that read the lock.
+      await connection.write(
+        `KILL CONNECTION IF(${condition}, ${Number(id)}, 0)`,
+        signal,
+        generation,
+      );
+      return true;
+    } catch (error) {
+      if (error instanceof Rejected && error.serverCode === unknownThreadError) return false;
+      throw error;
+    }
+  },
+};

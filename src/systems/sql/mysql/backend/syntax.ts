@@ -1,0 +1,28 @@
+import type { Column, Syntax } from '../../backend/dialect.ts';
+
+const kinds: readonly (readonly [RegExp, Column['kind']])[] = [
+  [/^timestamp$/, 'instant'],
+  [/^datetime$/, 'local-time'],
+  [/^(?:(?:tiny|small|medium|big)?int|decimal|double|bit)$/, 'number'],
+  [/binary$|blob$/, 'binary'],
+  [/char$|text$/, 'text'],
+];
+
+/** Hexadecimal, because the meaning of a backslash depends on the server's sql_mode. */
+function literal(value: string): string {
+  return `_utf8mb4 X'${Buffer.from(value).toString('hex')}'`;
+}
+
+export const syntax: Syntax = {
+  quote: (identifier) => `\`${identifier.replaceAll('`', '``')}\``,
+  literal,
+  kindOf: (type) => kinds.find(([pattern]) => pattern.test(type))?.[1] ?? 'other',
+  text: ({ sql, kind }) => (kind === 'binary' ? `HEX(${sql})` : `CONVERT(${sql} USING utf8mb4)`),
+  value: ({ kind }, text) => (kind === 'binary' ? `UNHEX(${literal(text)})` : literal(text)),
+  equals: (column, text) =>
+    `CAST(${syntax.text(column)} AS BINARY) = CAST(${literal(text)} AS BINARY)`,
+  // The server converts a TIMESTAMP on write and on read, so one that was written in UTC reads as UTC.
+  now: (_column, inUtc) => (inUtc ? 'UTC_TIMESTAMP(6)' : 'NOW(6)'),
+  msBetween: (from, to) => `(TIMESTAMPDIFF(MICROSECOND, ${from}, ${to}) / 1000)`,
+  epochMs: "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) / 1000)",
+};

@@ -1,0 +1,81 @@
+import { Socket } from 'node:net';
+import mysql, { type QueryResult, type SslOptions } from 'mysql2';
+import { systemCode } from '../../../../domain/errors.ts';
+import type { Driver, Result } from '../../client/connection.ts';
+
+const deniedErrors = [1044, 1095, 1142, 1143, 1227, 1290, 1792];
+const timeoutErrors = [1205, 1969, 3024];
+const invalidValueErrors = [1059, 1267, 1525, 3057, 4163];
+/** The server is shutting down, or has closed the connection. */
+const fatalErrors = [1053, 1927, 4031];
+
+export const driver: Driver = {
+  create({ endpoints: [{ host, port }], username = '', password, path }, options, tls, onLost) {
+    const socket = new Socket().setNoDelay().connect(port, host);
+    // mysql2 passes no name for an IP address, and Node would then verify the certificate for localhost.
+    Object.assign(socket, { _host: host });
+    const connection = mysql.createConnection({
+      host,
+      stream: socket,
+      user: username,
+      password: password?.reveal() ?? '',
+      database: path,
+      ...(tls && {
+        ssl: { ...(tls as SslOptions), verifyIdentity: tls.checkServerIdentity === undefined },
+      }),
+      connectAttributes: { program_name: options.clientName },
+      flags: ['-LOCAL_FILES'],
+      connectTimeout: 0,
+      rowsAsArray: true,
+      typeCast: (field) => field.string('utf8'),
+    });
+    connection.on('error', onLost);
+    const client = connection.promise();
+    return {
+      async connect() {
+        await client.connect();
+        const [[version] = []] = toResult(await client.query('SELECT VERSION()')).rows;
+        await client.query(sessionSettings(version ?? '', options.requestTimeoutMs));
+        return String(connection.threadId);
+      },
+      query: async (statement) => toResult(await client.query(statement)),
+      close() {
+        connection.end(() => undefined);
+        socket.destroy();
+      },
+    };
+  },
+  rejection(error) {
+    const errno = serverError(error);
+    if (errno === undefined || fatalErrors.includes(errno)) return undefined;
+    const code = String(errno);
+    if (deniedErrors.includes(errno)) return { code, kind: 'denied' };
+    if (timeoutErrors.includes(errno)) return { code, kind: 'timeout' };
+    return { code, kind: invalidValueErrors.includes(errno) ? 'invalid-value' : 'other' };
+  },
+  connectFailure(error) {
+    if (systemCode(error, '') === 'HANDSHAKE_NO_SSL_SUPPORT') return 'no-tls';
+    const errno = serverError(error) ?? 0;
+    if (errno === 1049) return 'database';
+    return [1044, 1045, 1130, 1698].includes(errno) ? 'login' : undefined;
+  },
+};
+
+function sessionSettings(version: string, timeoutMs: number): string {
+  const lockTimeoutS = Math.max(1, Math.floor(timeoutMs / 2000));
+  const statementLimit = version.includes('MariaDB')
+    ? `max_statement_time = ${timeoutMs / 1000}`
+    : `max_execution_time = ${Math.ceil(timeoutMs)}`;
+  return `SET SESSION autocommit = 1, ${statementLimit}, lock_wait_timeout = ${lockTimeoutS}, innodb_lock_wait_timeout = ${lockTimeoutS}`;
+}
+
+function toResult([result]: [QueryResult, unknown]): Result {
+  return Array.isArray(result)
+    ? { rows: result as unknown as Result['rows'], changedRows: 0 }
+    : { rows: [], changedRows: result.affectedRows };
+}
+
+function serverError(error: unknown): number | undefined {
+  const errno = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
+  return errno >= 1000 ? errno : undefined;
+}

@@ -1,0 +1,41 @@
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Environment } from '../../../../lab/folders.ts';
+import {
+  configuredProgram,
+  findOnPath,
+  isExecutable,
+  libraryPath,
+  queryVersion,
+  treeFolder,
+  type Program,
+} from '../../../../lab/programs.ts';
+import type { ServerProgram } from '../../../../lab/recipe.ts';
+
+const serverFile = 'usr/sbin/mariadbd';
+
+export const mariaDbProgram: ServerProgram = {
+  name: 'mysql',
+  // The client has my_print_defaults, which the installer runs. mariadb-server has the plugins.
+  debianPackages: {
+    needed: ['mariadb-server-core', 'mariadb-client-core', 'mariadb-server'],
+    wanted: [],
+    dependencies: true,
+    omit: /perl|^galera|^mariadb-client$|^(?:rsync|socat|lsof|gawk|iproute2|psmisc)$/,
+  },
+  homebrewName: 'mariadb',
+  location: 'mariadbd on PATH',
+  find: findMariaDb,
+  version: (program) => queryVersion(program, ['--no-defaults', '--version'], /Ver ([\d.]+)/),
+  linkedFiles: (root) => ({ files: [join(root, serverFile)] }),
+};
+
+export function findMariaDb(env: Environment): Program | undefined {
+  const configured = configuredProgram(env, 'mysql');
+  if (configured !== undefined) return { ...configured, file: realpathSync(configured.file) };
+  const onPath = findOnPath(env, 'mariadbd');
+  if (onPath !== undefined) return { file: realpathSync(onPath), env: {}, from: 'PATH' };
+  const tree = treeFolder(env, 'mysql');
+  const file = join(tree, serverFile);
+  return isExecutable(file) ? { file, env: libraryPath(tree), from: 'installed', tree } : undefined;
+}

@@ -1,0 +1,86 @@
+/** One MariaDB server, with the database `app` and a `root` account without a password. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { LabDeployment, LabPlan } from '../../../../lab/plan.ts';
+import { programVariable, requireProgram } from '../../../../lab/programs.ts';
+import type { LabRecipe } from '../../../../lab/recipe.ts';
+import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';
+import { querySocket } from '../../../../lab/wire.ts';
+import { findMariaDb, mariaDbProgram } from './program.ts';
+
+export const recipe: LabRecipe = {
+  id: 'mysql',
+  programs: [mariaDbProgram],
+  optional: true,
+  topologies: { mysql: { members: [1], plan } },
+  reservedOptions: /^(port|bind.address|socket|datadir|basedir|tmpdir|pid.file|init.file|user)$/i,
+  tls: { unsupported: 'MariaDB takes certificates by --option ssl-cert=… --option ssl-key=…' },
+  copiesPrograms: (env) => process.getuid?.() === 0 && findMariaDb(env)?.tree !== undefined,
+};
+
+/** The data is initialized in the server's process group. `exec` keeps the recorded pid. */
+const startScript = `
+[ -d "$DATA/mysql" ] || case $("$0" --no-defaults --version) in
+  *MariaDB*) "$BASE/bin/mariadb-install-db" --no-defaults --basedir="$BASE" --datadir="$DATA" --tmpdir="$TMPDIR" \\
+    --auth-root-authentication-method=normal --skip-test-db --force --innodb-log-file-size=8M ;;
+  *) TMPDIR= "$0" --no-defaults --initialize-insecure --datadir="$DATA" ;;
+esac || exit
+exec "$0" --no-defaults "$@"`;
+
+/** `loose-` marks the settings that only one of MariaDB and MySQL has. */
+const defaultSettings: Readonly<Record<string, string>> = {
+  'character-set-server': 'utf8mb4',
+  'innodb-buffer-pool-size': '32M',
+  'innodb-flush-log-at-trx-commit': '0',
+  'loose-innodb-log-file-size': '8M',
+  'loose-mysqlx': 'OFF',
+  'performance-schema': 'ON',
+  'performance-schema-instrument': 'wait/lock/metadata/sql/mdl=ON',
+};
+
+async function plan({ env, folder, spec, port: reservePort }: LabDeployment): Promise<LabPlan> {
+  const found = requireProgram(findMariaDb(env), 'MariaDB', 'mysql');
+  // Another user may be unable to read a program that was given by path, so it runs as this user.
+  const account = found.from === programVariable('mysql') ? undefined : await unprivilegedAccount();
+  const program = account === undefined ? found : shareProgram(found, folder);
+  const base = dirname(dirname(program.file));
+  const plugins = join(base, 'lib/mysql/plugin');
+  const port = await reservePort();
+  const name = 'mysql-1';
+  const home = join(folder, name);
+  const dataDir = join(home, 'data');
+  const initFile = join(home, 'init.sql');
+  const settings = Object.entries({
+    ...defaultSettings,
+    ...(existsSync(plugins) && { 'plugin-dir': plugins }),
+    ...(account === undefined && process.getuid?.() === 0 && { user: 'root' }),
+    ...spec.options,
+    basedir: base,
+    datadir: dataDir,
+    'bind-address': '127.0.0.1',
+    port: String(port),
+    // Relative to the data folder, because socket paths are limited to 107 bytes.
+    socket: 'socket',
+    'pid-file': join(dataDir, 'pid'),
+    'init-file': initFile,
+  }).map(([setting, value]) => `--${setting}=${value}`);
+  return {
+    target: `mysql://root@127.0.0.1:${port}/app`,
+    servers: [
+      {
+        name,
+        port,
+        otherPorts: {},
+        dataDir,
+        logFile: join(home, 'log'),
+        file: '/bin/sh',
+        args: ['-c', startScript, program.file, ...settings],
+        env: { ...program.env, TZ: 'UTC', BASE: base, DATA: dataDir, TMPDIR: dataDir },
+        files: { [initFile]: 'CREATE DATABASE IF NOT EXISTS app;\n' },
+        account,
+        // The greeting has protocol version 10 after its four-byte header.
+        isReady: async () => (await querySocket(port, '', () => true)).charCodeAt(4) === 10,
+      },
+    ],
+  };
+}

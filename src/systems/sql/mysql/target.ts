@@ -1,0 +1,27 @@
+import { booleanOption, ignoredOptions } from '../../../domain/client-options.ts';
+import type { UrlScheme } from '../../../domain/target.ts';
+import { sqlScheme } from '../target.ts';
+
+export const mysqlScheme: UrlScheme = sqlScheme({
+  kind: 'mysql',
+  name: 'mysql',
+  defaultPort: 3306,
+  aliases: [
+    'mariadb',
+    'mysql2',
+    'jdbc:mysql',
+    'jdbc:mariadb',
+    ...['pymysql', 'mysqldb', 'mysqlconnector'].map((driver) => `mysql+${driver}`),
+  ],
+  addressVariables: ['MYSQL_URL'],
+  passwordVariable: 'MYSQL_PWD',
+  clientOptions: [
+    // Connector/J does not verify the certificate for useSSL=true.
+    booleanOption(/^usessl$/, { options: { requireSSL: 'true' } }, { options: { ssl: 'false' } }),
+    booleanOption(/^requiressl$/, { options: { requireSSL: 'true' } }, {}),
+    booleanOption(/^verifyservercertificate$/, { options: { ssl: 'true' } }, {}),
+    ignoredOptions(
+      /timezone$|encoding$|collation$|prepstmt|^(?:charset|useunicode|allowpublickeyretrieval|allowmultiqueries|multiplestatements|rewritebatchedstatements|zerodatetimebehavior|createdatabaseifnotexist|connectionlimit|parsetime|loc|serverversion)$/,
+    ),
+  ],
+});

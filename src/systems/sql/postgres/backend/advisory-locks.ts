@@ -1,0 +1,156 @@
+/** Advisory locks, from pg_locks and pg_stat_activity. Their keys are per database. */
+import { stringToText, type Text } from '../../../../domain/text.ts';
+import type { Claim, Reader, SessionLocks } from '../../backend/dialect.ts';
+import { golangMigrateKey, javaHashCode, railsKey } from '../../backend/known-keys.ts';
+import type { Row } from '../../client/connection.ts';
+import { normalizeStatement } from '../../statement.ts';
+import { escapeIdentifier, escapeLiteral } from '../client/driver.ts';
+
+/** The bytes of "Flyway". */
+const flywayBase = 0x46_6c_79_77_61_79;
+
+/** One bigint, or two integers. The two forms are separate key spaces. */
+const lockKey = `CASE l.objsubid WHEN 1 THEN (l.classid::int8 << 32 | l.objid::int8)::text ELSE l.classid::int4 || ',' || l.objid::int4 END`;
+const thisDatabase =
+  'l.database = (SELECT oid FROM pg_database WHERE datname = current_database())';
+const isAdvisory = `l.locktype = 'advisory' AND ${thisDatabase}`;
+/** As text, because a JavaScript date loses the microseconds. */
+const sessionStart = `to_char(a.backend_start AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US')`;
+
+const preparedTransaction = {
+  label: 'prepared transaction',
+  reason: 'a prepared transaction holds the lock, and has no session',
+  remedy: 'find it in pg_prepared_xacts, then run COMMIT PREPARED or ROLLBACK PREPARED',
+};
+
+/** pg_locks is a copy of the server's fixed-size lock table. Paging would copy it once per page. */
+function selectClaims(
+  { connection, database, signal }: Reader,
+  key: string,
+  condition: string,
+): Promise<readonly Row[]> {
+  const arrival = Number(/\d+/.exec(database.version)?.[0]) >= 14 ? 'l.waitstart' : 'a.query_start';
+  return connection.read(
+    `SELECT ${key}, l.granted, l.locktype = 'advisory' AND l.mode = 'ShareLock', l.pid, ${sessionStart}, host(a.client_addr), a.usename, a.application_name,
+      a.state || ' for ' || greatest(date_trunc('second', now() - a.state_change), '0'), CASE WHEN a.state IS NOT NULL THEN a.query END
+      FROM pg_locks l LEFT JOIN pg_stat_activity a ON a.pid = l.pid WHERE ${condition} ORDER BY 1, ${arrival}, l.pid`,
+    signal,
+  );
+}
+
+function toClaim(row: Row, name: Text, condition: string): Claim {
+  const [
+    ,
+    granted,
+    shared,
+    id = null,
+    incarnation = null,
+    host = null,
+    user = null,
+    application = null,
+    state = null,
+    query = null,
+  ] = row;
+  const details = { user, application, state, statement: query && normalizeStatement(query) };
+  return {
+    name,
+    condition,
+    granted: granted === 't',
+    shared: shared === 't',
+    session: id === null ? preparedTransaction : { id, incarnation, host, details },
+  };
+}
+
+export const advisoryLocks: SessionLocks = {
+  title: 'advisory lock',
+  knownKeys: ({ name, schema }) =>
+    new Map([
+      ['72707369', 'Prisma'],
+      ['7241865325823964', 'node-pg-migrate'],
+      [railsKey(name), 'Rails'],
+      [golangMigrateKey(`${schema}\0schema_migrations\0${name}`), 'golang-migrate'],
+      // Opened from a URL, golang-migrate takes the URL's path as the name of the database.
+      [golangMigrateKey(`${schema}\0schema_migrations\0/${name}`), 'golang-migrate'],
+      [
+        String(flywayBase + javaHashCode(`${escapeIdentifier(schema)}."flyway_schema_history"`)),
+        'Flyway',
+      ],
+    ]),
+  normalize: (name) => stringToText(name.replaceAll(/[ ()]/g, '')),
+  async read(reader, name) {
+    const rows = await selectClaims(reader, lockKey, isAdvisory);
+    const claims = rows.map((row) =>
+      toClaim(
+        row,
+        stringToText(row[0] ?? ''),
+        `${isAdvisory} AND ${lockKey} = ${escapeLiteral(row[0] ?? '')}`,
+      ),
+    );
+    if (claims.length > 0 || name !== undefined) return { claims };
+    const others = await reader.connection.read(
+      `SELECT DISTINCT d.datname FROM pg_locks l JOIN pg_database d ON d.oid = l.database WHERE l.locktype = 'advisory' AND NOT ${thisDatabase} LIMIT 10`,
+      reader.signal,
+    );
+    return {
+      claims,
+      hints: others.map(([other]) =>
+        stringToText(
+          `The database "${other ?? ''}" has advisory locks. Put its name at the end of the URL.`,
+        ),
+      ),
+    };
+  },
+  async readUncommitted(reader, { name, sql, isHeld }) {
+    // xmax names the transaction that changed or locked the row. The first waiter waits for that
+    // transaction, and later ones wait for the tuple.
+    const rows = await selectClaims(
+      reader,
+      'l.transactionid::text',
+      `(l.transactionid IN (SELECT xmax FROM ${sql} WHERE (${isHeld}) IS NOT TRUE)
+        OR (l.locktype = 'tuple' AND NOT l.granted AND ${thisDatabase} AND l.relation = ${escapeLiteral(sql)}::regclass))`,
+    );
+    return rows.map((row) =>
+      toClaim(row, name, `l.transactionid::text = ${escapeLiteral(row[0] ?? '')}`),
+    );
+  },
+  async otherBlockers({ connection, signal }, sessionId) {
+    const rows = await connection.read(
+      `SELECT DISTINCT unnest(pg_blocking_pids(${Number(sessionId)}))`,
+      signal,
+    );
+    return rows.map(([pid]) => (pid === '0' ? preparedTransaction.label : String(pid)));
+  },
+  async mayEnd({ connection, signal }, { id, incarnation }) {
+    const [maySignal, needsSuperuser] = await connection.readRow(
+      `SELECT pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'), r.rolsuper AND current_setting('is_superuser') = 'off'
+        FROM pg_stat_activity a JOIN pg_roles r ON r.oid = a.usesysid WHERE a.pid = ${Number(id)}`,
+      signal,
+    );
+    if (needsSuperuser === 't')
+      return {
+        result: 'denied',
+        reason: `session ${id} belongs to a superuser`,
+        remedy: 'release it as a superuser',
+      };
+    // Without the start time of the session, the condition of `end` would match nothing.
+    const missing = [
+      ...(incarnation === null ? ['pg_read_all_stats'] : []),
+      ...(maySignal === 'f' ? ['pg_signal_backend'] : []),
+    ];
+    if (missing.length === 0) return { result: 'ok' };
+    return {
+      result: 'denied',
+      reason: `this account may not end session ${id}`,
+      remedy: `grant it ${missing.join(' and ')}`,
+    };
+  },
+  async end({ connection, signal }, { id, incarnation }, condition) {
+    // The call must stay out of WHERE: there the planner can apply it to every session.
+    const { rows } = await connection.write(
+      `SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a WHERE a.pid = ${Number(id)} AND ${sessionStart} = ${escapeLiteral(incarnation ?? '')}
+        AND EXISTS (SELECT FROM pg_locks l WHERE l.pid = a.pid AND l.granted AND ${condition})`,
+      signal,
+    );
+    return rows[0]?.[0] === 't';
+  },
+};

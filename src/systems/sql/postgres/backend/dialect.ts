@@ -1,0 +1,82 @@
+import type { OpenBackend } from '../../../../locks/backend.ts';
+import type { Column, Dialect, Syntax } from '../../backend/dialect.ts';
+import { SqlBackend } from '../../backend/sql-backend.ts';
+import { orUnknown } from '../../client/connection.ts';
+import { driver, escapeIdentifier, escapeLiteral } from '../client/driver.ts';
+import { advisoryLocks } from './advisory-locks.ts';
+
+const kinds = new Map<string, Column['kind']>([
+  ['timestamptz', 'instant'],
+  ['timestamp', 'local-time'],
+  ['bool', 'boolean'],
+  ...['int2', 'int4', 'int8', 'numeric', 'float8'].map((type) => [type, 'number'] as const),
+  ...['text', 'varchar', 'bpchar', 'citext'].map((type) => [type, 'text'] as const),
+]);
+
+const syntax: Syntax = {
+  quote: escapeIdentifier,
+  literal: escapeLiteral,
+  kindOf: (type) => kinds.get(type) ?? 'other',
+  text: ({ sql, kind }) =>
+    kind === 'instant' ? `(${sql} AT TIME ZONE 'UTC')::text` : `${sql}::text`,
+  value: ({ kind }, text) =>
+    kind === 'instant'
+      ? `(${escapeLiteral(text)}::timestamp AT TIME ZONE 'UTC')`
+      : escapeLiteral(text),
+  equals: (column, text) => `${syntax.text(column)} = ${escapeLiteral(text)} COLLATE "C"`,
+  now({ kind }, inUtc) {
+    if (kind === 'instant') return 'now()';
+    return inUtc ? "(now() AT TIME ZONE 'UTC')" : 'LOCALTIMESTAMP';
+  },
+  // Unlike a subtraction of timestamps, this accepts `infinity`.
+  msBetween: (from, to) =>
+    `round((date_part('epoch', ${to}) - (SELECT date_part('epoch', ${from}))) * 1000)`,
+  epochMs: "(date_part('epoch', now()) * 1000)",
+};
+
+export const dialect: Dialect = {
+  system: 'postgres',
+  driver,
+  syntax,
+  sessions: advisoryLocks,
+  async describe(connection, signal) {
+    const row = await connection.readRow(
+      `SELECT split_part(current_setting('server_version'), ' ', 1), current_database(), current_schema(), pg_is_in_recovery(),
+        ${syntax.epochMs}, pg_backend_pid(), (SELECT system_identifier FROM pg_control_system())`,
+      signal,
+    );
+    const [
+      version = '',
+      name = '',
+      schema = '',
+      inRecovery,
+      clockMs,
+      sessionId = '',
+      systemId = '',
+    ] = row.map((value) => value ?? '');
+    return {
+      version: `PostgreSQL ${version}`,
+      name,
+      schema,
+      sessionId,
+      clusterId: `${systemId}/${name}`,
+      readOnly: inRecovery === 't',
+      clockMs: Number(clockMs),
+    };
+  },
+  // Unlike information_schema, pg_catalog also shows the tables that this account may not read.
+  readColumns: ({ connection, signal }, names) =>
+    orUnknown(
+      connection.read(
+        `SELECT n.nspname, c.relname, a.attname, COALESCE(b.typname, t.typname), CASE WHEN NOT a.attnotnull THEN 'YES' END
+      FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace
+      JOIN pg_type t ON t.oid = a.atttypid LEFT JOIN pg_type b ON b.oid = t.typbasetype
+      WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND lower(a.attname) IN (${names})
+      ORDER BY 1, 2`,
+        signal,
+      ),
+    ),
+};
+
+export const openPostgresBackend: OpenBackend<SqlBackend> = (target, options) =>
+  new SqlBackend(dialect, target, options);

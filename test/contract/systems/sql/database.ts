@@ -1,0 +1,156 @@
+/** Lab databases, used through their own client libraries as an application would. */
+import mysql from 'mysql2/promise';
+import pg from 'pg';
+import { afterAll, beforeAll, onTestFinished } from 'vitest';
+import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
+import { parseText } from '../../../../src/domain/text.ts';
+import type { Backend } from '../../../../src/locks/backend.ts';
+import { conventionCatalogs, openBackend, parseTarget } from '../../../../src/systems/registry.ts';
+import { useLab } from '../../../helpers/servers.ts';
+import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
+
+export const sqlSystems = ['postgres', 'mysql'] as const;
+export type SqlSystem = (typeof sqlSystems)[number];
+
+export interface Session {
+  readonly id: string;
+  /** Parameters are written `?`. */
+  readonly query: (
+    statement: string,
+    ...values: string[]
+  ) => Promise<{ rows: unknown[][]; count: number }>;
+  readonly close: () => Promise<void>;
+}
+
+export async function connect(url: string): Promise<Session> {
+  if (url.startsWith('mysql')) {
+    const client = await mysql.createConnection({
+      uri: url,
+      rowsAsArray: true,
+      multipleStatements: true,
+    });
+    client.on('error', () => undefined);
+    return {
+      id: String(client.threadId),
+      async query(statement, ...values) {
+        const [result] = await client.query(statement, values);
+        return Array.isArray(result)
+          ? { rows: result as unknown[][], count: result.length }
+          : { rows: [], count: result.affectedRows };
+      },
+      close() {
+        client.destroy();
+        return Promise.resolve();
+      },
+    };
+  }
+  const client = new pg.Pool({ connectionString: url, max: 1, idleTimeoutMillis: 0 }).on(
+    'error',
+    () => undefined,
+  );
+  const query: Session['query'] = async (statement, ...values) => {
+    let number = 0;
+    const { rows, rowCount } = await client.query({
+      text: statement.replaceAll('?', () => `$${++number}`),
+      values,
+      rowMode: 'array',
+    });
+    return { rows, count: rowCount ?? 0 };
+  };
+  const sockets: pg.PoolClient[] = [];
+  client.on('connect', (socket) => sockets.push(socket));
+  return {
+    id: String((await query('SELECT pg_backend_pid()')).rows[0]?.[0]),
+    query,
+    async close() {
+      for (const socket of sockets) await (socket as unknown as pg.Client).end();
+    },
+  };
+}
+
+export const jobsConvention =
+  'table: job_lease, columns: { name: name, owner: owner, expiry: lease_until, fence: attempt }, clock: database';
+
+export function conventionsFile(system: string, entry: string) {
+  return `version: 1\nconventions:\n  - { name: jobs, system: ${system}, ${entry} }\n`;
+}
+
+export async function openSql(url: string, entry = jobsConvention, requestTimeoutMs = 20_000) {
+  const target = parseTarget(url);
+  const conventions = parseConventions(
+    conventionsFile(target.kind, entry),
+    'conventions.yaml',
+    await conventionCatalogs(),
+  );
+  return openBackend(target, {
+    connectTimeoutMs: 3000,
+    requestTimeoutMs,
+    clientName: 'test',
+    conventions,
+  });
+}
+
+export async function listAll(backend: Backend, pattern?: string) {
+  const { locks, tally } = backend.list(
+    { ...everyLock, pattern: pattern === undefined ? undefined : parseText(pattern) },
+    forever,
+  );
+  return { locks: await collect(locks), tally };
+}
+
+export async function inspect(backend: Backend, name: string, holder?: string) {
+  const lock = await backend.inspect(
+    { name: parseText(name), ...(holder && { holder: parseText(holder) }) },
+    forever,
+  );
+  if (lock === undefined) throw new Error(`${name} was not found`);
+  return lock;
+}
+
+export const inSeconds = (seconds: number) => `CURRENT_TIMESTAMP(6) + INTERVAL '${seconds}' SECOND`;
+
+/** A server with the table `job_lease`, and the accounts `reader` and `stranger`. */
+export function useDatabase(system: SqlSystem, options: Record<string, string> = {}) {
+  const lab = useLab({ system, options });
+  let admin: Session;
+  beforeAll(async () => {
+    admin = await connect(lab.target);
+    await admin.query(
+      `CREATE TABLE job_lease (name varchar(200) PRIMARY KEY, owner varchar(200), attempt bigint NOT NULL, lease_until ${system === 'mysql' ? 'timestamp(6) NULL' : 'timestamptz'})`,
+    );
+    await admin.query(
+      system === 'mysql'
+        ? 'CREATE USER reader, stranger; GRANT SELECT ON app.* TO reader; GRANT SELECT ON performance_schema.* TO reader; GRANT PROCESS ON *.* TO reader; CREATE TABLE other (n int); GRANT SELECT ON app.other TO stranger'
+        : 'CREATE USER reader IN ROLE pg_read_all_data, pg_read_all_stats; CREATE USER stranger',
+    );
+  });
+  afterAll(() => admin.close());
+  const url = (user?: string) =>
+    user === undefined ? lab.target : lab.target.replace(/\w+@/, `${user}@`);
+  return {
+    system,
+    url,
+    query: (statement: string, ...values: string[]) => admin.query(statement, ...values),
+    /** Closed after the test. */
+    async session(user?: string) {
+      const session = await connect(url(user));
+      onTestFinished(session.close);
+      return session;
+    },
+    /** Closed after the test. */
+    async backend({
+      user,
+      entry,
+      timeoutMs,
+    }: { user?: string; entry?: string; timeoutMs?: number } = {}) {
+      const backend = await openSql(url(user), entry, timeoutMs);
+      onTestFinished(() => backend.close());
+      return backend;
+    },
+    /** The statement that takes a session lock. */
+    lock: (key: number) =>
+      system === 'mysql' ? `SELECT GET_LOCK('${key}', 600)` : `SELECT pg_advisory_lock(${key})`,
+  };
+}
+
+export type TestDatabase = ReturnType<typeof useDatabase>;

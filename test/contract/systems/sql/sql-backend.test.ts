@@ -1,0 +1,23 @@
+import { describe, expect, test } from 'vitest';
+import { describeBackend } from '../../locks/backend/backend.contract.ts';
+import { listAll, openSql, sqlSystems, useDatabase } from './database.ts';
+import { describeLeaseTables } from './lease-tables.contract.ts';
+import { describeSessionLocks } from './session-locks.contract.ts';
+import { sqlSubject } from './subject.ts';
+
+describe.each(sqlSystems)('%s', (system) => {
+  // Not UTC, so that a time in the wrong zone shows.
+  const database = useDatabase(
+    system,
+    system === 'mysql' ? { 'default-time-zone': '+09:00' } : { timezone: 'Asia/Tokyo' },
+  );
+  describeBackend(system, sqlSubject(database));
+  describeLeaseTables(database);
+  describeSessionLocks(database);
+
+  test('does not fall back to clear text when TLS is required', async () => {
+    await expect(listAll(await openSql(`${database.url()}?sslmode=require`))).rejects.toMatchObject(
+      { code: 'target-refused' },
+    );
+  });
+});
