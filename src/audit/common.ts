@@ -50,7 +50,7 @@ const readOnlyAccount = (commands: AccountCommands): Check => ({
   severity: 'med',
   reads: [commands.account, commands.rights],
   why: 'an inspection needs no writes, and a slip with this account can take or break a lock',
-  fix: 'inspect with an account that may only read: ACL SETUSER with +@read on Redis (docs/targets-and-accounts.md has the line), a role with `read` on etcd, r in the ACLs of ZooKeeper',
+  fix: 'inspect with a read-only account; docs/targets-and-accounts.md shows how to create one',
   judge: ({ server }) =>
     judgeBy(
       [
