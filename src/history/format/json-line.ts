@@ -58,14 +58,19 @@ export function parseJson(line: Line): unknown {
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     const cut = line.unfinished;
+    const hint = layoutHint(line.text);
     throw new InputFileError(
-      cut ? 'the history is cut off in its last line' : 'this line is not JSON',
+      cut && hint === undefined
+        ? 'the history is cut off in its last line'
+        : 'this line is not JSON',
       { file: line.file, line: line.number, column: syntaxColumn(reason, line.text) },
       {
         code: cut ? 'history-cut-off' : 'bad-history-line',
-        hint: cut
-          ? 'the writer stopped early, and an incomplete history cannot be checked'
-          : 'write one JSON object per line, with no text before or after it; see --schema',
+        hint:
+          hint ??
+          (cut
+            ? 'the writer stopped early, and an incomplete history cannot be checked'
+            : 'write one JSON object per line, with no text before or after it; see --schema'),
         cause: error,
       },
     );
@@ -75,4 +80,10 @@ export function parseJson(line: Line): unknown {
 function syntaxColumn(reason: string, text: string): number {
   const position = /position (\d+)/.exec(reason)?.[1];
   return position === undefined ? text.length + 1 : Number(position) + 1;
+}
+
+function layoutHint(text: string): string | undefined {
+  if (text.includes('}\r{')) return 'save the file with LF or CRLF line endings';
+  if (text === '[') return "convert the array to JSON Lines: jq -c '.[]' FILE";
+  return text === '{' ? 'put each object on one line: jq -c . FILE' : undefined;
 }

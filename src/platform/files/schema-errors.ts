@@ -30,7 +30,7 @@ export function describeIssue(
     );
   }
   const actual = valueAt(value, issue.path);
-  const hint = hintFor(issue, actual);
+  const hint = path.length === 0 && actual === null ? undefined : hintFor(issue, actual);
   return [
     { path, message: messageFor(issue, actual, path), ...(hint === undefined ? {} : { hint }) },
   ];

@@ -38,7 +38,7 @@ export function yamlErrors(
 }
 
 const unusualSpace: Explanation = {
-  message: 'the line is indented with non-breaking spaces',
+  message: 'the line contains non-breaking spaces',
   hint: 'replace them with ordinary spaces',
 };
 const pasteErrors: readonly (readonly [RegExp, Explanation])[] = [
@@ -57,7 +57,14 @@ const pasteErrors: readonly (readonly [RegExp, Explanation])[] = [
       hint: 'replace the tabs with spaces on every line',
     },
   ],
-  [/^ *\u00a0/m, unusualSpace],
+  [/^ *(?:[\w-]+:|-)?\u00a0/m, unusualSpace],
+  [
+    /\r(?!\n)/,
+    {
+      message: 'the line ends with a carriage return only',
+      hint: 'save the file with LF or CRLF line endings',
+    },
+  ],
 ];
 
 function pasteError(text: string): YamlProblem | undefined {

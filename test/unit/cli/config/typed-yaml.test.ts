@@ -53,6 +53,8 @@ test.each([
 test.each([
   ['tabs', plain.replaceAll('  ', '\t')],
   ['ordinary spaces', plain.replaceAll('  ', '\u00a0\u00a0')],
+  ['ordinary spaces', plain.replace(' ', '\u00a0')],
+  ['line endings', plain.replaceAll('\n', '\r')],
   ['fence', `\`\`\`yaml\n${plain}\`\`\`\n`],
 ])('a badly pasted file gets one error that mentions %s', (hint, text) => {
   expectHint(text, hint);

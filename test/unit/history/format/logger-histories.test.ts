@@ -156,3 +156,13 @@ test('damage to a line gives an input error, or loses no event', () => {
     { seed: 1, numRuns: 1000 },
   );
 });
+
+test.each([
+  ['line endings', exact.replaceAll('\n', '\r')],
+  ['convert the array', `[\n${header}\n]\n`],
+  ['on one line', exact.replace('{', '{\n')],
+])('the hint for a file that is not JSON Lines says "%s"', (hint, text) => {
+  expect(() => parse(text)).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining(hint) as string }) as Error,
+  );
+});
