@@ -3,7 +3,7 @@ import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { startHttpProxy, type StubResponse } from '../../proxy/http-proxy.ts';
 import { endpointOf, type Service } from './services.ts';
 
-const nothing = (): Promise<void> => Promise.resolve();
+const nothing = (): Promise<undefined> => Promise.resolve(undefined);
 
 export function httpServer(url: string): Service {
   const upstream = new URL(url);
