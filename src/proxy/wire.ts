@@ -27,6 +27,8 @@ export interface WireRequest {
   readonly keepalive?: boolean;
   /** The server may delay the reply until another client acts. */
   readonly blocking?: boolean;
+  /** It waits until replicas have confirmed the client's writes. */
+  readonly awaitsReplicas?: boolean;
   /** Database: it only begins or ends a transaction, locks rows, or changes a setting. */
   readonly transactional?: boolean;
   /** Database: the server's ID of the connection. */

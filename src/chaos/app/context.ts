@@ -1,10 +1,10 @@
 /** What the baselines and trials of one test share. */
 import type { UndoJournal } from '../recovery/undo-journal.ts';
-import type { AppEnvironment } from './environment.ts';
+import type { AppEnvironment, EnvironmentRequest } from './environment.ts';
 import type { AppFile } from './file/read.ts';
 import type { Variables } from './file/templates.ts';
 
-export interface TestContext {
+export interface TestContext extends Pick<EnvironmentRequest, 'chaos' | 'means'> {
   readonly file: AppFile;
   readonly environment: AppEnvironment;
   /** The environment variables that commands inherit. */

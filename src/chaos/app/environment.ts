@@ -1,10 +1,16 @@
 /** Starts or connects to the lock service and the dependencies of an application. */
 import { lockChannel } from '../../domain/run/app-report.ts';
-import { InternalError } from '../../domain/errors.ts';
+import { InternalError, UsageError } from '../../domain/errors.ts';
 import type { Target } from '../../domain/target.ts';
 import { installServers } from '../../lab/install/install.ts';
-import { parseLabSpec } from '../../lab/lab-spec.ts';
+import type { Lab, LabSpec } from '../../lab/lab.ts';
+import { parseLabSpec, topologyOf } from '../../lab/lab-spec.ts';
 import { startLab } from '../../lab/start-lab.ts';
+import type { DeploymentServers } from '../drivers/driver.ts';
+import { labServers as controlServers } from '../drivers/lab.ts';
+import type { LiveMeans } from '../drivers/live-means.ts';
+import type { MovedAddress } from '../drivers/moved-address.ts';
+import type { ChaosSystems } from '../systems.ts';
 import type { Undoing } from '../recovery/undoing.ts';
 import type { AppFile } from './file/read.ts';
 import type { Dependency } from './file/schema.ts';
@@ -25,6 +31,11 @@ export interface EnvironmentRequest {
   readonly lockSystem: string;
   /** Undefined: the lab starts the lock service. */
   readonly target: Target | undefined;
+  /** What the user permits on the servers of `target`. */
+  readonly means: LiveMeans | undefined;
+  /** The lab starts at least this many lock servers. */
+  readonly minServers?: number;
+  readonly chaos: ChaosSystems;
   readonly systems: AppSystems;
   readonly parseTarget: (url: string) => Target;
   readonly labRecipe: (topology: string) => Promise<LabRecipe>;
@@ -34,6 +45,9 @@ export interface EnvironmentRequest {
 
 export interface AppEnvironment {
   readonly lock: LockService;
+  readonly lockTarget: Target;
+  /** The lock servers, if the lab started them. */
+  readonly labServers: DeploymentServers | undefined;
   /** The lock service belongs to the user, and other clients may be using it. */
   readonly live: boolean;
   /** By channel, including the lock service. */
@@ -42,15 +56,28 @@ export interface AppEnvironment {
   readonly temporary: readonly Service[];
   /** Template values with direct addresses. */
   readonly variables: Variables;
+  /** Runs `work` with the same dependencies and new lock servers, which are then removed. */
+  withNewLockService<T>(work: (environment: AppEnvironment) => Promise<T>): Promise<T>;
 }
+
+type LabEntry = readonly [channel: string, system: string];
 
 export async function openEnvironment(
   request: EnvironmentRequest,
   undoing: Undoing,
   signal: AbortSignal,
 ): Promise<AppEnvironment> {
+  return connect(request, await startLabs(request, undoing, signal), undoing, signal);
+}
+
+async function connect(
+  request: EnvironmentRequest,
+  labs: ReadonlyMap<string, Lab>,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<AppEnvironment> {
   const { file, lockSystem, target, systems, parseTarget, env } = request;
-  const labUrls = await startLabs(request, undoing, signal);
+  const lockLab = labs.get(lockChannel);
   const services = new Map<string, Service>();
   const variables = { ...environmentVariables(env) };
   const add = (name: string, service: Service): void => {
@@ -58,7 +85,7 @@ export async function openEnvironment(
     services.set(name, service);
     Object.assign(variables, addressVariables(name, service));
   };
-  const lockTarget = target ?? parseTarget(labUrls.get(lockChannel) ?? '');
+  const lockTarget = target ?? parseTarget(lockLab?.target ?? '');
   const lock = await openService(
     [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
     ({ openLock }) => openLock?.(lockTarget),
@@ -67,11 +94,65 @@ export async function openEnvironment(
   add(lockChannel, lock);
   for (const [name, dependency] of Object.entries(file.dependencies)) {
     const url =
-      dependency.url === undefined ? labUrls.get(name) : expand(dependency.url, variables).trim();
+      dependency.url === undefined
+        ? labs.get(name)?.target
+        : expand(dependency.url, variables).trim();
     add(name, await openDependency(dependency, url, systems));
   }
-  const temporary = [...labUrls.keys()].flatMap((name) => services.get(name) ?? []);
-  return { lock, live: target !== undefined, services, temporary, variables };
+  const temporary = [...labs.keys()].flatMap((name) => services.get(name) ?? []);
+  const moved: MovedAddress[] = [];
+  undoing.push('moved addresses', async () => {
+    await Promise.all(moved.map((address) => address.close()));
+  });
+  return {
+    lock,
+    lockTarget,
+    labServers: lockLab && controlServers(lockLab, moved),
+    live: target !== undefined,
+    services,
+    temporary,
+    variables,
+    withNewLockService: (work) =>
+      undoing.scoped('lock service of a trial', async (scope) => {
+        const lab = await startLabFor(request, [lockChannel, lockSystem], scope, signal);
+        return work(await connect(request, new Map(labs).set(lockChannel, lab), scope, signal));
+      }),
+  };
+}
+
+/** @throws {UsageError} the lab cannot start `lock.members` servers */
+export async function labSpecOf(
+  { file, labRecipe, minServers = 1 }: EnvironmentRequest,
+  [channel, system]: LabEntry,
+): Promise<LabSpec> {
+  const recipe = await labRecipe(system);
+  const { members: possible } = topologyOf(recipe, system);
+  const members =
+    channel === lockChannel
+      ? (file.lock.members ?? Math.max(possible[0], minServers))
+      : possible[0];
+  if (possible.includes(members))
+    return parseLabSpec(recipe, system, String(members), recipe.applicationOptions ?? []);
+  throw new UsageError(`the lab cannot start ${system} with ${members} members`, {
+    code: 'bad-members',
+    hint: `Set lock.members to ${possible.join(' or ')}.`,
+    definite: true,
+  });
+}
+
+async function startLabFor(
+  request: EnvironmentRequest,
+  entry: LabEntry,
+  undoing: Undoing,
+  signal: AbortSignal,
+): Promise<Lab> {
+  const spec = await labSpecOf(request, entry);
+  const lab = await startLab(await request.labRecipe(spec.system), spec, {
+    env: request.env,
+    signal,
+  });
+  undoing.push(`lab ${lab.id}`, () => lab.stop());
+  return lab;
 }
 
 /** The system of each lab server that the test needs, by channel. */
@@ -87,12 +168,12 @@ export function labServers({
   return systems;
 }
 
-/** @returns the URL of each server, by channel */
+/** @returns the labs, by channel */
 async function startLabs(
   request: EnvironmentRequest,
   undoing: Undoing,
   signal: AbortSignal,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<ReadonlyMap<string, Lab>> {
   const { env, onProgress, labRecipe } = request;
   const servers = labServers(request);
   const systems = [...new Set(servers.values())];
@@ -104,14 +185,9 @@ async function startLabs(
     report: onProgress,
   });
   if (systems.length > 0) onProgress(`starting ${systems.join(', ')}`);
-  const starts = [...servers].map(async ([name, system]) => {
-    const recipe = await labRecipe(system);
-    const members = name === lockChannel ? request.file.lock.members?.toString() : undefined;
-    const spec = parseLabSpec(recipe, system, members, recipe.applicationOptions ?? []);
-    const lab = await startLab(recipe, spec, { env, signal });
-    undoing.push(`lab ${lab.id}`, () => lab.stop());
-    return [name, lab.target] as const;
-  });
+  const starts = [...servers].map(
+    async (entry) => [entry[0], await startLabFor(request, entry, undoing, signal)] as const,
+  );
   // If one fails, the others must still be registered for cleanup.
   await Promise.allSettled(starts);
   return new Map(await Promise.all(starts));

@@ -29,7 +29,7 @@ import { untestedFaults } from './untested-faults.ts';
 
 export interface TestRequest
   extends
-    EnvironmentRequest,
+    Omit<EnvironmentRequest, 'minServers'>,
     SweepOptions,
     FaultSelection,
     Pick<TestContext, 'runId' | 'folder' | 'signal'> {

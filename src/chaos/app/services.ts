@@ -5,6 +5,7 @@ import type { Endpoint, Target, TargetKind } from '../../domain/target.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import type { Topology } from '../../proxy/proxy-group.ts';
 import type { LockSession, ProxyRoutes, RequestGate, OpenWireProxy } from '../../proxy/wire.ts';
+import type { ServerFault } from '../faults/fault.ts';
 
 /** The timeout of fencepost's own requests to a service. */
 export const serviceTimeoutMs = 10_000;
@@ -80,7 +81,13 @@ export interface LockStore {
 
 export interface LockConnection extends ServerConnection {
   readonly store: LockStore;
+  /** Present for the system's `replicatedKinds`. */
+  readonly primaryLoss?: () => Promise<PrimaryLoss>;
 }
+
+export type PrimaryLoss = Readonly<
+  Record<'holdReplication' | 'losePrimary', Pick<ServerFault, 'begin'>>
+>;
 
 export type LockService = LockConnection & Service;
 
@@ -88,6 +95,8 @@ export type LockService = LockConnection & Service;
 export interface AppSupport {
   /** Present if the system can be the lock service. */
   readonly openLock?: (target: Target) => Promise<LockConnection>;
+  /** The topologies in which a primary replicates asynchronously. */
+  readonly replicatedKinds?: readonly TargetKind[];
   /** Present if the system can be the `type` of a dependency. */
   readonly dependency?: {
     readonly urlPattern: RegExp;

@@ -12,6 +12,7 @@ import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
+import type { AppEnvironment } from './environment.ts';
 import { appFaults } from './faults/registry.ts';
 import { Inconclusive } from './inconclusive.ts';
 import { limitByRank, priority } from './points.ts';
@@ -177,7 +178,11 @@ export class Sweep {
   }
 
   #runTrial(plan: TrialPlan): Promise<TrialResult> {
-    return new Trial(this.#context, this.#baseline, plan).run(appFaults[plan.fault].inject);
+    const { inject, destroysServers } = appFaults[plan.fault];
+    const run = (environment: AppEnvironment): Promise<TrialResult> =>
+      new Trial({ ...this.#context, environment }, this.#baseline, plan).run(inject);
+    const { environment } = this.#context;
+    return destroysServers === true ? environment.withNewLockService(run) : run(environment);
   }
 
   async #reasonToStop(fault: AppFaultName): Promise<string | undefined> {

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
-import type { ActiveFault, Fault, FaultContext } from './fault.ts';
+import type { ActiveFault, ServerFault, ServerFaultContext } from './fault.ts';
 import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from './until-true.ts';
 import { notApplied } from './not-applied.ts';
@@ -39,7 +39,7 @@ const electedWithinMs = 20_000;
 export function createChangeLeader(
   broken: Partial<LeaderEnder> = {},
   withinMs = electedWithinMs,
-): Fault {
+): ServerFault {
   return {
     name: 'change-leader',
     title: 'end the leader of an ensemble; another one leads, and it comes back as a follower',
@@ -59,10 +59,10 @@ export function createChangeLeader(
   };
 }
 
-export const changeLeader: Fault = createChangeLeader();
+export const changeLeader: ServerFault = createChangeLeader();
 
 async function beginChange(
-  context: FaultContext,
+  context: ServerFaultContext,
   ender: LeaderEnder,
   withinMs: number,
 ): Promise<ActiveFault> {

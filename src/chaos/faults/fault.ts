@@ -69,6 +69,27 @@ export interface FaultContext extends SharedFaultContext {
   readonly signal: AbortSignal;
 }
 
+/** The part of the context that does not depend on a worker or a lock protocol. */
+export interface ServerFaultContext extends Pick<
+  FaultContext,
+  | 'support'
+  | 'target'
+  | 'lock'
+  | 'servers'
+  | 'withoutPolling'
+  | 'options'
+  | 'nowNs'
+  | 'willDo'
+  | 'signal'
+> {
+  readonly observer: Pick<LockObserver, 'state'>;
+}
+
+/** A fault that acts only on servers, so an application test can inject it too. */
+export interface ServerFault extends Fault {
+  begin(context: ServerFaultContext): Promise<ActiveFault>;
+}
+
 /** A fault that has been injected. */
 export interface ActiveFault {
   /** The ID of the affected worker, or the name of the affected server. */

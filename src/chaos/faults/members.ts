@@ -2,7 +2,7 @@
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
-import type { FaultContext, FaultPlace } from './fault.ts';
+import type { ServerFaultContext, FaultPlace } from './fault.ts';
 import { notApplied } from './not-applied.ts';
 import type { MemberAccess, MemberRole } from './system-traits.ts';
 
@@ -29,7 +29,7 @@ export interface Ensemble {
 }
 
 /** @throws {FaultNotApplied} unless the servers may be acted on, and are enough to lose one */
-export function openEnsemble({ servers, support, target }: FaultContext): Ensemble {
+export function openEnsemble({ servers, support, target }: ServerFaultContext): Ensemble {
   const access = support.members;
   const members = servers?.all ?? [];
   if (servers === undefined || access === undefined || members.length < minMembers) {

@@ -23,6 +23,17 @@ export class Undoing {
     });
   }
 
+  /** Undoes what `work` sets up as soon as it ends. `run` reports any failure to do so. */
+  async scoped<T>(what: string, work: (undoing: Undoing) => Promise<T>): Promise<T> {
+    const inner = new Undoing(this.#journal);
+    try {
+      return await work(inner);
+    } finally {
+      for (const failure of await inner.run())
+        this.push(what, () => Promise.reject(new Error(failure)));
+    }
+  }
+
   /** Undoes everything, latest first. @returns what failed, with the reason */
   async run(): Promise<readonly string[]> {
     const failures: string[] = [];

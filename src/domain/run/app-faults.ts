@@ -1,7 +1,14 @@
 /** The faults of `fencepost test`, and how reports name them. `chaos/app/faults` implements them. */
 
 /** In the order in which they run. */
-export const appFaultNames = ['pause', 'crash', 'lose-reply', 'cut'] as const;
+export const appFaultNames = [
+  'pause',
+  'crash',
+  'lose-reply',
+  'cut',
+  'lose-primary',
+  'change-leader',
+] as const;
 export type AppFaultName = (typeof appFaultNames)[number];
 
 /** The values of `--fault` and `faults:`. */
@@ -13,6 +20,8 @@ export const faultHeadings: Readonly<Record<AppFaultName, string>> = {
   crash: 'A killed',
   'lose-reply': 'A lost the reply to',
   cut: 'A cut off at',
+  'lose-primary': 'Primary lost before',
+  'change-leader': 'Leader changed before',
 };
 
 /** A fault that `all` includes, but that does not apply to the test. */

@@ -59,6 +59,7 @@ export const chaos: ChaosSupport = {
 
 export const app: AppSupport = {
   openLock: async (target) => (await import('./app/app-service.ts')).openRedis(target),
+  replicatedKinds: kinds,
   dependency: {
     urlPattern: /^rediss?:\/\//i,
     open: async (url) =>

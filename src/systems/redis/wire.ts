@@ -115,6 +115,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
     tokens,
     unconditional:
       /^(?:m?set|p?setex)$/.test(command) && !tokens.some((word) => /^nx$/i.test(word)),
+    awaitsReplicas: command.startsWith('wait'),
     blocking: command.startsWith('wait') || (known && hasFlag(command, 'blocking')),
   };
 }

@@ -7,6 +7,10 @@ import type { Trial, Verdict } from '../trial.ts';
 export interface AppFault {
   /** Called before anything is started. @returns why the fault does not apply, if it does not */
   whyNot?(request: EnvironmentRequest): string | undefined | Promise<string | undefined>;
+  /** Set if the fault acts on the lock servers. On a live target, that requires permission. */
+  readonly minServers?: number;
+  /** Each trial gets a new lock service from the lab. */
+  readonly destroysServers?: true;
   /** Where the fault is injected. Each item is one trial. */
   plan(baseline: Baseline): readonly Pick<TrialSpec, 'point' | 'timing'>[];
   /** Each trial is repeated with B held at each point that it reached after its takeover. */

@@ -10,6 +10,8 @@ import { crash } from './crash.ts';
 import { cut } from './cut.ts';
 import type { AppFault } from './fault.ts';
 import { loseReply } from './lose-reply.ts';
+import { changeLeader } from './change-leader.ts';
+import { losePrimary } from './lose-primary.ts';
 import { pause } from './pause.ts';
 
 export const appFaults: Readonly<Record<AppFaultName, AppFault>> = {
@@ -17,11 +19,15 @@ export const appFaults: Readonly<Record<AppFaultName, AppFault>> = {
   crash,
   'lose-reply': loseReply,
   cut,
+  'lose-primary': losePrimary,
+  'change-leader': changeLeader,
 };
 
 export interface FaultSelection {
   readonly faults: readonly AppFaultName[];
   readonly skippedFaults: readonly SkippedFault[];
+  /** The number of lock servers that the faults require. */
+  readonly minServers: number;
 }
 
 /**
@@ -48,5 +54,6 @@ export async function selectFaults(
       });
     }
   }
-  return { faults, skippedFaults };
+  const minServers = Math.max(1, ...faults.map((fault) => appFaults[fault].minServers ?? 1));
+  return { faults, skippedFaults, minServers };
 }

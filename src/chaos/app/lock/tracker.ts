@@ -110,6 +110,11 @@ export class LockTracker {
     });
   }
 
+  /** Delays all reads and lock requests during `work`, when the servers may be unavailable. */
+  suspend<T>(work: () => Promise<T>): Promise<T> {
+    return this.#exclusive(work);
+  }
+
   async refresh(): Promise<void> {
     await this.#exclusive(() => this.#read([]));
   }

@@ -19,6 +19,10 @@ import { padCells } from '../../../platform/terminal/width.ts';
 import type { ChosenTarget } from '../../chosen-targets.ts';
 import { contextsOf, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
+import type { TargetOptions } from '../../target-options.ts';
+import type { ChaosSystems } from '../../../chaos/systems.ts';
+import { writeRunFile } from '../../../chaos/store/run-folder.ts';
+import { toJsonText } from '../../../platform/terminal/json.ts';
 import type { RunOptions } from './options.ts';
 import { openBackend, openProtocol } from '../../../systems/registry.ts';
 import type { ChaosCatalog } from '../../../chaos/catalog.ts';
@@ -29,9 +33,9 @@ import type { CellRequest } from '../../../chaos/run/cells.ts';
  * @throws {UsageError} `unknown-fault`, `exposed-config`
  */
 export async function meansOf(
-  catalog: ChaosCatalog,
+  catalog: Pick<ChaosCatalog, 'faultNames'>,
   { context }: ChosenTarget,
-  options: RunOptions,
+  options: TargetOptions & Pick<RunOptions, 'allow'>,
   io: Io,
 ): Promise<LiveMeans> {
   const allowed = options.allow ?? [];
@@ -103,9 +107,23 @@ export async function queryTarget(
   const all = scenarios
     .filter(({ name }) => planned.has(name))
     .flatMap((scenario) => serverFaults(scenario, catalog));
-  const faults = [...new Set(all)];
+  return requirePermission(catalog, { target, means }, [...new Set(all)], overrides, io);
+}
+
+/**
+ * Checks the permission key and the guards of a live target, and prints the findings.
+ * @returns undefined if no fault acts on the user's servers
+ * @throws {GuardRefused} `chaos-refused`
+ */
+export async function requirePermission(
+  systems: ChaosSystems,
+  { target, means }: Parameters<typeof queryTarget>[0],
+  faults: readonly string[],
+  overrides: ReadonlyMap<string, string>,
+  io: Io,
+): Promise<Permitted | undefined> {
   if (target === undefined || means?.context === undefined || faults.length === 0) return undefined;
-  const { findings, until } = await queryPermission(catalog, target, means.context, overrides);
+  const { findings, until } = await queryPermission(systems, target, means.context, overrides);
   io.err(`fencepost: ${faults.join(', ')} will act on the servers of ${displayTarget(target)}\n`);
   for (const line of findings.flatMap(linesOf)) io.err(`${printable(line)}\n`);
   const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');
@@ -120,6 +138,11 @@ export async function queryTarget(
   return { faults, findings, untilMs: until.getTime() };
 }
 
+export function savePermission(folder: string, permitted: Permitted | undefined): void {
+  if (permitted === undefined) return;
+  writeRunFile(folder, 'permission.json', `${toJsonText({ schemaVersion: 1, ...permitted })}\n`);
+}
+
 function linesOf({ guard, state, text, reason, remedy }: LiveFinding): readonly string[] {
   const word = state === 'refused' || state === 'unknown' ? state.toUpperCase() : state;
   const why = reason === undefined ? '' : ` (${reason})`;
@@ -127,7 +150,7 @@ function linesOf({ guard, state, text, reason, remedy }: LiveFinding): readonly 
   return remedy === undefined ? [line] : [line, `${' '.repeat(31)}${remedy}`];
 }
 
-function overridesOf(given: readonly string[]): ReadonlyMap<string, string> {
+export function overridesOf(given: readonly string[]): ReadonlyMap<string, string> {
   return new Map(
     given.map((text) => {
       const at = text.indexOf('=');

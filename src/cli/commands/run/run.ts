@@ -21,7 +21,7 @@ import { progressOn } from '../../output.ts';
 import { exitOf, saveReport, printFiles, writeReports } from './places.ts';
 import { printRun } from './output.ts';
 import type { RunOptions } from './options.ts';
-import { queryTarget, type Permitted } from './permission.ts';
+import { queryTarget, savePermission } from './permission.ts';
 import { chooseRun, chooseDeployment } from './deployment.ts';
 import { toScenario } from './scenario-files.ts';
 import { chaosCatalog } from '../../../systems/registry.ts';
@@ -109,11 +109,6 @@ async function dryRun(
 }
 
 /** Who allowed what, and what was overridden, stays with the run. */
-function savePermission(folder: string, permitted: Permitted | undefined): void {
-  if (permitted === undefined) return;
-  writeRunFile(folder, 'permission.json', `${toJsonText({ schemaVersion: 1, ...permitted })}\n`);
-}
-
 function progressHandlers(
   progress: ReturnType<typeof progressOn>,
   io: Io,

@@ -6,6 +6,7 @@ import {
   countValue,
   durationValue,
   shardValue,
+  listValue,
   wordsValue,
 } from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
@@ -71,6 +72,12 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
       new Option('--fault <list>', 'faults to inject (default: "faults" in the file, or pause)')
         .choices(appFaultChoices)
         .argParser(faultsValue),
+    )
+    .option('--allow <fault>', 'allow a fault to act on the servers of --context', wordsValue)
+    .option(
+      '--override <guard=reason>',
+      'continue although a guard of the target refuses',
+      listValue,
     )
     .option('--max-points <n>', 'maximum number of points per fault', countValue, 40)
     .option('--max-pairs <n>', 'maximum number of pairs of points per fault', countValue, 100)

@@ -1,17 +1,21 @@
 /** Decides which servers a test may use, before anything is started. */
 import type { AppFile } from '../../../chaos/app/file/read.ts';
 import { environmentVariables, expand, variablesIn } from '../../../chaos/app/file/templates.ts';
+import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
+import { appFaultNames } from '../../../domain/run/app-faults.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { rulingContext, urlsOfEnvironment, type ChosenTarget } from '../../chosen-targets.ts';
 import type { Io } from '../../io.ts';
 import { namedTarget } from '../../target-options.ts';
+import { meansOf } from '../run/permission.ts';
 import type { TestOptions } from './options.ts';
 import { parseTarget } from '../../../systems/registry.ts';
 
 export interface ChosenLockService {
   readonly lockSystem: string;
   readonly target: Target | undefined;
+  readonly means: LiveMeans | undefined;
 }
 
 function usage(code: string, message: string, hint: string): UsageError {
@@ -36,7 +40,8 @@ export async function chooseLockService(
       );
     if (system === undefined)
       throw usage('no-target', '--lab requires lock.system in the application file', choices);
-    return { lockSystem: system, target: undefined };
+    refuseLiveOptions(options);
+    return { lockSystem: system, target: undefined, means: undefined };
   }
   if (!named && urlsOfEnvironment(io) === undefined) {
     throw usage(
@@ -57,7 +62,17 @@ export async function chooseLockService(
       'Use a matching target, or --lab.',
     );
   }
-  return { lockSystem: kind, target: chosen.target };
+  const means = await meansOf({ faultNames: appFaultNames }, chosen, options, io);
+  return { lockSystem: kind, target: chosen.target, means };
+}
+
+function refuseLiveOptions({ allow, override }: TestOptions): void {
+  if (allow === undefined && override === undefined) return;
+  throw usage(
+    'allow-in-lab',
+    '--allow and --override cannot be used with --lab',
+    'Remove them. The lab allows every fault.',
+  );
 }
 
 async function refuseProduction(chosen: ChosenTarget, options: TestOptions, io: Io): Promise<void> {

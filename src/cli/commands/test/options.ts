@@ -9,8 +9,10 @@ export interface TestOptions
     TargetOptions,
     Pick<
       RunOptions,
-      | 'lab'
       | 'shard'
+      | 'allow'
+      | 'override'
+      | 'lab'
       | 'list'
       | 'out'
       | 'junit'

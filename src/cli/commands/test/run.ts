@@ -1,6 +1,10 @@
 /** The work of `test`: read the file, check consent, run, and write the reports. */
-import { labServers, type EnvironmentRequest } from '../../../chaos/app/environment.ts';
-import { selectFaults, type FaultSelection } from '../../../chaos/app/faults/registry.ts';
+import { labServers, labSpecOf, type EnvironmentRequest } from '../../../chaos/app/environment.ts';
+import {
+  appFaults,
+  selectFaults,
+  type FaultSelection,
+} from '../../../chaos/app/faults/registry.ts';
 import { readAppFile } from '../../../chaos/app/file/read.ts';
 import { invariantName } from '../../../chaos/app/file/schema.ts';
 import { runAppTest } from '../../../chaos/app/runner.ts';
@@ -17,12 +21,18 @@ import { progressOn } from '../../output.ts';
 import { targetFlag } from '../../target-options.ts';
 import { version } from '../../version.ts';
 import { exitOf, requirePlaces, printFiles } from '../run/places.ts';
+import {
+  overridesOf,
+  requirePermission,
+  savePermission,
+  type Permitted,
+} from '../run/permission.ts';
 import { chooseLockService, requireWriteConsent } from './consent.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 import { printAppReport, writeAppReports } from './output.ts';
 import { systemsFor } from '../../../chaos/app/services.ts';
-import { appSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 import { identityOf } from './identity.ts';
+import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
   const systems = await appSystems();
@@ -36,11 +46,21 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
     if (io.errIsTerminal) progress.show(printable(text));
     else io.err(`fencepost: ${fitCells(printable(text), 160)}\n`);
   };
-  const base = { ...lockService, file, systems, parseTarget, labRecipe, env: io.env, onProgress };
+  const base = {
+    ...lockService,
+    chaos: await chaosSystems(),
+    file,
+    systems,
+    parseTarget,
+    labRecipe,
+    env: io.env,
+    onProgress,
+  };
   // A trial ID begins with its fault.
   const wanted =
     options.only?.split(',').flatMap((id) => id.split(':', 1)) ?? options.fault ?? file.faults;
   const request = { ...base, ...(await selectFaults(wanted, base)) };
+  const permitted = await checkServers(request, options, io);
   const plan = planOf(request, options);
   const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;
   if (options.dryRun === true) {
@@ -51,6 +71,7 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
   const runId = newRunId(new Date());
   const folder = makeRunFolder(options.out, runId);
   writeRunFile(folder, 'plan.json', planJson);
+  savePermission(folder, permitted);
   const letExit = io.holdExit();
   try {
     const report = await runAppTest({
@@ -78,6 +99,17 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
     progress.clear();
     letExit();
   }
+}
+
+/** Checks that the lab can start the servers, or that the target permits the faults that act on them. */
+async function checkServers(
+  request: EnvironmentRequest & FaultSelection,
+  { override = [] }: TestOptions,
+  io: Io,
+): Promise<Permitted | undefined> {
+  for (const entry of labServers(request)) await labSpecOf(request, entry);
+  const faults = request.faults.filter((fault) => appFaults[fault].minServers !== undefined);
+  return requirePermission(request.chaos, request, faults, overridesOf(override), io);
 }
 
 /** Commands and URLs are omitted, because they may contain credentials. */
@@ -127,6 +159,8 @@ function replayCommand(path: string, options: TestOptions): string {
     ...(path === defaultAppFile ? [] : [shellQuote(path)]),
     ...(options.lab === true ? ['--lab'] : targetFlag(options)),
     ...(options.allowWrites === undefined ? [] : ['--allow-writes', options.allowWrites.join(',')]),
+    ...(options.allow === undefined ? [] : ['--allow', options.allow.join(',')]),
+    ...(options.override ?? []).flatMap((override) => ['--override', shellQuote(override)]),
     ...(options.naturalExpiry === true ? ['--natural-expiry'] : []),
   ].join(' ');
 }

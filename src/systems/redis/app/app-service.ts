@@ -14,7 +14,7 @@ import { connectToTarget, sentinelConnection } from '../client/routing.ts';
 import { RedisLockStore } from './lock-store.ts';
 import { majorityStore } from './majority-store.ts';
 
-type Servers = Pick<LockConnection, 'topology' | 'store' | 'erase' | 'close'>;
+type Servers = Pick<LockConnection, 'topology' | 'store' | 'erase' | 'close' | 'primaryLoss'>;
 
 export async function openRedis(target: Target): Promise<LockConnection> {
   const options = { target, requestTimeoutMs: serviceTimeoutMs, clientName: 'fencepost-test' };
@@ -53,6 +53,7 @@ async function openRouted(options: ClientOptions): Promise<Servers> {
   return {
     topology: { seeds: target.endpoints, discovered },
     store,
+    primaryLoss: async () => (await import('./primary-loss.ts')).primaryLoss,
     erase: () => store.erase(),
     close() {
       connection.close();

@@ -8,8 +8,8 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import {
   endOnce,
   type ActiveFault,
-  type Fault,
-  type FaultContext,
+  type ServerFault,
+  type ServerFaultContext,
 } from '../../../chaos/faults/fault.ts';
 import {
   cannotChoose,
@@ -26,7 +26,7 @@ import { untilTrue } from '../../../chaos/faults/until-true.ts';
 const arrivesWithinMs = 3000;
 
 /** @param broken what of the shipped injector is swapped out */
-export function createHoldReplication(broken: Partial<Holder> = {}): Fault {
+export function createHoldReplication(broken: Partial<Holder> = {}): ServerFault {
   return {
     name: 'hold-replication',
     title: 'let no write of the primary reach its replicas, or the one that `replica` numbers',
@@ -41,15 +41,16 @@ export function createHoldReplication(broken: Partial<Holder> = {}): Fault {
   };
 }
 
-export const holdReplication: Fault = createHoldReplication();
+export const holdReplication: ServerFault = createHoldReplication();
 
-async function beginHold(context: FaultContext, how: Holder): Promise<ActiveFault> {
+async function beginHold(context: ServerFaultContext, how: Holder): Promise<ActiveFault> {
   const nodes = await openReplicated(context);
   const { primary, replicas, chosen } = nodes;
   const cutOff = chosen === undefined ? replicas : [chosen];
   const others = replicas.filter((replica) => !cutOff.includes(replica));
   // In a Cluster it must lie in the lock's slot.
-  const marker = `{${context.lock}}/held`;
+  const hasHashTag = /^[^{]*\{[^}]+\}/.test(context.lock);
+  const marker = hasHashTag ? `${context.lock}/held` : `{${context.lock}}/held`;
   let lift = (): Promise<void> => Promise.resolve();
   const end = async (): Promise<readonly Evidence[]> => {
     // The others may have turned to a promoted one, and lost it again.
@@ -81,7 +82,7 @@ async function markerEvidence(
   cutOff: readonly DataServer[],
   others: readonly DataServer[],
   marker: string,
-  { nowNs, signal }: FaultContext,
+  { nowNs, signal }: ServerFaultContext,
 ): Promise<readonly Evidence[]> {
   const has = async (server: DataServer): Promise<boolean | undefined> => {
     const found = await valueAt(server, marker);

@@ -11,7 +11,7 @@ import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
-import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';
+import type { ActiveFault, ServerFault, ServerFaultContext } from '../../../chaos/faults/fault.ts';
 import {
   cannotChoose,
   factsOf,
@@ -35,7 +35,7 @@ export type PrimaryEnder = (servers: DeploymentServers, name: string) => Promise
 /** @param kill the injector instead of the shipped one */
 export function createLosePrimary(
   kill: PrimaryEnder = (servers, name) => servers.kill(name),
-): Fault {
+): ServerFault {
   return {
     name: 'lose-primary',
     title: 'kill the primary and put a replica in its place',
@@ -53,9 +53,9 @@ export function createLosePrimary(
   };
 }
 
-export const losePrimary: Fault = createLosePrimary();
+export const losePrimary: ServerFault = createLosePrimary();
 
-async function beginLoss(context: FaultContext, kill: PrimaryEnder): Promise<ActiveFault> {
+async function beginLoss(context: ServerFaultContext, kill: PrimaryEnder): Promise<ActiveFault> {
   const nodes = await openReplicated(context);
   try {
     const held = await context.observer.state(context.lock);
@@ -91,7 +91,7 @@ interface Promotion {
 
 async function loseAndPromote(
   nodes: Replicated,
-  context: FaultContext,
+  context: ServerFaultContext,
   kill: PrimaryEnder,
 ): Promise<Promotion> {
   const { servers, primary, replicas } = nodes;
@@ -145,7 +145,7 @@ function grantEvidence(
   { name }: DataServer,
   held: ObservedState,
   { offset }: ReplicationFacts,
-  { nowNs }: FaultContext,
+  { nowNs }: ServerFaultContext,
 ): Evidence {
   return {
     source: 'observer',
@@ -162,7 +162,7 @@ function grantEvidence(
 function goneEvidence(
   { name }: DataServer,
   refusal: string | undefined,
-  { nowNs }: FaultContext,
+  { nowNs }: ServerFaultContext,
 ): Evidence {
   return {
     source: name,
@@ -177,7 +177,7 @@ function promotionEvidence(
   { name }: DataServer,
   before: ReplicationFacts,
   after: ReplicationFacts,
-  { nowNs }: FaultContext,
+  { nowNs }: ServerFaultContext,
 ): Evidence {
   const others = isAnother(before, after);
   const had = sharedOffset(before, after);
@@ -207,7 +207,7 @@ function sharedOffset(before: ReplicationFacts, after: ReplicationFacts): bigint
 async function followEvidence(
   { replicas }: Replicated,
   promoted: DataServer,
-  { target, nowNs, signal }: FaultContext,
+  { target, nowNs, signal }: ServerFaultContext,
 ): Promise<readonly Evidence[]> {
   // Sentinel turns them later, one after the other.
   if (target.kind !== 'redis') return [];
@@ -236,7 +236,7 @@ async function confirmedBy(count: number, { connection }: DataServer): Promise<b
 function lostEvidence(
   { name }: DataServer,
   state: ObservedState | undefined,
-  { nowNs }: FaultContext,
+  { nowNs }: ServerFaultContext,
 ): Evidence {
   const facts = {
     absent: 'does not have the lock',

@@ -10,7 +10,7 @@ import {
 } from '../../../domain/target.ts';
 import type { DeploymentServers } from '../../../chaos/drivers/driver.ts';
 import { requestTimeoutMs } from '../../../chaos/run/timing.ts';
-import type { FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
+import type { ServerFaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 
@@ -61,7 +61,7 @@ export const replicaOption = { replica: z.int().min(1).max(9).optional() };
 /** Why no replica can be chosen there; undefined: it can, or none is. */
 export function cannotChoose(
   { kind }: FaultPlace,
-  { replica }: FaultContext['options'],
+  { replica }: ServerFaultContext['options'],
 ): string | undefined {
   if (replica === undefined || kind !== 'redis-cluster') return undefined;
   return 'in a Cluster each primary has one replica: there is none to choose';
@@ -71,7 +71,7 @@ export function cannotChoose(
  * The primary that has the lock, and its replicas.
  * @throws {FaultNotApplied} unless the servers may be acted on, and are so replicated, the chosen one among them
  */
-export async function openReplicated(context: FaultContext): Promise<Replicated> {
+export async function openReplicated(context: ServerFaultContext): Promise<Replicated> {
   const { servers, target, options } = context;
   if (servers === undefined) {
     throw notApplied('nothing may be done to the servers', 'run it on throwaway servers: --lab');
@@ -103,7 +103,7 @@ export async function openReplicated(context: FaultContext): Promise<Replicated>
 }
 
 async function shardOf(
-  { target, lock }: FaultContext,
+  { target, lock }: ServerFaultContext,
   open: readonly DataServer[],
 ): Promise<Pick<Replicated, 'primary' | 'primaries' | 'replicas'>> {
   const reported = await Promise.all(

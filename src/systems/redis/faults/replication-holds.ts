@@ -8,7 +8,7 @@ import type { Evidence } from '../../../domain/lock/evidence.ts';
 import { rawFraming } from '../../../proxy/framing.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import { startTcpProxy } from '../../../proxy/tcp-proxy.ts';
-import type { FaultContext } from '../../../chaos/faults/fault.ts';
+import type { ServerFaultContext } from '../../../chaos/faults/fault.ts';
 import { factsOf, order, type DataServer, type Replicated } from './redis-servers.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import { items } from '../client/replies.ts';
@@ -44,7 +44,7 @@ export interface PreparedHold {
 export async function prepareHold(
   nodes: Replicated,
   cutOff: readonly DataServer[],
-  context: FaultContext,
+  context: ServerFaultContext,
   how: Holder,
 ): Promise<PreparedHold> {
   return context.target.kind === 'redis-cluster'
@@ -58,7 +58,7 @@ const heldWithinMs = 3000;
 async function byProxies(
   nodes: Replicated,
   cutOff: readonly DataServer[],
-  context: FaultContext,
+  context: ServerFaultContext,
   how: Holder,
 ): Promise<PreparedHold> {
   const proxies: WorkerProxy[] = [];
@@ -99,7 +99,7 @@ async function byProxies(
 async function followByProxy(
   { primary }: Replicated,
   replica: DataServer,
-  { nowNs }: FaultContext,
+  { nowNs }: ServerFaultContext,
 ): Promise<WorkerProxy> {
   const proxy = await startTcpProxy({
     name: `${replica.name} to ${primary.name}`,
@@ -116,7 +116,7 @@ async function followByProxy(
 /** Before it is held everything must have arrived: a replica that copies anew takes more along. */
 async function allFollow(
   { primary, replicas }: Replicated,
-  { signal }: FaultContext,
+  { signal }: ServerFaultContext,
 ): Promise<void> {
   const follow = async (): Promise<boolean> => {
     const { offset } = await factsOf(primary.connection);
@@ -147,7 +147,7 @@ async function followDirectly(
 async function byRefusal(
   nodes: Replicated,
   cutOff: readonly DataServer[],
-  context: FaultContext,
+  context: ServerFaultContext,
   how: Holder,
 ): Promise<PreparedHold> {
   await allFollow(nodes, context);
