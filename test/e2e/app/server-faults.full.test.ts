@@ -4,10 +4,10 @@ import { expect, it } from 'vitest';
 import { expectExit, mailer, startTest } from './harness.ts';
 
 it('lets B acquire on the promoted replica while the lease of A is valid', async () => {
-  const spec = mailer('blind-release', { env: { LEASE_MS: 600_000 } });
+  const spec = mailer('flag no-key', { env: { LEASE_MS: 600_000 } });
   const { findings, trials } = await expectExit(1, spec, '--fault', 'lose-primary', '--fail-fast');
-  expect(findings).toMatchObject([{ invariant: 'no-foreign-release', expiry: 'none' }]);
-  expect(trials[0]).toMatchObject({ outcome: 'passed', takeover: true });
+  expect(findings).toMatchObject([{ invariant: 'one-mail', expiry: 'none' }]);
+  expect(trials.at(-1)).toMatchObject({ outcome: 'violated', takeover: true });
 });
 
 it.each([

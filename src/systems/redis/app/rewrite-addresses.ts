@@ -82,7 +82,7 @@ function rewriteText(text: string, routes: ProxyRoutes): string {
 
 /** `[HOST, PORT, ID, METADATA]` in CLUSTER SLOTS; `[HOST, PORT]` from a sentinel and in ROLE. */
 function rewriteTuple([host, port, , metadata]: readonly RespNode[], routes: ProxyRoutes): void {
-  if (host === undefined || port === undefined) return;
+  if (host === undefined || host.children !== undefined || port === undefined) return;
   const proxy = findProxy(routes, host.text, port.text);
   if (proxy === undefined) return;
   setAddress([host, ...valuesOf(metadata?.children ?? [], addressFields[0].hosts)], [port], proxy);
