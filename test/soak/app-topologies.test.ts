@@ -1,6 +1,8 @@
+import { Etcd3 } from 'etcd3';
 import { describe, expect, it } from 'vitest';
-import { expectExit } from '../e2e/app/harness.ts';
+import { allSavedText, expectExit } from '../e2e/app/harness.ts';
 import { mailerOn } from '../e2e/app/topology-apps.ts';
+import { useLab } from '../helpers/servers.ts';
 
 describe.each(['redis-sentinel', 'redis-cluster', 'redlock'])('%s', (system) => {
   it('fails a faulty ioredis program', async () => {
@@ -24,3 +26,18 @@ it.each(['etcd', 'zookeeper'])(
     await expectExit(0, mailerOn(system, '', { members: 3 }), '--max-pairs', '2');
   },
 );
+
+describe('etcd with users', () => {
+  const server = useLab({ system: 'etcd' });
+
+  it('passes the credentials of the target to the program', async () => {
+    const etcd = new Etcd3({ hosts: server.target.replace('etcd://', '') });
+    await etcd.role('root').create();
+    await (await etcd.user('root').create('etcd-passphrase')).addRole('root');
+    await etcd.auth.authEnable();
+    etcd.close();
+    const target = server.target.replace('//', '//root:etcd-passphrase@');
+    const { out } = await expectExit(0, mailerOn('etcd'), '--target', target, '--max-pairs', '1');
+    expect(allSavedText(out)).not.toContain('etcd-passphrase');
+  });
+});

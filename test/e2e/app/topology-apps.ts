@@ -8,7 +8,12 @@ export function mailerOn(system: string, variants = '', lock: object = {}, env: 
   const program = fixture(programs[system] ?? 'topologies.js');
   return mailer('', {
     app: { command: [process.execPath, program, system, ...(variants.match(/\S+/g) ?? [])] },
-    env: { LOCK_PASSWORD: '${lock.password}', LOCK_PATH: '${lock.path}', ...env },
+    env: {
+      LOCK_USER: '${lock.user}',
+      LOCK_PASSWORD: '${lock.password}',
+      LOCK_PATH: '${lock.path}',
+      ...env,
+    },
     setup: [{ command: 'rm -f sent' }],
     lock: { system, ...lock },
   });

@@ -8,7 +8,7 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 
 const template = /\$(\$?)\{\s*([^}]*?)\s*\}/g;
 export const addressFields = ['url', 'hosts', 'host', 'port'] as const;
-export const lockTemplates = ['lock.username', 'lock.password', 'lock.path'] as const;
+export const lockTemplates = ['lock.user', 'lock.password', 'lock.path'] as const;
 
 export function variablesIn(text: string): readonly string[] {
   return [...text.matchAll(template)].flatMap(([, escape, name = '']) =>
@@ -60,7 +60,7 @@ export function lockVariables({
   password,
   path,
 }: Target): Record<(typeof lockTemplates)[number], string | undefined> {
-  return { 'lock.username': username, 'lock.password': password?.reveal(), 'lock.path': path };
+  return { 'lock.user': username, 'lock.password': password?.reveal(), 'lock.path': path };
 }
 
 /** @param proxies undefined for the service's direct addresses */
