@@ -14,6 +14,8 @@ export async function perhapsMeant(
   backend: Backend,
   signal: AbortSignal,
 ): Promise<string | undefined> {
+  const located = await backend.locate?.(typed, signal);
+  if (located !== undefined) return located;
   const query = {
     pattern: undefined,
     all: false,

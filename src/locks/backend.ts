@@ -139,6 +139,8 @@ export interface Backend {
    * @throws {UsageError} `wrong-type` if the record cannot have the convention `ref.convention`
    */
   inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined>;
+  /** For a name that `inspect` did not find: a hint that gives the stored name or the right target. */
+  locate?(name: Text, signal: AbortSignal): Promise<string | undefined>;
   /** Returns the lock's past grants, as far as the server stores them. */
   history(ref: LockRef, signal: AbortSignal): LockHistory;
   /**

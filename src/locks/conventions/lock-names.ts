@@ -1,6 +1,7 @@
 /** What a record's name says about whether it is a lock. Shared by all backends. */
 import { defaultLockPatterns, globMatcher } from '../../domain/glob.ts';
 import type { Text } from '../../domain/text.ts';
+import { unwrapString } from './serialized-string.ts';
 
 /**
  * Ambiguous names, such as `team:7:leader`, pass only if `supported`: something else about the
@@ -70,8 +71,8 @@ export function hasLockWord(name: Text, supported = false): boolean {
 }
 
 /** Lower-case words, split at punctuation, digits, escapes and camel case. Keeps `:` and `/`. */
-function wordsOf(name: Text): readonly string[] {
-  const spaced = name
+export function wordsOf(name: Text): readonly string[] {
+  const spaced = unwrapString(name)
     .replace(/\\(?:x[0-9a-f]{2}|[\\nrt])/g, ' ')
     .replace(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, ' ');
   return spaced.toLowerCase().match(/[a-z]+|[:/]/g) ?? [];

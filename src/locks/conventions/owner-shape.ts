@@ -23,11 +23,24 @@ export function looksLikeData(value: Text): boolean {
   return /^(?:[[{<]|[+-]?\d+(?:\.\d+)?$)/.test(value);
 }
 
+/** A field named `id` or `orderId` may identify the resource, which is the same for every holder. */
+const tokenField =
+  /"(?:(?:lock|owner|holder|lease)[_-]?(?:id|uuid|token|owner|value)|token|owner|holder|nonce)"\s*:\s*"([^"]+)"/gi;
+
+/** Whether the value is a JSON object that carries a random owner token among other fields. */
+export function hasTokenField(value: Text): boolean {
+  if (!value.startsWith('{')) return false;
+  return [...value.matchAll(tokenField)].some(
+    ([, token = '']) => textWeakness(token) === undefined,
+  );
+}
+
 /**
  * Why this value cannot tell two holders apart, or undefined when it looks random.
  * A word, a host name, a number, a time or a JSON document may be the same for the next holder.
  */
 export function weakness(value: Text): string | undefined {
+  if (hasTokenField(value)) return undefined;
   const payload = payloadOf(value);
   if (payload === undefined) return textWeakness(value);
   return payload.hasRandomBytes || payload.strings.some(isEmbeddedToken)
@@ -90,7 +103,7 @@ const address =
   /(?<![\d.])((?:\d{1,3}\.){3}\d{1,3})(?::(\d{1,5}))?(?![\d.])|@([A-Za-z][A-Za-z0-9.-]*)(?::|$)/;
 
 /** As documents call it: `{"host": "batch-7", …}`. */
-const hostField = /"(?:host|hostname|hostName)"\s*:\s*"([^"\\]{1,253})"/;
+const hostField = /"(?:host|host_?name)"\s*:\s*"([^"\\]{1,253})"/i;
 
 const namesNoHost = unknown('the owner value names no host');
 /** `batch-7:1234` may name one: to say that it does not would be a guess. */

@@ -16,6 +16,7 @@ export type TokenShape =
   | 'base64-16'
   | 'url-base64-16'
   | 'base64-18'
+  | 'base64-32'
   | 'alphanumeric-16'
   | 'alphanumeric-20';
 
@@ -26,6 +27,7 @@ const base64 = /^[A-Za-z0-9+/]{21}[AQgw]==$/;
 const urlBase64 = /^[A-Za-z0-9_-]{21}[AQgw]$/;
 const urlBase64Head = /^[A-Za-z0-9_-]{21}[AQgw]/;
 const base64Of18 = /^[A-Za-z0-9+/]{24}$/;
+const base64Of32 = /^[A-Za-z0-9+/]{43}=$/;
 const alphanumeric = /^[A-Za-z0-9]+$/;
 const words = /^[A-Z]?[a-z]{2,}(?:[_-]?[A-Z][a-z]{3,}|[_-][a-z]{3,})*\d*$/;
 
@@ -51,6 +53,7 @@ const rulesByLength = new Map<number, readonly Rule[]>([
     ],
   ],
   [36, [['uuid', (value) => uuid.test(value)]]],
+  [44, [['base64-32', (value) => base64Of32.test(value)]]],
 ]);
 
 /** The latest answer: one convention after another asks about the same value. */

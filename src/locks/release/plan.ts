@@ -120,7 +120,9 @@ async function inspectGrant(
 ): Promise<LockDetail> {
   const detail = await inspectNamed(backend, request.ref, signal);
   if (detail === undefined || isAbsent(detail, request.ref.holder)) {
-    throw gone(backend, request, detail, server);
+    const located =
+      detail === undefined ? await backend.locate?.(request.ref.name, signal) : undefined;
+    throw gone(backend, request, detail, { ...server, located });
   }
   requireExpected(request, detail);
   return detail;
@@ -190,7 +192,7 @@ function gone(
   backend: Backend,
   { ref, expect }: PlanRequest,
   detail: LockDetail | undefined,
-  { replicaOf }: ServerView,
+  { replicaOf, located }: ServerView & { readonly located?: string | undefined },
 ): LockChanged {
   const never = detail === undefined && expect === undefined;
   const what = never
@@ -204,7 +206,7 @@ function gone(
     code: 'already-gone',
     hint:
       replicaOf === undefined
-        ? `nothing was deleted; ${next}`
+        ? `nothing was deleted; ${located ?? next}`
         : `nothing was deleted; this is a replica, and its primary ${replicaOf.primary} may have it`,
     definite: true,
   });

@@ -5,7 +5,7 @@ import { bytesToText, textToBytes } from '../../../domain/text.ts';
 import { rangeCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, type KeyEvent, type Watch } from '../client/watch.ts';
-import { queueOf } from '../conventions/queue.ts';
+import { possibleQueueOf, queueOf } from '../conventions/queue.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { LockFollower, LockQuery } from '../../../locks/backend.ts';
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
@@ -67,7 +67,7 @@ async function pump(
       const message = await watch.next(waitMs);
       if (message?.kind === 'compacted') throw new Error('compacted');
       if (message?.kind !== 'events') continue;
-      for (const event of message.events) on.touched(lockOf(event));
+      for (const ref of message.events.flatMap(locksOf)) on.touched(ref);
     }
   } catch {
     // Why it ended does not matter: a full listing follows, and says what is wrong with the target.
@@ -77,8 +77,12 @@ async function pump(
   }
 }
 
-/** The queue that the key stands in, or the key. A deleted key tells no lease, so its name decides. */
-function lockOf({ kv }: KeyEvent): LockRef {
+/** A delete event has no lease, so the key may have been a lock or a contender. */
+function locksOf({ kv }: KeyEvent): LockRef[] {
   const key = bytesToText(kv.key);
-  return { name: queueOf({ key, lease: BigInt(kv.lease) }) ?? key };
+  const lease = BigInt(kv.lease);
+  const queue = queueOf({ key, lease, value: bytesToText(kv.value) });
+  if (queue !== undefined) return [{ name: queue }];
+  const possible = lease === 0n ? possibleQueueOf(key) : undefined;
+  return possible === undefined ? [{ name: key }] : [{ name: key }, { name: possible }];
 }

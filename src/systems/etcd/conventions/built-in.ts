@@ -2,10 +2,12 @@
 import { etcdConcurrency, etcdElection } from './concurrency.ts';
 import { etcd3Lock, patroniEtcd, plainEtcd, pythonEtcd3, shedLockEtcd } from './single-key.ts';
 import type { EtcdConvention } from './types.ts';
+import { leaseQueue } from './lease-queue.ts';
 
 export const etcdConventions: readonly EtcdConvention[] = [
   etcdConcurrency,
   etcdElection,
+  leaseQueue,
   patroniEtcd,
   pythonEtcd3,
   shedLockEtcd,

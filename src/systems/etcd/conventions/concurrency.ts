@@ -4,7 +4,7 @@
  * Our own etcd lease protocol is laid out as an election whose proposal is the owner token.
  * @see etcd c34dc7e: client/v3/concurrency/mutex.go, election.go
  */
-import { decodeQueue, isOnOwnLease, queueOf } from './queue.ts';
+import { decodeQueue, hasGoSuffix, isOnOwnLease, queueOf } from './queue.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
 import type { EtcdConvention, EtcdRecord } from './types.ts';
 
@@ -33,7 +33,10 @@ export const etcdElection: EtcdConvention = {
 
 /** One key on the lease in its own name proves the layout; none may be chance. */
 function sure(record: EtcdRecord): 'high' | 'low' | undefined {
-  if (record.keys.length === 0 || record.keys.some((key) => queueOf(key) !== record.name)) {
+  if (
+    record.keys.length === 0 ||
+    record.keys.some((key) => !hasGoSuffix(key) || queueOf(key) !== record.name)
+  ) {
     return undefined;
   }
   return record.keys.some(isOnOwnLease) ? 'high' : 'low';

@@ -1,5 +1,5 @@
 /**
- * What the etcd layouts share: a queue of keys `name/<lease id in hex>` in which the key created
+ * What the etcd layouts share: a queue of keys `name/<lease id>` in which the key created
  * first holds and the others wait, and a single key that is the lock.
  */
 import type { Holder, OwnerToken, Waiter, Waiters } from '../../../domain/lock/holder.ts';
@@ -9,6 +9,7 @@ import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import type { EtcdKey, EtcdRecord } from './types.ts';
+import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
 
 /** A lease id as etcdctl prints it. */
 export function leaseHex(lease: bigint): Text {
@@ -19,22 +20,46 @@ const hexSuffix = /^[1-9a-f][0-9a-f]{0,15}$/;
 /** Lease ids are random in their upper bits: a shorter suffix is some other name. */
 const minDigits = 12;
 
+/** A number as the last path segment, or a long one after a label: `lock-7587848943834334258`. */
+const idSuffix = /\/(?:0x)?([\da-f]{1,20})$|[-_:.](?:0x)?([\da-f]{12,20})$/i;
+
+type NamedKey = Pick<EtcdKey, 'key' | 'lease'> & Partial<Pick<EtcdKey, 'value'>>;
+
 /**
- * The queue that a key stands in by its name: `jobs/694d…` stands in `jobs`. A key on another lease
- * than its name says, or on none, still does if the name looks like a lease id: somebody put it again.
+ * The queue that a key belongs to: `jobs/694d…` belongs to `jobs`. Spellings other than Go's must
+ * match the key's lease, because `locks/<19-digit order id>` is a lock of its own. The exception is
+ * a contender that `--hold` has moved to the operator's lease.
  */
-export function queueOf(key: Pick<EtcdKey, 'key' | 'lease'>): Text | undefined {
-  const slash = key.key.lastIndexOf('/');
-  if (slash <= 0) return undefined;
-  const suffix = key.key.slice(slash + 1);
-  if (!hexSuffix.test(suffix)) return undefined;
-  const isLease = suffix.length >= minDigits || suffix === leaseHex(key.lease);
-  return isLease ? parseText(key.key.slice(0, slash)) : undefined;
+export function queueOf(key: NamedKey): Text | undefined {
+  const contends = hasGoSuffix(key) || isOnOwnLease(key) || isHeldContender(key);
+  return contends ? possibleQueueOf(key.key) : undefined;
 }
 
-/** Whether the key hangs on the lease that its name says. */
-export function isOnOwnLease(key: Pick<EtcdKey, 'key' | 'lease'>): boolean {
-  return key.lease !== 0n && key.key.endsWith(`/${leaseHex(key.lease)}`);
+/** The queue that a key may belong to, when its lease is not known. */
+export function possibleQueueOf(key: Text): Text | undefined {
+  const slash = key.lastIndexOf('/');
+  return slash > 0 && idSuffix.test(key.slice(slash)) ? parseText(key.slice(0, slash)) : undefined;
+}
+
+/** Whether the name ends in a lease id as Go writes it, even if the key was put again since. */
+export function hasGoSuffix({ key, lease }: NamedKey): boolean {
+  const suffix = key.slice(key.lastIndexOf('/') + 1);
+  if (!hexSuffix.test(suffix)) return false;
+  return (suffix.length >= minDigits && /[a-f]/.test(suffix)) || suffix === leaseHex(lease);
+}
+
+/** Whether the name ends in the id of the key's lease, in hexadecimal or decimal. */
+export function isOnOwnLease({ key, lease }: NamedKey): boolean {
+  const slash = key.lastIndexOf('/');
+  const match = lease === 0n || slash < 0 ? null : idSuffix.exec(key.slice(slash));
+  if (match === null) return false;
+  const digits = (match[1] ?? match[2] ?? '').replace(/^0+/, '').toLowerCase();
+  return digits === lease.toString(16) || digits === lease.toString();
+}
+
+/** An operator's hold on a key that may be named after a server-assigned lease id. */
+function isHeldContender({ key, value }: NamedKey): boolean {
+  return value?.startsWith(operatorHoldPrefix) === true && /(?:\b|_|0x)[\da-f]{15,20}$/i.test(key);
 }
 
 /** First created first; of keys created in one transaction, the one whose name comes first. */

@@ -32,6 +32,6 @@ export interface EtcdConvention extends Convention<EtcdRecord> {
 
 /** A convention as a conventions file describes it. */
 export interface CustomEtcd extends CustomDescription {
-  /** `key`: one key. `queue`: contenders `<name>/<lease id in hex>`. */
+  /** `key`: one key. `queue`: contenders `<name>/<lease id>`. */
   readonly type: 'key' | 'queue';
 }

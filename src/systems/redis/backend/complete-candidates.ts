@@ -13,11 +13,17 @@ export interface Candidate {
   readonly maybeData?: boolean;
 }
 
+interface Options extends RequestOptions {
+  readonly all: boolean;
+  /** Classifies a sorted set again, after more than its first member was read. */
+  readonly classify: (record: RedisRecord) => Candidate | undefined;
+}
+
 /** Candidates that turn out not to be locks are dropped, unless `all` is set and the key exists. */
 export async function completed(
   { sender, reader }: { readonly sender: Sender; readonly reader: RecordReader },
   chosen: readonly Candidate[],
-  how: RequestOptions & { readonly all: boolean },
+  how: Options,
 ): Promise<readonly Candidate[]> {
   const rest = await readAgain(reader, chosen, how);
   const wanted: Incomplete[] = [];
@@ -47,7 +53,7 @@ export async function completed(
 async function readAgain(
   reader: RecordReader,
   chosen: readonly Candidate[],
-  how: RequestOptions,
+  how: Options,
 ): Promise<readonly Candidate[]> {
   const needed = ({ record }: Candidate): boolean =>
     record.type === 'none' || (record.type !== 'hash' && isPartial(record));
@@ -65,6 +71,7 @@ async function readAgain(
       ];
     }
     const now = found.get(record.key);
-    return now?.type === record.type ? [{ ...candidate, record: now }] : [];
+    if (now?.type !== record.type) return [];
+    return now.type === 'zset' ? (how.classify(now) ?? []) : [{ ...candidate, record: now }];
   });
 }

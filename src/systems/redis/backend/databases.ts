@@ -16,18 +16,31 @@ export async function noteOtherDatabases(
 ): Promise<void> {
   const hints = new Map<string, string>();
   for (const connection of connections) {
-    const reply = await connection.send(['INFO', 'keyspace'], { signal }).catch(tolerated);
-    if (!Buffer.isBuffer(reply)) continue;
-    for (const [, database = '', keys] of reply.toString().matchAll(/^db(\d+):keys=(\d+)/gm)) {
-      if (Number(database) === connection.database) continue;
-      const url = databaseUrl(target, connection, database);
+    for (const { database, keys, url } of await otherDatabases(target, connection, signal)) {
       hints.set(
         url,
-        `database ${database} has ${amount(Number(keys), 'key')} and was not read: use --target ${url}`,
+        `database ${database} has ${amount(keys, 'key')} and was not read: use --target ${url}`,
       );
     }
   }
   if (hints.size > 0) tally.hints = [...hints.values()];
+}
+
+/** The server's other databases that have keys. Each `url` is quoted for the shell. */
+export async function otherDatabases(
+  target: Target,
+  connection: RedisConnection,
+  signal: AbortSignal,
+): Promise<readonly { database: string; keys: number; url: string }[]> {
+  const reply = await connection.send(['INFO', 'keyspace'], { signal }).catch(tolerated);
+  if (!Buffer.isBuffer(reply)) return [];
+  return [...reply.toString().matchAll(/^db(\d+):keys=(\d+)/gm)]
+    .filter(([, database]) => Number(database) !== connection.database)
+    .map(([, database = '', keys]) => ({
+      database,
+      keys: Number(keys),
+      url: databaseUrl(target, connection, database),
+    }));
 }
 
 /** Sentinel and Cluster URLs take no database number, so the URL names the server itself. */

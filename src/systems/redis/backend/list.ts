@@ -107,7 +107,11 @@ export async function rereadLocks(
   const chosen = [...chooser.choose(page, { done: () => false }), ...left];
   return describe(
     context,
-    await completed(backendContext, chosen, { signal, all: query.all }),
+    await completed(backendContext, chosen, {
+      signal,
+      all: query.all,
+      classify: (one) => chooser.classify(one),
+    }),
     new Recent<string>(),
   );
 }
@@ -130,7 +134,11 @@ async function* chosenPages(
 ): AsyncGenerator<ChosenPage> {
   for (const walk of walks) {
     for await (const page of pagesOf(backendContext, walk, pace, signal)) {
-      const locks = completed(backendContext, chooser.choose(page, walk), { signal, all });
+      const locks = completed(backendContext, chooser.choose(page, walk), {
+        signal,
+        all,
+        classify: (one) => chooser.classify(one),
+      });
       // Awaited a little later: a failure must not count as unhandled until then.
       locks.catch(() => undefined);
       yield { locks };
@@ -213,7 +221,7 @@ class Chooser {
     for (const one of page.records) {
       if (done(one.key)) continue;
       this.#tally.read += 1;
-      const candidate = this.#judge(one);
+      const candidate = this.classify(one);
       if (candidate === undefined) continue;
       const shown = candidate.record.type === 'none' ? this.#orphans : this.#locks;
       if (shown.add(lockKey(candidate))) chosen.push(candidate);
@@ -221,7 +229,7 @@ class Chooser {
     return chosen;
   }
 
-  #judge(record: RedisRecord): Candidate | undefined {
+  classify(record: RedisRecord): Candidate | undefined {
     // The key was removed between SCAN and the read.
     if (record.type === 'none') return undefined;
     const helper = ownerOfHelper(record.key, this.#conventions);

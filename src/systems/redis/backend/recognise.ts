@@ -5,10 +5,16 @@ import type { Text } from '../../../domain/text.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { namesData, type LockNameTest } from '../../../locks/conventions/lock-names.ts';
-import { looksLikeData, looksLikeOwner, weakness } from '../../../locks/conventions/owner-shape.ts';
+import {
+  hasTokenField,
+  looksLikeData,
+  looksLikeOwner,
+  weakness,
+} from '../../../locks/conventions/owner-shape.ts';
 import { plainRedis } from '../conventions/plain.ts';
 import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
 import type { RedisConvention, RedisRecord, RedisType } from '../conventions/types.ts';
+import { expiresAt } from '../conventions/string-lock.ts';
 
 export type RedisConventions = ConventionSet<RedisConvention>;
 
@@ -60,7 +66,9 @@ function confidenceOf(
   const confidence = convention.matches(record);
   const { shapeOnly } = convention;
   if (confidence === undefined || confidence !== shapeOnly?.confidence) return confidence;
-  return isLockName(record.key) || expiresLikeLease(record, shapeOnly.maxTtlMs)
+  return isLockName(record.key) ||
+    shapeOnly.names?.test(record.key) === true ||
+    expiresLikeLease(record, shapeOnly.maxTtlMs)
     ? confidence
     : 'low';
 }
@@ -128,10 +136,19 @@ function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confide
   const { key, value } = record;
   // What an operator holds is a lock whatever its name.
   if (value?.startsWith(operatorHoldPrefix) === true) return 'high';
-  if (isLockName(key)) return value === undefined || looksLikeData(value) ? 'low' : 'medium';
+  if (isLockName(key)) return hasLockValue(record) ? 'medium' : 'low';
   if (value === undefined) return undefined;
-  if (!isNamedLock(record, isLockName)) return weakness(value) === undefined ? 'low' : undefined;
+  if (!isNamedLock(record, isLockName))
+    return !value.startsWith('{') && weakness(value) === undefined ? 'low' : undefined;
   return record.ttlMs !== undefined && looksLikeOwner(value) ? 'medium' : 'low';
+}
+
+/** Documents and numbers are data, unless they carry an owner token or the key's own expiry. */
+function hasLockValue(record: RedisRecord): boolean {
+  const { value } = record;
+  if (value === undefined) return false;
+  if (!looksLikeData(value) || hasTokenField(value)) return true;
+  return expiresAt(record, Number(value)) || expiresAt(record, Number(value) * 1000);
 }
 
 /** Whether a listing shows the record without `--all`. */

@@ -34,6 +34,7 @@ import {
   type SentinelView,
 } from '../client/sentinel-view.ts';
 import type { RedisBackend } from './types.ts';
+import { locate } from './locate.ts';
 
 /** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
 export function openRedisBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
@@ -93,6 +94,7 @@ function redisBackend(
     },
     follow: (query) => followLocks({ context: listContext, conventions, connection }, query),
     inspect: async (ref, signal) => inspectLock(await backendContext(signal), ref),
+    locate: (name, signal) => locate({ target, connection, options, conventions }, name, signal),
     async probe(signal) {
       const found = await probeServer(connection, signal);
       const view = await sentinels?.view(signal);

@@ -2,7 +2,6 @@
 import { bullmq } from './bullmq.ts';
 import { distributedLockMutex } from './distributed-lock-mutex.ts';
 import { distributedLockReadWrite } from './distributed-lock-read-write.ts';
-import { distributedLockSemaphore } from './distributed-lock-semaphore.ts';
 import { fencepostFenced } from './fencepost-fenced.ts';
 import { laravel } from './laravel.ts';
 import { plainRedis } from './plain.ts';
@@ -18,6 +17,7 @@ import { rueidislock } from './rueidislock.ts';
 import { shedlockRedis } from './shedlock.ts';
 import { sidekiqUniqueJobs } from './sidekiq-unique-jobs.ts';
 import type { RedisConvention } from './types.ts';
+import { redisTokenSets } from './token-set-libraries.ts';
 
 export const redisConventions: readonly RedisConvention[] = [
   fencepostFenced,
@@ -32,7 +32,7 @@ export const redisConventions: readonly RedisConvention[] = [
   bullmq,
   shedlockRedis,
   distributedLockReadWrite,
-  distributedLockSemaphore,
+  ...redisTokenSets,
   distributedLockMutex,
   resqueLock,
   laravel,

@@ -5,11 +5,12 @@
  * @see laravel/framework@bd71b45 Illuminate/Cache/RedisLock.php, Redis/Limiters/ConcurrencyLimiter.php
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { stringLock } from './string-lock.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
 import type { RedisConvention } from './types.ts';
+import { unwrapString } from '../../../locks/conventions/serialized-string.ts';
 
 const uniqueJob = 'laravel_unique_job:';
 const schedule = /framework\/schedule-[0-9a-f]{40}/;
@@ -22,7 +23,7 @@ const base = stringLock({
   shapeOnly: { confidence: 'medium' },
   recognises: '<cache prefix><name> → 16 letters and digits',
   matches,
-  owner: tokenIn,
+  owner: unwrapString,
 });
 
 export const laravel: RedisConvention = {
@@ -41,15 +42,9 @@ export const laravel: RedisConvention = {
 
 function matches(value: Text, key: Text): Confidence | undefined {
   if (isSlot(key, value)) return 'low';
-  if (tokenShape(tokenIn(value)) !== 'alphanumeric-16') return undefined;
+  if (tokenShape(unwrapString(value)) !== 'alphanumeric-16') return undefined;
   if (key.includes(uniqueJob) || schedule.test(key)) return 'high';
   return cachePrefix.test(key) ? 'medium' : undefined;
-}
-
-/** The token, also where the client serialised it as PHP does: `s:16:"…";`. */
-function tokenIn(value: Text): Text {
-  const inner = value.startsWith('s:') ? /^s:\d+:"(.*)";$/.exec(value)?.[1] : undefined;
-  return inner === undefined ? value : parseText(inner);
 }
 
 function isSlot(key: Text, value: Text | undefined): boolean {

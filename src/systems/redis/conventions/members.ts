@@ -94,7 +94,7 @@ export function memberGrant(
 }
 
 /** An id of sixteen raw bytes is shown as hex digits; any other as it is. */
-function shownMember(member: Text): Text {
+export function shownMember(member: Text): Text {
   if (!member.includes('\\')) return member;
   const bytes = textToBytes(member);
   return bytes.length === 16 ? stringToText(Buffer.from(bytes).toString('hex')) : member;

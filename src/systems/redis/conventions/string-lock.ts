@@ -100,6 +100,12 @@ function heldFor(layout: StringLayout, { value, serverTimeMs }: RedisRecord): Kn
     : unknown('the time in the value is ahead of the server’s clock');
 }
 
+/** Whether the key expires at this time, allowing five seconds for clock skew. */
+export function expiresAt({ ttlMs, serverTimeMs }: RedisRecord, epochMs: number): boolean {
+  const nowMs = valueOf(serverTimeMs);
+  return ttlMs !== undefined && nowMs !== undefined && Math.abs(nowMs + ttlMs - epochMs) <= 5000;
+}
+
 /** For layouts whose record carries no time of the grant. */
 export const heldForUnknown = unknown(
   'the record does not say since when',

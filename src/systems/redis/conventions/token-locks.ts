@@ -193,6 +193,17 @@ const bsmRedislock = stringLock({
   },
 });
 
+/** `Math.random()` in base 36. Hex is excluded: it is usually a container id. @see @verrou/core 0.5.2 */
+const verrou = stringLock({
+  id: 'verrou',
+  title: 'Verrou lock',
+  recognises: '<name> → 10 to 13 lower-case letters and digits',
+  matches: (value) =>
+    /^[\da-z]{10,13}$/.test(value) && /\d[a-z]/.test(value) && /[g-z]/.test(value)
+      ? 'low'
+      : undefined,
+});
+
 /** Of two that are equally sure the first is named. */
 export const redisTokenLocks: readonly RedisConvention[] = [
   hangfire,
@@ -208,4 +219,5 @@ export const redisTokenLocks: readonly RedisConvention[] = [
   redlockRb,
   aioredlock,
   bsmRedislock,
+  verrou,
 ];

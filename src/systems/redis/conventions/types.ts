@@ -162,6 +162,8 @@ export interface ShapeOnly {
   readonly confidence: Confidence;
   /** The longest TTL that suggests a lease. Default: one hour. */
   readonly maxTtlMs?: number;
+  /** Key names that support the match, in addition to lock names. */
+  readonly names?: RegExp;
 }
 
 export interface RedisConvention extends Convention<RedisRecord> {

@@ -31,6 +31,7 @@ import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
+import { isLockChild, lockChildren } from '../conventions/lock-children.ts';
 
 export interface ListContext {
   readonly session: Session;
@@ -57,7 +58,7 @@ export async function* listLocks(
     {
       root: rootOf(query.pattern),
       descend: (parent, child) =>
-        !isContender(child) && !(parent.path === '/' && child === 'zookeeper'),
+        !isContender(child, parent) && !(parent.path === '/' && child === 'zookeeper'),
       onHidden: (path) => {
         tally.hidden += 1;
         tally.outOfReach ??= [];
@@ -71,7 +72,7 @@ export async function* listLocks(
   const pending: Promise<LockSnapshot | undefined>[] = [];
   for await (const node of nodes) {
     if (signal.aborted) throw new Interrupted({ definite: true });
-    tally.read += 1 + node.children.filter(isContender).length;
+    tally.read += 1 + node.children.filter((child) => isContender(child, node)).length;
     if (!wanted(context, node, query) || contendsAbove(context, node, query)) continue;
     const snapshot = snapshotOf(context, node, query, tally);
     // Whoever waits for it gets its error; a reader that stopped early needs none.
@@ -97,28 +98,32 @@ function rootOf(pattern: Text | undefined): string {
 }
 
 /** Conventions sure enough by the name alone; "any sequential node" is decided by the parent. */
-function contenderTest({ all }: ZooKeeperConventions): (name: string) => boolean {
-  const specific = all.filter((convention) => convention !== sequentialNodes);
-  return (name) => {
+function contenderTest({
+  all,
+}: ZooKeeperConventions): (name: string, parent: WalkedNode) => boolean {
+  const specific = all.filter((one) => one !== sequentialNodes && one !== lockChildren);
+  return (name, { stat }) => {
     const text = stringToText(name);
-    return specific.some(
-      (convention) =>
-        convention.contender(text) !== undefined || convention.helper?.(text) === true,
+    return (
+      specific.some(
+        (convention) =>
+          convention.contender(text) !== undefined || convention.helper?.(text) === true,
+      ) ||
+      (all.includes(lockChildren) && isLockChild(text, stat.cversion))
     );
   };
 }
 
 /** By its path, or by the name that its layout gives it. */
-function wanted(
-  { conventions }: ListContext,
-  { path, children }: WalkedNode,
-  { pattern }: LockQuery,
-): boolean {
+function wanted({ conventions }: ListContext, node: WalkedNode, { pattern }: LockQuery): boolean {
   if (pattern === undefined) return true;
+  const { path, children } = node;
+  const isContender = contenderTest(conventions);
   const matches = globMatcher([pattern]);
   const text = stringToText(path);
   // `/locks/a/*` matches every contender of the lock `/locks/a`.
-  if (matches(stringToText(`${path}/`)) && children.some(contenderTest(conventions))) return true;
+  if (matches(stringToText(`${path}/`)) && children.some((child) => isContender(child, node)))
+    return true;
   return matches(text) || conventions.all.some((one) => isNamed(one.nameOf?.(text), matches));
 }
 

@@ -18,6 +18,7 @@ import { plainEphemeral } from './plain-ephemeral.ts';
 import { bareLock, bareReadWriteLock, sequentialNodes, zookeeperWriteLock } from './plain.ts';
 import { shedLockZooKeeper } from './shedlock.ts';
 import type { ZooKeeperConvention } from './types.ts';
+import { lockChildren } from './lock-children.ts';
 
 export const zookeeperConventions: readonly ZooKeeperConvention[] = [
   curatorMutex,
@@ -29,6 +30,7 @@ export const zookeeperConventions: readonly ZooKeeperConvention[] = [
   kazooSemaphore,
   hadoopElector,
   zookeeperWriteLock,
+  lockChildren,
   distributedLockMutex,
   bareLock,
   distributedLockReadWrite,

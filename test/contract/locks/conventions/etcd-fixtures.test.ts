@@ -12,6 +12,7 @@ import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
 import { grantLease, hex, openTarget, rawEtcd } from '../../systems/etcd/etcd-seeder.ts';
 import { checkExpectation, readFixtures, type Fixture } from './fixture.ts';
+import { operatorHoldPrefix } from '../../../../src/domain/lock/release.ts';
 
 const stepSchema = z.array(z.string()).min(1);
 const fixtures = readFixtures('etcd', stepSchema);
@@ -124,4 +125,47 @@ test('what a Patroni leader writes of its position is no leader key', async () =
   await put('/service/pg-main/optime/leader', '67110256');
   const rows = await collect(backend.list(everyLock, forever).locks);
   expect(rows.map(({ recognition }) => recognition.convention)).toEqual([]);
+});
+
+describe('lease ids in key names', () => {
+  const listed = async (): Promise<string[]> =>
+    (await collect(backend.list(everyLock, forever).locks)).map(({ ref }) => ref.name);
+
+  test.each<[string, (lease: string) => string]>([
+    ['decimal', (lease) => lease],
+    ['padded decimal', (lease) => lease.padStart(20, '0')],
+    ['upper-case hex', (lease) => `0x${hex(lease).toUpperCase()}`],
+    ['labeled', (lease) => `session-${hex(lease)}`],
+  ])('%s ids form one queue, through a hold and a release', async (_, spell) => {
+    const leases = [await grantLease(raw, 60), await grantLease(raw, 60)];
+    for (const [at, lease] of leases.entries())
+      await put(`/shard/${spell(lease)}`, `w${at}`, lease);
+    expect(await listed()).toEqual(['/shard']);
+    const lock = await look(`/shard/${spell(leases[1] ?? '')}`);
+    const waiters = { list: [{ owner: 'w1' }] };
+    expect(lock).toMatchObject({ holders: { value: [{ owner: 'w0' }] }, waiters });
+
+    const hold = { owner: parseText(`${operatorHoldPrefix}test`), ttlMs: 60_000 };
+    await backend.release(await look('/shard'), { timeoutMs: 5_000, hold }, forever);
+    const held = await look('/shard');
+    expect(held).toMatchObject({ holders: { value: [{ owner: hold.owner }] }, waiters });
+    await backend.release(held, { timeoutMs: 5_000 }, forever);
+    expect(Object.values(await raw.getAll().strings())).toEqual(['w1']);
+  });
+
+  test('service registrations are not listed', async () => {
+    const lease = await grantLease(raw, 60);
+    await put(`user.rpc/${lease}`, '10.0.0.7:8080', lease);
+    await put(`/api/${lease}`, '{"Addr":"10.0.0.7:8080"}', lease);
+    await put(`/services/mail/${lease}`, 'mail-1', lease);
+    expect(await listed()).toEqual([]);
+  });
+
+  test('locks named after long numeric ids stay separate', async () => {
+    const keys = ['1541815603606036480', '202612250001', '202612250002'].map(
+      (id) => `/locks/${id}`,
+    );
+    for (const key of keys) await put(key, 'worker-1', await grantLease(raw, 60));
+    expect(await listed()).toEqual(keys);
+  });
 });

@@ -51,6 +51,8 @@ export function readFixtures<S>(
 ): readonly (readonly [string, Fixture<S>])[] {
   const schema = z.object({
     library: z.string(),
+    /** The version that wrote the records, if they were captured from the running library. */
+    version: z.string().optional(),
     variant: z.string(),
     setup: z.array(step).min(1),
     expect: expectationSchema,

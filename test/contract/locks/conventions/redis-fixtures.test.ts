@@ -34,7 +34,15 @@ afterAll(async () => {
 });
 
 async function seed(fixture: RedisFixture): Promise<void> {
-  for (const [command = '', ...args] of fixture.setup) await raw.call(command, ...args);
+  for (const [command = '', ...args] of fixture.setup)
+    await raw.call(command, ...args.map(resolveTime));
+}
+
+/** Fixtures store times relative to their capture: `{nowMs+500}`, `{nowSeconds-20}`. */
+function resolveTime(word: string): string {
+  const [, unit, offset] = /^\{now(Ms|Seconds)([+-]\d+)\}$/.exec(word) ?? [];
+  if (unit === undefined) return word;
+  return String(Math.floor(Date.now() / (unit === 'Ms' ? 1 : 1000)) + Number(offset));
 }
 
 function owners(lock: LockSnapshot): readonly string[] {

@@ -189,3 +189,45 @@ test('an active that went without a word leaves a breadcrumb that nobody may del
   expect(lock.notes.map(({ code }) => code)).toContain('awaiting-fencing');
   expect(backend.preview(lock, {}).possible.can).toBe(false);
 });
+
+describe('a lock word only in the names of the children', () => {
+  const table = '/hive/default/sales';
+  const list = () => collect(backend.list(everyLock, forever).locks);
+  const persistent = (name: string): Node => ({
+    path: `${table}/${name}`,
+    data: '',
+    ephemeral: false,
+  });
+
+  test('persistent contenders of a table and its partition are two locks without a TTL', async () => {
+    await seed(['LOCK-EXCLUSIVE-0000000000', 'day=1/LOCK-SHARED-0000000000'].map(persistent));
+    expect(await list()).toMatchObject([
+      { ref: { name: table }, state: 'no-ttl' },
+      { ref: { name: `${table}/day=1` }, state: 'no-ttl' },
+    ]);
+    await backend.release(await look(table), { timeoutMs: 5_000 }, forever);
+    expect(await list()).toMatchObject([{ ref: { name: `${table}/day=1` } }]);
+  });
+
+  test.each([
+    ['LOCK-SHARED-', 'LOCK-EXCLUSIVE-'],
+    ['readLock_', 'writeLock_'],
+  ])('%s nodes hold together, and %s waits', async (read, write) => {
+    await raw.makePath(table);
+    for (const [at, prefix] of [read, read, read, write].entries())
+      await raw.create(`${table}/${prefix}`, `q${at}`, 'ephemeral-sequential');
+    const holders = { value: [{ owner: 'q0' }, { owner: 'q1' }, { owner: 'q2' }] };
+    expect(await list()).toMatchObject([{ mode: 'shared', holders, waiters: { count: 1 } }]);
+    await backend.release(await look(`${table}/${read}0000000001`), { timeoutMs: 5_000 }, forever);
+    expect((await look(table)).holders).toMatchObject({
+      value: [{ owner: 'q0' }, { owner: 'q2' }],
+    });
+  });
+
+  test('other numbered nodes are not listed', async () => {
+    await seed(
+      ['block-0000000000', 'lock-event-0000000001', 'order-lock-1700000000'].map(persistent),
+    );
+    expect(await list()).toEqual([]);
+  });
+});

@@ -25,6 +25,7 @@ import { slotOf } from '../../client/hash-slot.ts';
 import { lockHistory } from '../history.ts';
 import { readIdentity } from '../release/identity.ts';
 import { inspectLock, type InspectContext, candidateKeys } from '../inspect.ts';
+import { locateSerialized } from '../locate.ts';
 import { leftoversKey } from '../release/leftovers.ts';
 import { listLocks, type ListContext } from '../list.ts';
 import { mergePages } from './merge-pages.ts';
@@ -166,6 +167,10 @@ class ClusterBackend implements Backend {
       conventions: this.#conventions,
       context: () => this.#context(shard, signal),
     };
+  }
+
+  async locate(name: Text, signal: AbortSignal): Promise<string | undefined> {
+    return locateSerialized((await this.#shardOf(name, signal)).reader, name, signal);
   }
 
   async inspect(ref: LockRef, signal: AbortSignal): ReturnType<Backend['inspect']> {

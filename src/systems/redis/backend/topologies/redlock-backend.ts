@@ -62,6 +62,7 @@ import { preflightRelease } from '../release/preflight.ts';
 import { noteOtherDatabases } from '../databases.ts';
 import { serverTarget } from '../../target.ts';
 import type { RedisBackend } from '../types.ts';
+import { locate } from '../locate.ts';
 
 /** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
 export function openRedlockBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
@@ -82,12 +83,14 @@ class RedlockBackend implements Backend {
   };
   readonly display: string;
   readonly #target: Target;
+  readonly #options: BackendOptions;
   readonly #members: readonly Member[];
   readonly #conventions: RedisConventions;
 
   constructor(target: Target, options: BackendOptions) {
     this.display = displayTarget(target);
     this.#target = target;
+    this.#options = options;
     this.#conventions = selectConventions(redisConventions, options);
     this.#members = target.endpoints.map((endpoint) => {
       const server: Target = serverTarget(target, endpoint);
@@ -220,6 +223,14 @@ class RedlockBackend implements Backend {
     const contexts = await this.#each((member) => contextOf(member, signal));
     refuseTwice(this.display, answering(contexts));
     return contexts;
+  }
+
+  async locate(name: Text, signal: AbortSignal): Promise<string | undefined> {
+    const shared = { target: this.#target, options: this.#options, conventions: this.#conventions };
+    const hints = await this.#each(({ connection }) =>
+      locate({ ...shared, connection }, name, signal),
+    );
+    return hints.find((hint) => typeof hint === 'string');
   }
 
   async inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined> {
