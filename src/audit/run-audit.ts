@@ -1,4 +1,5 @@
 /** Reads the facts once, runs the selected checks and determines the verdict. */
+import { setMaxListeners } from 'node:events';
 import type { Backend, ListTally } from '../locks/backend.ts';
 import {
   countsFrom,
@@ -104,6 +105,8 @@ export async function sampleLocks(
     ratePerSecond: undefined,
   };
   const within = AbortSignal.any([signal, AbortSignal.timeout(sampleMs)]);
+  // Every request in flight listens to this signal.
+  setMaxListeners(0, within);
   const { locks: stream, tally } = backend.list(query, within);
   progress.tally = tally;
   const locks: LockSnapshot[] = [];

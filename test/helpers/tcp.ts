@@ -90,7 +90,7 @@ export async function gate(upstreamPort: number): Promise<Gate> {
   };
 }
 
-async function listen(onConnection: (socket: Socket) => void): Promise<TestServer> {
+export async function listen(onConnection: (socket: Socket) => void): Promise<TestServer> {
   const open = new Set<Socket>();
   let accepted = 0;
   const server = createServer((socket) => {

@@ -66,13 +66,17 @@ export type PreviewOptions = Pick<ReleaseOptions, 'hold' | 'endSession' | 'fence
  * `denied`: nothing would change. `incomplete`: a part would fail, such as notifying the waiters.
  * `unchecked`: the server cannot report it in advance.
  */
-export type Preflight =
+export type Preflight = {
+  /** Replaces the text of the preview if the server requires another method. */
+  readonly atomicity?: string | undefined;
+} & (
   | { readonly result: 'ok' }
   | {
       readonly result: 'denied' | 'incomplete' | 'unchecked';
       readonly reason: string;
       readonly remedy?: string;
-    };
+    }
+);
 
 /** What became of a session that was to be ended after a release. */
 export interface EndedSession {

@@ -61,7 +61,7 @@ export interface CleanReport {
 }
 
 export const cleanAtomicity =
-  'one script: every entry compared, then removed and announced in one step of the server';
+  'one script or transaction: entries are removed only if all of them are unchanged';
 
 /**
  * Looks, and judges the guards.

@@ -106,7 +106,7 @@ export async function planRelease(
     detail,
     sample,
     liveness,
-    preview,
+    preview: { ...preview, atomicity: preflight.atomicity ?? preview.atomicity },
     guards,
     refusedBy: standing(guards, request.overrides),
   };

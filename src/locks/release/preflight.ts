@@ -10,10 +10,10 @@ const verdicts = {
 
 export function withPreflight(guards: readonly Guard[], preflight: Preflight): readonly Guard[] {
   if (preflight.result === 'ok') return guards;
-  const { result, reason: text, ...remedy } = preflight;
+  const { result, reason: text, remedy } = preflight;
   return guards.map((guard) =>
-    guard.name === 'account-may-release' && guard.state === 'ok'
-      ? { name: guard.name, ...verdicts[result], text, ...remedy }
+    guard.name === 'account-may-release' && (guard.state === 'ok' || result === 'denied')
+      ? { name: guard.name, ...verdicts[result], text, ...(remedy === undefined ? {} : { remedy }) }
       : guard,
   );
 }

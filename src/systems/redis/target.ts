@@ -98,5 +98,23 @@ export const redisSchemes: readonly UrlScheme[] = [standalone, sentinel, cluster
 
 /** One server of any topology as a standalone target, with the same account and TLS options. */
 export function serverTarget(target: Target, endpoint: Endpoint): Target {
-  return { ...target, scheme: standalone, kind: standalone.kind, endpoints: [endpoint] };
+  return {
+    ...target,
+    scheme: standalone,
+    kind: standalone.kind,
+    endpoints: [endpoint],
+    path: databaseOf(target),
+  };
+}
+
+/** The path of a Sentinel target is `PRIMARY` or `PRIMARY/DATABASE`. */
+export function primaryNameOf({ path }: Target): string {
+  return path.replace(/\/\d+$/, '');
+}
+
+/** The database number as written in the URL, or an empty string. */
+export function databaseOf(target: Target): string {
+  return target.kind === sentinel.kind
+    ? target.path.slice(primaryNameOf(target).length + 1)
+    : target.path;
 }

@@ -5,7 +5,7 @@ import { displayTarget, type Target } from '../../../domain/target.ts';
 import type { ListTally } from '../../../locks/backend.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
-import { sentinelParams, serverTarget } from '../target.ts';
+import { primaryNameOf } from '../target.ts';
 
 /** Adds no hint for a server that does not answer INFO. */
 export async function noteOtherDatabases(
@@ -14,16 +14,19 @@ export async function noteOtherDatabases(
   tally: ListTally,
   signal: AbortSignal,
 ): Promise<void> {
-  const hints = new Map<string, string>();
+  const keyCounts = new Map<string, number>();
   for (const connection of connections) {
-    for (const { database, keys, url } of await otherDatabases(target, connection, signal)) {
-      hints.set(
-        url,
-        `database ${database} has ${amount(keys, 'key')} and was not read: use --target ${url}`,
-      );
+    for (const { database, keys } of await otherDatabases(target, connection, signal)) {
+      const before = keyCounts.get(database) ?? 0;
+      // The servers of a Redlock hold copies of the same keys.
+      keyCounts.set(database, target.kind === 'redlock' ? Math.max(before, keys) : before + keys);
     }
   }
-  if (hints.size > 0) tally.hints = [...hints.values()];
+  if (keyCounts.size === 0) return;
+  tally.hints = [...keyCounts].map(
+    ([database, keys]) =>
+      `database ${database} has ${amount(keys, 'key')} and was not read: use --target ${databaseUrl(target, database)}`,
+  );
 }
 
 /** The server's other databases that have keys. Each `url` is quoted for the shell. */
@@ -39,19 +42,14 @@ export async function otherDatabases(
     .map(([, database = '', keys]) => ({
       database,
       keys: Number(keys),
-      url: databaseUrl(target, connection, database),
+      url: databaseUrl(target, database),
     }));
 }
 
-/** Sentinel and Cluster URLs take no database number, so the URL names the server itself. */
-function databaseUrl(target: Target, { host, endpoint }: RedisConnection, path: string): string {
-  const port = Number(endpoint.slice(endpoint.lastIndexOf(':') + 1));
-  const other: Target =
-    target.kind === 'redlock'
-      ? { ...target, path }
-      : { ...serverTarget(target, { host, port }), path };
+function databaseUrl(target: Target, database: string): string {
+  const path = target.kind === 'redis-sentinel' ? `${primaryNameOf(target)}/${database}` : database;
+  const other: Target = { ...target, path };
   const options = new URLSearchParams(urlWithoutPassword(other).split('?')[1]);
-  for (const name of ['nat', ...Object.values(sentinelParams)]) options.delete(name);
   return options.size === 0
     ? displayTarget(other)
     : `'${displayTarget(other)}?${options.toString()}'`;

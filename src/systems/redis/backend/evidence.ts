@@ -10,6 +10,7 @@ import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import type { Sender } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';
+import { clientsUnknown } from '../client/refusals.ts';
 
 interface Context {
   readonly sender: Sender;
@@ -76,8 +77,7 @@ async function connectionEvidence(
   const owners = (valueOf(snapshot.holders) ?? []).map((holder) => holder.owner);
   const [answer] = await context.sender.sendAll([['CLIENT', 'LIST']], { signal: context.signal });
   if (answer instanceof Error) {
-    if (!isRefusal(answer) && !isUnknownCommand(answer)) throw answer;
-    const finding = unknown('this account may not list the clients', 'needs +client|list');
+    const finding = clientsUnknown(answer);
     return { ...base, points: 'none', finding };
   }
   const rows = parseClients(asBuffer(answer, 'CLIENT LIST').toString());

@@ -25,6 +25,12 @@ export function permissionRemedy(text: string, doing: 'connect' | 'read' | 'writ
   if (command === undefined) {
     return 'needs a key or channel pattern that covers it (ACL SETUSER … ~pattern &pattern)';
   }
-  const needed = `needs +${command}`;
-  return doing === 'write' ? needed : `${needed}\nall that reading takes: ${inspectorRights}`;
+  const needed = command.startsWith('cluster|')
+    ? `needs ${[...new Set([`+${command}`, '+cluster|slots', '+cluster|info'])].join(' ')}`
+    : `needs +${command}`;
+  // This wording is that of Redis 6, which has no read-only scripts.
+  const rights = text.includes('or its subcommand')
+    ? inspectorRights.replaceAll(/ \+\w+_ro/g, '')
+    : inspectorRights;
+  return doing === 'write' ? needed : `${needed}\nall that reading takes: ${rights}`;
 }

@@ -2,7 +2,7 @@
 import { isAscii } from 'node:buffer';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import { badReply } from '../client/errors.ts';
+import { badReply, isUnknownCommand } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
 import type { RedisRecord, RedisSibling, RedisType } from '../conventions/types.ts';
 
@@ -114,6 +114,7 @@ export function typeNamed(name: string): RedisType {
 
 /** TIME's {seconds, microseconds}; anything else is a refusal. */
 export function parseTime(reply: unknown): Known<number> {
+  if (isUnknownCommand(reply)) return unknown('the server has no TIME command');
   if (!Array.isArray(reply)) return unknown('the server’s clock was refused', 'needs +time');
   return known(Math.floor(asNumber(reply[0], 'TIME') * 1000 + asNumber(reply[1], 'TIME') / 1000));
 }

@@ -2,7 +2,7 @@
  * The same pages by plain pipelined commands, for accounts that may run no script. Each key is read
  * in rounds, so it may change between them: a key whose type changes is left out of the page.
  */
-import { unknown, type Known } from '../../../domain/known.ts';
+import type { Known } from '../../../domain/known.ts';
 import { bytesToText } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
@@ -10,6 +10,7 @@ import { parseTime, toRecord, typeNamed, type Page } from './page.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { contentLimits, hashSample } from './scripts/read.ts';
 import type { RedisRecord, RedisType } from '../conventions/types.ts';
+import { sendWithEquivalents } from '../client/equivalents.ts';
 
 /** One SCAN and everything about its keys. */
 export async function pipelinedPage(
@@ -55,11 +56,7 @@ export async function pipelinedKeys(
         pttl: asNumber(orThrow(pttl), 'PTTL'),
       });
   }
-  const time = answers.at(-1);
-  const serverTimeMs =
-    time instanceof Error
-      ? unknown('the server’s clock was refused', 'needs +time')
-      : parseTime(time);
+  const serverTimeMs = parseTime(answers.at(-1));
   const { records, denied } = await readContents(sender, { seen, members, serverTimeMs }, how);
   return { cursor: '0', scanned: 0, hidden: hidden + denied, serverTimeMs, records };
 }
@@ -134,7 +131,7 @@ async function sendGrouped(
   groups: readonly (readonly Command[])[],
   how: RequestOptions,
 ): Promise<unknown[][]> {
-  const answers = await sender.sendAll(groups.flat(), how);
+  const answers = await sendWithEquivalents(sender, groups.flat(), how);
   let at = 0;
   return groups.map((group) => answers.slice(at, (at += group.length)));
 }

@@ -1,11 +1,12 @@
 /** What this server is and what this account may do on it, found out by asking harmlessly. */
-import { known, unknown, type Known, valueOf } from '../../../domain/known.ts';
+import { known, type Known, valueOf } from '../../../domain/known.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime } from './page.ts';
-import { readServerFacts, toServerView, type ServerFacts } from './server-view.ts';
+import { infoUnknown, readServerFacts, toServerView, type ServerFacts } from './server-view.ts';
+import { scriptlessMethods } from './scriptless/availability.ts';
 
 /** @throws {TargetError | PermissionError} unreachable, or not let in at all */
 export async function probeServer(
@@ -33,8 +34,8 @@ function productOf({ version, info }: ServerFacts): Known<string> {
   return known(`${info.has('valkey_version') ? 'Valkey' : 'Redis'} ${stringToText(version.value)}`);
 }
 
-function topologyOf({ info, role, mode = 'standalone' }: ServerFacts): Known<string> {
-  if (info.size === 0) return unknown('INFO was refused', 'needs +info');
+function topologyOf({ info, isProxy, role, mode = 'standalone' }: ServerFacts): Known<string> {
+  if (info.size === 0) return infoUnknown({ isProxy });
   if (mode !== 'sentinel' && valueOf(role) === 'replica') {
     const primary = `${info.get('master_host') ?? '?'}:${info.get('master_port') ?? '?'}`;
     return known(stringToText(`replica of ${primary}`));
@@ -56,8 +57,8 @@ function writableSide({ role }: ServerFacts): Ability {
   };
 }
 
-function healthOf({ info }: ServerFacts): Known<Ability> {
-  if (info.size === 0) return unknown('INFO was refused', 'needs +info');
+function healthOf({ info, isProxy }: ServerFacts): Known<Ability> {
+  if (info.size === 0) return infoUnknown({ isProxy });
   const failover = info.get('master_failover_state') ?? 'no-failover';
   if (failover !== 'no-failover') {
     return known({ can: false, reason: `a failover is under way: ${stringToText(failover)}` });
@@ -76,7 +77,7 @@ export async function clockOffset(
   const before = Date.now();
   const [answer] = await connection.sendAll([['TIME']], how);
   const after = Date.now();
-  if (answer instanceof Error && !isRefusal(answer)) throw answer;
+  if (answer instanceof Error && !isRefusal(answer) && !isUnknownCommand(answer)) throw answer;
   const time = parseTime(answer);
   return time.kind === 'unknown' ? time : known(Math.round(time.value - (before + after) / 2));
 }
@@ -93,9 +94,11 @@ async function capabilities(
   ];
   const [script, clients, subscribers] = await connection.sendAll(commands, how);
   const write = writable.can ? allowed(script, 'scripts were refused', '+eval') : writable;
+  const other = writable.can && !write.can ? await scriptlessMethods(connection, how) : undefined;
+  const hold = other?.transaction === true ? writable : write;
   return {
-    release: write,
-    hold: write,
+    release: other?.conditionalDelete === true ? writable : hold,
+    hold,
     endSession: { can: false, reason: 'a Redis lock hangs on no session' },
     history: {
       can: false,

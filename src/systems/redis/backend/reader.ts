@@ -38,11 +38,17 @@ const nextMethod: Readonly<Record<Method, Method | undefined>> = {
   pipeline: undefined,
 };
 
+/** Each service words its restrictions differently, so any unclassified error reply counts. */
+function isScriptRejected(error: unknown): boolean {
+  return isRefusal(error) || isUnknownCommand(error) || tolerated(error).code === 'server-error';
+}
+
 /** Remembers which read method this account may use. */
 export class RecordReader {
   readonly #sender: Sender;
   #together: ((key: Text) => number) | undefined;
-  #method: Method = 'EVAL_RO';
+  /** Some services run only scripts that declare their keys, which a page script cannot do. */
+  readonly #methods: Record<'page' | 'keys', Method> = { page: 'EVAL_RO', keys: 'EVAL_RO' };
 
   /** @param together keys of the same number may be read by one script (Redis Cluster: the slot) */
   constructor(sender: Sender, together?: (key: Text) => number) {
@@ -50,11 +56,18 @@ export class RecordReader {
     this.#together = together;
   }
 
+  /** Behind a sharding proxy, a script would see only the shard of its first key. */
+  avoidScripts(): void {
+    this.#methods.page = 'pipeline';
+    this.#methods.keys = 'pipeline';
+  }
+
   async page(request: PageRequest, how: RequestOptions): Promise<Page> {
     const { cursor, match } = request;
     const count = Math.max(1, Math.min(pageSize.count, request.count ?? pageSize.count));
     const { enough, scans } = pageSize;
     return this.#read(
+      'page',
       [pageScript, 0, cursor, count, match ?? '', enough, scans],
       () => pipelinedPage(this.#sender, { cursor, match, count }, how),
       how,
@@ -119,6 +132,7 @@ export class RecordReader {
   async #keysAtOnce(keys: readonly Text[], how: RequestOptions): Promise<Page> {
     const raw = keys.map((key) => Buffer.from(textToBytes(key)));
     return this.#read(
+      'keys',
       [keysScript, raw.length, ...raw],
       () => pipelinedKeys(this.#sender, raw, how),
       how,
@@ -126,21 +140,22 @@ export class RecordReader {
   }
 
   async #read(
+    kind: 'page' | 'keys',
     script: readonly (string | number | Buffer)[],
     byPipeline: () => Promise<Page>,
     how: RequestOptions,
   ): Promise<Page> {
     for (;;) {
-      const method = this.#method;
+      const method = this.#methods[kind];
       if (method === 'pipeline') return byPipeline();
       try {
         const command: Command = [method, ...script];
         return parsePage(await this.#sender.send(command, how));
       } catch (error) {
         const next = nextMethod[method];
-        if (next === undefined || !(isRefusal(error) || isUnknownCommand(error))) throw error;
+        if (next === undefined || !isScriptRejected(error)) throw error;
         // Another request may have moved on already.
-        if (this.#method === method) this.#method = next;
+        if (this.#methods[kind] === method) this.#methods[kind] = next;
       }
     }
   }

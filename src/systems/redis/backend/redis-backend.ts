@@ -72,7 +72,7 @@ function redisBackend(
   const conventions = selectConventions(redisConventions, options);
   const reader = new RecordReader(connection);
   const context = (signal: AbortSignal): Promise<SnapshotContext> =>
-    readContext(connection, sentinels, signal);
+    readContext(connection, reader, sentinels, signal);
   const listContext = (signal: AbortSignal): ListContext => {
     return { sender: connection, reader, conventions, context: () => context(signal) };
   };
@@ -115,10 +115,12 @@ function redisBackend(
 
 async function readContext(
   connection: RedisConnection,
+  reader: RecordReader,
   sentinels: Sentinels | undefined,
   signal: AbortSignal,
 ): Promise<SnapshotContext> {
   const facts = await readServerFacts(connection, { signal });
+  if (facts.isProxy) reader.avoidScripts();
   const seen = named(await sentinels?.view(signal), connection.endpoint);
   return {
     database: connection.database,

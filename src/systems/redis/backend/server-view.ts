@@ -18,6 +18,8 @@ export interface ServerFacts {
   readonly version: Known<string>;
   /** `standalone`, `cluster` or `sentinel`; undefined where it is not reported. */
   readonly mode: string | undefined;
+  /** The peer has neither INFO nor ROLE. */
+  readonly isProxy: boolean;
   /** Fields of INFO server and replication; empty when the account may not run INFO. */
   readonly info: ReadonlyMap<string, string>;
 }
@@ -35,16 +37,30 @@ export async function readServerFacts(sender: Sender, how: RequestOptions): Prom
   const roleWord = firstWord(role) ?? reported('role', 'role');
   const version = info.get('valkey_version') ?? reported('redis_version', 'version');
   const runId = info.get('run_id');
+  const isProxy = [server, role].every(isUnknownCommand);
+  const noInfo = infoUnknown({ isProxy });
   return {
-    role:
-      roleWord === undefined
-        ? unknown('ROLE and INFO were refused', 'needs +role')
-        : known(roleWord === 'master' ? 'primary' : 'replica'),
-    runId: runId === undefined ? unknown('INFO was refused', 'needs +info') : known(runId),
-    version: version === undefined ? unknown('INFO was refused', 'needs +info') : known(version),
+    isProxy,
+    role: toRole(roleWord, isProxy),
+    runId: runId === undefined ? noInfo : known(runId),
+    version: version === undefined ? noInfo : known(version),
     mode: serverMode(info) ?? hello?.get('mode'),
     info,
   };
+}
+
+const proxyUnknown = unknown(
+  'the target has no INFO or ROLE command and may be a proxy',
+  'connect directly to the Redis server',
+);
+
+export function infoUnknown({ isProxy }: Pick<ServerFacts, 'isProxy'>): Known<never> {
+  return isProxy ? proxyUnknown : unknown('INFO was refused', 'needs +info');
+}
+
+function toRole(word: string | undefined, isProxy: boolean): ServerFacts['role'] {
+  if (word !== undefined) return known(word === 'master' ? 'primary' : 'replica');
+  return isProxy ? proxyUnknown : unknown('ROLE and INFO were refused', 'needs +role');
 }
 
 export function oneNode(endpoint: string): string {

@@ -2,7 +2,7 @@
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
-import { isRefusal, isUnknownCommand, tolerated } from '../client/errors.ts';
+import { isRefusal, tolerated } from '../client/errors.ts';
 import type { RecordReader } from './reader.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { isPartial, readInFull } from './large-records.ts';
@@ -12,6 +12,7 @@ import type {
   RedisSibling,
   RedisSiblingRequest,
 } from '../conventions/types.ts';
+import { clientsUnknown } from '../client/refusals.ts';
 
 /** Keys or channels requested at once. */
 const batch = 200;
@@ -142,10 +143,7 @@ function countAt(reply: unknown, index: number): number {
 /** Clients that sleep in a blocking pop of a list, whichever list it is. */
 async function countBlocked(sender: Sender, how: RequestOptions): Promise<Known<number>> {
   const [answer] = await sender.sendAll([['CLIENT', 'LIST']], how);
-  if (answer instanceof Error) {
-    if (!isRefusal(answer) && !isUnknownCommand(answer)) throw answer;
-    return unknown('this account may not list the clients', 'needs +client|list');
-  }
+  if (answer instanceof Error) return clientsUnknown(answer);
   const rows = asBuffer(answer, 'CLIENT LIST').toString().split('\n');
   return known(rows.filter((row) => /\bcmd=b(?:[lr]pop|lmpop|rpoplpush|lmove)\b/.test(row)).length);
 }

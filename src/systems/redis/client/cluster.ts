@@ -18,6 +18,7 @@ import { slotOf } from './hash-slot.ts';
 import type { ConnectionOptions, RedisConnection } from './connection.ts';
 import { tolerated, type Redirection } from './errors.ts';
 import { ConnectionPool } from './pool.ts';
+import { sendWithEquivalents } from './equivalents.ts';
 
 /** Ends a loop of nodes that redirect to each other. */
 const maxRedirections = 5;
@@ -34,16 +35,9 @@ export class Cluster extends ConnectionPool {
   #doubts: readonly string[] = [];
   #disputed = false;
 
-  /** @throws {UsageError} when the target names a database, or on a bad TLS file */
+  /** @throws {UsageError} on a bad database number or TLS file */
   constructor(target: Target, options: ConnectionOptions) {
     super(target, options);
-    if (target.path !== '' && target.path !== '0') {
-      throw new UsageError(`"${target.path}" is not a database of a Redis Cluster: it has only 0`, {
-        code: 'bad-target',
-        hint: 'write redis+cluster://host:port,host:port',
-        definite: true,
-      });
-    }
     this.#target = target;
     this.display = displayTarget(target);
     for (const endpoint of target.endpoints) this.at(endpoint);
@@ -165,19 +159,32 @@ export class Cluster extends ConnectionPool {
   }
 
   async #queryNode(endpoint: Endpoint, signal: AbortSignal): Promise<NodeReport> {
-    const [slots, info] = await this.at(endpoint).sendAll(
+    const [slots, info] = await sendWithEquivalents(
+      this.at(endpoint),
       [
         ['CLUSTER', 'SLOTS'],
         ['CLUSTER', 'INFO'],
       ],
       { signal },
-    );
+    ).catch((error: unknown) => {
+      throw this.#explainDatabase(asError(error));
+    });
     for (const answer of [slots, info]) {
       if (!(answer instanceof Error)) continue;
       if (/cluster support disabled/i.test(answer.message)) throw this.#notClustered(endpoint);
       throw answer;
     }
     return { source: endpoint, map: ClusterMap.parse(this.#target, endpoint, slots, info) };
+  }
+
+  #explainDatabase(error: FencepostError): FencepostError {
+    if (error.code !== 'no-such-database' && !error.message.includes('SELECT is not allowed'))
+      return error;
+    return new UsageError(`${this.display} has no database ${this.#target.path}`, {
+      code: 'bad-target',
+      hint: 'Redis Cluster has only database 0. On Valkey 9 or later, check the cluster-databases setting.',
+      definite: true,
+    });
   }
 
   #notClustered(endpoint: Endpoint): UsageError {

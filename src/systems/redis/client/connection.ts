@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { Redis } from 'ioredis';
-import { Interrupted, UsageError, type FencepostError } from '../../../domain/errors.ts';
+import { Interrupted, PermissionError } from '../../../domain/errors.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
 import {
@@ -13,47 +13,19 @@ import {
   type Endpoint,
   type Target,
 } from '../../../domain/target.ts';
-import { isRefusal, isUnknownCommand, requestTimeout, toFencepostError } from './errors.ts';
+import { requestTimeout, rootCause, tolerated, toFencepostError } from './errors.ts';
 import type { ErrorContext } from './errors.ts';
+import { explainAnnounced } from './announced-address.ts';
+import { checkHandshake, handshake, parseDatabase } from './handshake.ts';
+import { throughKeyProxy } from './key-proxy.ts';
+import type { Command, ConnectionOptions, RequestOptions, Sender, Session } from './session.ts';
 
-export type Argument = string | Buffer | number;
-export type Command = readonly [name: string, ...args: Argument[]];
-
-export interface ConnectionOptions {
-  readonly connectTimeoutMs: number;
-  readonly requestTimeoutMs: number;
-  readonly clientName: string;
-  /** Behave like an application: commands update the idle time of keys, which eviction uses. */
-  readonly asApplication?: boolean;
-}
+export type * from './session.ts';
 
 interface Connected {
   readonly client: Redis;
   /** The first socket error, if any. */
   readonly cause: () => Error | undefined;
-}
-
-/** A request ends with its reply, its timeout or the caller's signal. */
-export interface RequestOptions {
-  readonly signal: AbortSignal;
-  /** A `write` that fails may still have been executed. Default: `read`. */
-  readonly doing?: 'read' | 'write';
-  readonly timeoutMs?: number;
-}
-
-/** Sends requests. Replies are as on the wire: strings are Buffers. */
-export interface Sender {
-  /** @throws {TargetError | PermissionError} see `toFencepostError` */
-  send(command: Command, how: RequestOptions): Promise<unknown>;
-  /** Pipelines the commands. Returns a reply or a FencepostError for each, in order. */
-  sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]>;
-}
-
-/** One socket. All of its requests go to the same server process. */
-export interface Session extends Sender {
-  /** Increases with each reconnect. */
-  readonly number: number;
-  isOpen(): boolean;
 }
 
 export type SessionSource = Pick<RedisConnection, 'display' | 'endpoint' | 'session' | 'close'>;
@@ -67,6 +39,7 @@ export class RedisConnection implements Sender {
   readonly database: number;
   readonly #locate: Locate;
   readonly #target: Target;
+  readonly #origin: Target;
   readonly #options: ConnectionOptions;
   readonly #tls: ReturnType<typeof tlsOptions> | undefined;
   #endpoint: Endpoint;
@@ -74,20 +47,22 @@ export class RedisConnection implements Sender {
   #opening: Promise<Session> | undefined;
   #count = 0;
   #closed = false;
+  #isKeyProxy = false;
 
   /**
    * @param locate called before each connection attempt. Default: the target's first endpoint.
+   * @param origin the Sentinel or Cluster target that this server belongs to
    * @throws {UsageError} if the database is not a number or a TLS file is unreadable
    */
-  constructor(target: Target, options: ConnectionOptions, locate?: Locate) {
+  constructor(target: Target, options: ConnectionOptions, locate?: Locate, origin = target) {
     const [first] = target.endpoints;
     this.#target = target;
     this.#options = options;
     this.#locate = locate ?? (() => Promise.resolve(first));
     this.#endpoint = first;
     this.display = displayTarget(target);
-    // The path of a Sentinel target is the primary's name.
-    this.database = target.kind === 'redis-sentinel' ? 0 : parseDatabase(target);
+    this.#origin = origin;
+    this.database = parseDatabase(target);
     this.#tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   }
 
@@ -121,6 +96,25 @@ export class RedisConnection implements Sender {
 
   async sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]> {
     return (await this.session(how.signal)).sendAll(commands, how);
+  }
+
+  /** Runs `work` on a separate socket to the current server, for commands that keep state, such as WATCH. */
+  async withDedicatedSession<T>(
+    signal: AbortSignal,
+    work: (session: Session) => Promise<T>,
+  ): Promise<T> {
+    const dedicated = new RedisConnection(
+      this.#target,
+      this.#options,
+      () => Promise.resolve(this.#endpoint),
+      this.#origin,
+    );
+    dedicated.#isKeyProxy = this.#isKeyProxy;
+    try {
+      return await work(await dedicated.session(signal));
+    } finally {
+      dedicated.close();
+    }
   }
 
   close(): void {
@@ -167,7 +161,8 @@ export class RedisConnection implements Sender {
 
   async #open(signal: AbortSignal, timeoutMs?: number): Promise<Session> {
     const { client, cause } = await this.#connect(signal, timeoutMs);
-    const session = this.#bind(client, cause);
+    const direct = this.#bind(client, cause);
+    const session = this.#isKeyProxy ? throughKeyProxy(direct, this.display) : direct;
     this.#current = { session, client };
     return session;
   }
@@ -177,8 +172,35 @@ export class RedisConnection implements Sender {
     timeoutMs = this.#options.connectTimeoutMs,
   ): Promise<Connected> {
     this.#endpoint = await this.#locate(signal);
+    const full = handshake(this.#target, this.database, this.#options);
+    const minimal: Command[] = [...full.filter(([name]) => name !== 'CLIENT'), ['PING']];
+    const connected = await this.#greet(this.#isKeyProxy ? minimal : full, timeoutMs).catch(
+      tolerated,
+    );
+    if (!(connected instanceof Error)) return connected;
+    if (!isClosedByPeer(connected) || !(await this.#disconnectsOnClient(minimal, timeoutMs))) {
+      throw explainAnnounced(connected, this.#origin, this.#endpoint);
+    }
+    this.#isKeyProxy = true;
+    return this.#greet(minimal, timeoutMs);
+  }
+
+  /** Whether the peer answers PING and then disconnects on CLIENT, as twemproxy does. */
+  async #disconnectsOnClient(greeting: readonly Command[], timeoutMs: number): Promise<boolean> {
+    if (this.#options.asApplication === true || this.#origin.kind !== 'redis') return false;
+    const connected = await this.#greet(greeting, timeoutMs).catch(tolerated);
+    if (connected instanceof PermissionError) throw connected;
+    if (connected instanceof Error) return false;
+    const how = { signal: new AbortController().signal, timeoutMs };
+    const reply = await this.#bind(connected.client, connected.cause)
+      .send(['CLIENT', 'SETNAME', this.#options.clientName], how)
+      .catch(tolerated);
+    connected.client.disconnect();
+    return reply instanceof Error && isClosedByPeer(reply);
+  }
+
+  async #greet(commands: readonly Command[], timeoutMs: number): Promise<Connected> {
     const { client, cause } = this.#client();
-    const commands = handshake(this.#target, this.database, this.#options);
     const at = this.#context('connect');
     try {
       const connectAndGreet = async (): Promise<unknown[]> => {
@@ -278,55 +300,6 @@ async function pipeline(client: Redis, commands: readonly Command[]): Promise<un
   return answers.map(([error, value]) => error ?? value);
 }
 
-/** AUTH and SELECT must succeed. SETNAME and NO-TOUCH (Redis 7.2) are optional. */
-function handshake(
-  target: Target,
-  database: number,
-  options: ConnectionOptions,
-): readonly Command[] {
-  const commands: Command[] = [];
-  const { username } = target;
-  const password = target.password?.reveal();
-  if (username !== undefined) {
-    // Authenticate even without a password, so that we never act as the default user instead.
-    commands.push(['AUTH', username, password ?? '']);
-  } else if (password !== undefined) commands.push(['AUTH', password]);
-  commands.push(['CLIENT', 'SETNAME', options.clientName]);
-  if (options.asApplication !== true) commands.push(['CLIENT', 'NO-TOUCH', 'ON']);
-  if (database !== 0) commands.push(['SELECT', database]);
-  return commands;
-}
-
-const temporaryStates = new Set(['target-busy', 'target-loading', 'replica-stale']);
-
-function isUnavailable(error: FencepostError): boolean {
-  return error.code === 'server-error' || isUnknownCommand(error) || isRefusal(error);
-}
-
-function checkHandshake(
-  commands: readonly Command[],
-  answers: readonly unknown[],
-  at: ErrorContext,
-  { asApplication = false }: ConnectionOptions,
-): void {
-  for (const [index, answer] of answers.entries()) {
-    if (!(answer instanceof Error)) continue;
-    const name = commands[index]?.[0];
-    // Ignore a password that the server does not require.
-    if (
-      name === 'AUTH' &&
-      /without any password configured|no password is set/i.test(answer.message)
-    ) {
-      continue;
-    }
-    const error = toFencepostError(answer, at);
-    // An application stays connected to a busy server, which then refuses each command.
-    const tolerable = isUnavailable(error) || (asApplication && temporaryStates.has(error.code));
-    if (name === 'CLIENT' && tolerable) continue;
-    throw error;
-  }
-}
-
 /**
  * Runs `work` until the timeout or the caller's signal. Either one drops the connection, because
  * later requests would queue behind the unanswered one.
@@ -367,22 +340,14 @@ async function withDeadline<T>(
   }
 }
 
+function isClosedByPeer(error: Error): boolean {
+  const cause = rootCause(error);
+  return isClosed(cause) || /ECONNRESET|EPIPE/.test(cause.message);
+}
+
 function isClosed(error: unknown): boolean {
   return (
     error instanceof Error &&
     /Connection is closed|connection close|isn't writeable/.test(error.message)
   );
-}
-
-function parseDatabase(target: Target): number {
-  if (target.path === '') return 0;
-  const number = /^\d{1,5}$/.test(target.path) ? Number(target.path) : undefined;
-  if (number === undefined) {
-    throw new UsageError(`"${target.path}" is not a Redis database number`, {
-      code: 'bad-target',
-      hint: 'write redis://host:port or redis://host:port/0',
-      definite: true,
-    });
-  }
-  return number;
 }

@@ -56,7 +56,7 @@ const replies: readonly Rule[] = [
     ],
   },
   {
-    sign: /^NOPERM|The user executing the script can't|ACL failure in script/i,
+    sign: /^(?:EXECABORT .*)?NOPERM|The user executing the script can't|ACL failure in script/i,
     definite: true,
     make: (text, at) => [
       PermissionError,
@@ -116,7 +116,7 @@ const replies: readonly Rule[] = [
     ],
   },
   {
-    sign: /^ERR unknown command/i,
+    sign: /^ERR unknown command|^(?:ERR )?(?:unsupported command|(?:command|scripting|eval)\b.{0,40}(?:not (?:allowed|supported|available)|disabled))/i,
     definite: true,
     make: (text, at) => [
       TargetError,
@@ -146,7 +146,7 @@ const replies: readonly Rule[] = [
     ],
   },
   {
-    sign: /^(?:OOM|NOREPLICAS|MISCONF)/,
+    sign: /^(?:OOM|NOREPLICAS|MISCONF|EXECABORT)/,
     definite: true,
     make: (text, at) => [
       TargetError,
@@ -253,7 +253,7 @@ function unreachableHint(code: string, at: ErrorContext): string {
   }
   return at.tls
     ? 'is the server up, and does it speak TLS on this port?'
-    : 'is the server up, and does it speak clear text on this port? TLS wants rediss://';
+    : 'is the server up, and does it speak clear text on this port? TLS wants rediss://. A proxy may also disconnect on a command that it does not support.';
 }
 
 /** A request timed out. The server may have executed it. */
@@ -324,7 +324,7 @@ function serverMessage(error: unknown): string {
 export function isUnknownCommand(error: unknown): boolean {
   return (
     error instanceof TargetError &&
-    /unknown (?:redis )?(?:sub)?command|unknown subcommand/i.test(error.message)
+    (error.code === 'unknown-command' || /unknown (?:redis )?(?:sub)?command/i.test(error.message))
   );
 }
 

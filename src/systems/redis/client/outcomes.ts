@@ -17,7 +17,7 @@ import {
   type NatEntry,
   type Target,
 } from '../../../domain/target.ts';
-import { serverTarget } from '../target.ts';
+import { databaseOf, serverTarget } from '../target.ts';
 import {
   RedisConnection,
   type ConnectionOptions,
@@ -106,7 +106,7 @@ export function connectionOptions({
  */
 export function serverConnection(options: ClientOptions, endpoint: Endpoint): ServerConnection {
   const { target } = options;
-  if (!/^\d{0,5}$/.test(target.path)) {
+  if (!/^\d{0,5}$/.test(databaseOf(target))) {
     throw new UsageError(`${displayTarget(target)} names no database number`, {
       code: 'protocol-target',
       hint: 'put the database number after the hosts, as in redis://host:port/0',
@@ -139,7 +139,12 @@ export class ServerConnection implements TargetConnection {
     const message = `cannot connect to ${this.#source.display}: ${cause.message}`;
     return session instanceof PermissionError
       ? new PermissionError(message, { code: 'target-refused', cause, definite: true })
-      : new TargetError(message, { code: 'target-unreachable', cause, definite: true });
+      : new TargetError(message, {
+          code: 'target-unreachable',
+          cause,
+          ...(session.hint === undefined ? {} : { hint: session.hint }),
+          definite: true,
+        });
   }
 
   async send(...command: RedisCommand): Promise<RedisReply> {

@@ -9,7 +9,7 @@ export class ConnectionPool {
   readonly #connections = new Map<string, RedisConnection>();
 
   constructor(target: Target, options: ConnectionOptions) {
-    this.#target = { ...target, path: '' };
+    this.#target = target;
     this.#options = options;
   }
 
@@ -18,7 +18,12 @@ export class ConnectionPool {
     const name = displayEndpoint(endpoint);
     const connection =
       this.#connections.get(name) ??
-      new RedisConnection(serverTarget(this.#target, endpoint), this.#options);
+      new RedisConnection(
+        serverTarget(this.#target, endpoint),
+        this.#options,
+        undefined,
+        this.#target,
+      );
     this.#connections.set(name, connection);
     return connection;
   }

@@ -29,6 +29,7 @@ import {
 } from './outcomes.ts';
 import { ConnectionPool } from './pool.ts';
 import { Sentinel, Sentinels } from './sentinel.ts';
+import { primaryNameOf } from '../target.ts';
 
 /**
  * Opens and authenticates the first connections to a target.
@@ -107,7 +108,7 @@ class SentinelRouter implements TargetConnection {
     this.#sentinels = new Sentinels(
       options.target,
       connectionOptions(options),
-      options.target.path,
+      primaryNameOf(options.target),
     );
     this.#pool = new ConnectionPool(options.target, connectionOptions(options));
   }
@@ -174,7 +175,7 @@ class ClusterRouter implements TargetConnection {
 
   constructor(options: ClientOptions) {
     this.#seeds = options.target.endpoints;
-    this.#cluster = new Cluster({ ...options.target, path: '' }, connectionOptions(options));
+    this.#cluster = new Cluster(options.target, connectionOptions(options));
   }
 
   async open(): Promise<FencepostError | undefined> {

@@ -28,10 +28,12 @@ import {
 } from './connection.ts';
 import { badReply, rootCause, tolerated } from './errors.ts';
 import { fieldsOf, items, toValue } from './replies.ts';
-import { serverTarget } from '../target.ts';
+import { primaryNameOf, serverTarget } from '../target.ts';
 import { electedPrimary, type SentinelReport, type SentinelView } from './sentinel-view.ts';
+import { sendWithEquivalents } from './equivalents.ts';
 
-const urlHint = 'write redis+sentinel://host:26379,host:26379/PRIMARY_NAME';
+const urlHint =
+  'write redis+sentinel://host:26379,host:26379/PRIMARY_NAME, optionally followed by /DATABASE_NUMBER';
 
 /** Connections to all sentinels of one target. */
 export class Sentinels {
@@ -179,7 +181,7 @@ export class Sentinel implements SessionSource {
   }
 
   async sendAll(commands: readonly Command[], signal: AbortSignal): Promise<unknown[]> {
-    return (await this.session(signal)).sendAll(commands, { signal });
+    return sendWithEquivalents(await this.session(signal), commands, { signal });
   }
 
   /** Uses the first account that the sentinel accepts. @throws {PermissionError} if it accepts none */
@@ -230,7 +232,7 @@ export class Sentinel implements SessionSource {
 }
 
 function primaryName(target: Target): string {
-  const [name = '', ...more] = target.path.split('/');
+  const [name = '', ...more] = primaryNameOf(target).split('/');
   if (name !== '' && more.length === 0) return name;
   throw new UsageError(`${displayTarget(target)} names no primary`, {
     code: 'bad-target',

@@ -10,6 +10,12 @@ export function prefixed(prefix: string, name: Text): Text {
   return parseText(name.includes('{') ? `${prefix}:${name}` : `${prefix}:{${name}}`);
 }
 
+/** `prefixed` gives the locks `name` and `{name}` the same auxiliary keys. Returns the other name, if any. */
+export function namesSharingKeys(name: Text): Text[] {
+  const other = name.includes('{') ? /^\{([^{]+)\}$/.exec(name)?.[1] : `{${name}}`;
+  return other === undefined ? [] : [parseText(other)];
+}
+
 /** `{name}:suffix`, or `name:suffix`. */
 export function suffixed(name: Text, suffix: string): Text {
   return parseText(name.includes('{') ? `${name}:${suffix}` : `{${name}}:${suffix}`);

@@ -10,7 +10,14 @@ import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import { exactOwner, holdCount, looseOwner, nameAfterPrefix, prefixed } from './redisson-names.ts';
+import {
+  exactOwner,
+  holdCount,
+  looseOwner,
+  nameAfterPrefix,
+  namesSharingKeys,
+  prefixed,
+} from './redisson-names.ts';
 import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import type {
   RedisConvention,
@@ -37,7 +44,11 @@ export const redisson: RedisConvention = {
   system: 'redis',
   types: ['hash', 'none'],
   matches,
-  siblings: ({ key }) => [
+  siblings: ({ key, type }) => [
+    ...(type === 'none' ? namesSharingKeys(key) : []).map((other) => ({
+      key: other,
+      what: 'key' as const,
+    })),
     { key: prefixed(tokenPrefix, key), what: 'key' },
     { key: prefixed(queuePrefix, key), what: 'key' },
     { key: prefixed(timeoutPrefix, key), what: 'key' },
@@ -79,6 +90,8 @@ function matches(record: RedisRecord): Confidence | undefined {
 
 /** Nobody holds it, and something of it is there: a queue, its times, a token, or somebody asleep. */
 function isLeftover(record: RedisRecord): boolean {
+  if (namesSharingKeys(record.key).some((other) => record.siblings.get(other)?.type === 'hash'))
+    return false;
   return isOrphaned(record) || record.siblings.has(prefixed(tokenPrefix, record.key));
 }
 

@@ -25,6 +25,7 @@ import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import { items } from '../client/replies.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { sentinelConnection } from '../client/routing.ts';
+import { primaryNameOf } from '../target.ts';
 
 /** How it is brought about; tests break it to see that the evidence notices. */
 export type FailoverStarter = (nodes: Replicated, context: FaultContext) => Promise<void>;
@@ -35,7 +36,7 @@ const byCommand: FailoverStarter = async ({ replicas }, { target }) => {
   const connection = sentinelAt(target, endpoint);
   try {
     const sentinel = { name: 'the first sentinel', endpoint, connection };
-    await order(sentinel, 'SENTINEL', 'FAILOVER', target.path);
+    await order(sentinel, 'SENTINEL', 'FAILOVER', primaryNameOf(target));
   } finally {
     connection.close();
   }
@@ -53,7 +54,11 @@ export async function isNamed(
   if (target.kind !== 'redis-sentinel') return true;
   const named = target.endpoints.map(async (sentinel) => {
     const connection = sentinelAt(target, sentinel);
-    const reply = await connection.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', target.path);
+    const reply = await connection.send(
+      'SENTINEL',
+      'GET-MASTER-ADDR-BY-NAME',
+      primaryNameOf(target),
+    );
     connection.close();
     const [host, port] = reply.outcome === 'ok' ? items(reply.value) : [];
     const announced = { host: String(host), port: Number(port) };

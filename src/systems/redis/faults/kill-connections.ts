@@ -58,7 +58,8 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
   await context.willDo(`connections of worker ${worker.id} closed`, { type: 'ends-with-run' });
   const evidence: Evidence[] = [];
   for (const { proxy, open } of aimed) {
-    const connection = connectionTo(target, proxy.upstream);
+    // The upstream may be a sentinel, which has no databases.
+    const connection = connectionTo({ ...target, path: '' }, proxy.upstream);
     try {
       const listed = await known(connection, open);
       for (const address of open) await kill(connection, address);

@@ -55,10 +55,10 @@ export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis
   }
   const known = servers.all.find((one) => isDeepStrictEqual(one.endpoint, endpoint));
   const name = known?.name ?? displayEndpoint(endpoint);
-  const direct = { ...target, path: target.kind === 'redis-sentinel' ? '' : target.path };
+
   const clientName = 'fencepost-fault';
   const connect = (timeoutMs = requestTimeoutMs): ServerConnection =>
-    serverConnection({ target: direct, requestTimeoutMs: timeoutMs, clientName }, endpoint);
+    serverConnection({ target, requestTimeoutMs: timeoutMs, clientName }, endpoint);
   return { servers, name, endpoint, connect };
 }
 

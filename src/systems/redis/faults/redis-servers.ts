@@ -142,11 +142,7 @@ async function ownersOfSlot(
 
 /** One server of the target, past whatever names its primary, with the account of the target. */
 export function connectionTo(target: Target, endpoint: Endpoint): ServerConnection {
-  const direct = { ...target, path: '' };
-  return serverConnection(
-    { target: direct, requestTimeoutMs, clientName: 'fencepost-fault' },
-    endpoint,
-  );
+  return serverConnection({ target, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
 }
 
 /** Whether a server says that it follows the one that is reached at `endpoint`. */

@@ -12,6 +12,8 @@ import { asArray, asNumber } from '../../client/replies.ts';
 import { cleanScript } from '../scripts/clean.ts';
 import { countSubscribers } from '../siblings.ts';
 import { formatDuration } from '../../../../domain/duration.ts';
+import { isCommandUnavailable } from '../../client/refusals.ts';
+import { cleanWithoutScript } from '../scriptless/clean.ts';
 
 /** @throws {TargetError} when the server cannot be reached: nothing was sent */
 export async function cleanLeftovers(
@@ -30,9 +32,17 @@ export async function cleanLeftovers(
   if (signal.aborted) throw new Interrupted();
   try {
     const how = { signal: unabortable(), doing: 'write', timeoutMs } as const;
-    const result = interpret(
-      asArray(await session.send(cleanCommand(stored), how), 'the clean script'),
-    );
+    const [reply] = await session.sendAll([cleanCommand(stored)], how);
+    if (reply instanceof Error && !isCommandUnavailable(reply)) throw reply;
+    const result =
+      reply instanceof Error
+        ? await connection.withDedicatedSession(
+            how.signal,
+            async (dedicated) =>
+              (await roleProblem(dedicated, { runId: stored.runId }, how.signal)) ??
+              interpret(await cleanWithoutScript(dedicated, stored, how)),
+          )
+        : interpret(asArray(reply, 'the clean script'));
     return listeners === undefined ? result : notificationOnly(result, listeners, seen);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;

@@ -1,7 +1,7 @@
 /** Checks during planning that the server has, and the account may run, every command of a plan. */
 import type { LockDetail, LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { Preflight, PreviewOptions } from '../../../../domain/lock/release.ts';
-import type { Argument, RedisConnection } from '../../client/connection.ts';
+import type { Command, RedisConnection } from '../../client/connection.ts';
 import { isRefusal, isUnknownCommand, tolerated } from '../../client/errors.ts';
 import { readIdentity } from './identity.ts';
 import { readLeftovers } from './leftovers.ts';
@@ -11,6 +11,12 @@ import { keyBytes } from './release-command.ts';
 import type { ReleaseContext } from './release.ts';
 import { asArray } from '../../client/replies.ts';
 import { preflightScript } from '../scripts/preflight.ts';
+import type { Text } from '../../../../domain/text.ts';
+import { isCommandUnavailable } from '../../client/refusals.ts';
+import type { RedisGrant } from '../../conventions/types.ts';
+import { dryRun } from '../scriptless/availability.ts';
+import { isPlainDelete, probeDeleteIfEqual } from '../scriptless/conditional-delete.ts';
+import { collectionCommands } from '../scriptless/release-writes.ts';
 
 export async function preflightRelease(
   { connection, conventions }: ReleaseContext,
@@ -22,7 +28,35 @@ export async function preflightRelease(
   const plan = stored && planFor(stored, stored.record);
   if (plan?.grant === undefined) return { result: 'ok' };
   const { required, notifying } = releaseNeeds(plan.grant, plan.release, how.hold !== undefined);
-  return check(connection, { required: [...required, ...counterRepair(plan)], notifying }, signal);
+  const needs = { required: [...required, ...counterRepair(plan)], notifying };
+  const { grant } = plan;
+  const plain = how.hold === undefined && isPlainDelete(grant, plan.release);
+  return (
+    (await checkScript(connection, grant.key, needs, signal)) ??
+    checkWithoutScript(connection, { grant, plain }, needs, signal)
+  );
+}
+
+async function checkWithoutScript(
+  connection: RedisConnection,
+  { grant, plain }: { readonly grant: RedisGrant; readonly plain: boolean },
+  needs: Needs,
+  signal: AbortSignal,
+): Promise<Preflight> {
+  const { key, type } = grant;
+  if (plain && (await probeDeleteIfEqual(connection, keyBytes(key), { signal })) === 0) {
+    return {
+      result: 'ok',
+      atomicity: 'one command (DELEX or DELIFEQ) compares and deletes the key',
+    };
+  }
+  const size: Needed[] = type === 'string' ? [] : [[collectionCommands[type].size, key]];
+  return checkTransaction(
+    connection,
+    key,
+    { ...needs, required: [...needs.required, ...size] },
+    signal,
+  );
 }
 
 /** A fence counter that is behind the holder's token is set before it is raised. */
@@ -32,71 +66,141 @@ function counterRepair({ stored, release: { fenceKey }, floor }: ReleasePlan): N
   return counter === String(floor) ? [] : [['SET', fenceKey, 'v']];
 }
 
-export function preflightClean(
+export async function preflightClean(
   connection: RedisConnection,
   seen: LockDetail,
   signal: AbortSignal,
 ): Promise<Preflight> {
-  return check(connection, cleanNeeds(readLeftovers(seen)), signal);
+  const stored = readLeftovers(seen);
+  const needs = cleanNeeds(stored);
+  return (
+    (await checkScript(connection, stored.lock, needs, signal)) ??
+    checkTransaction(connection, stored.lock, needs, signal)
+  );
 }
 
-async function check(
+interface Check {
+  readonly needed: Needed;
+  readonly required: boolean;
+}
+
+function checksOf({ required, notifying }: Needs): Check[] {
+  const distinct = new Map(required.map((one) => [one.join(' '), one]));
+  return [
+    ...[...distinct.values()].map((needed) => ({ needed, required: true })),
+    ...notifying.map((needed) => ({ needed, required: false })),
+  ];
+}
+
+/** Undefined if EVAL is unavailable. */
+async function checkScript(
   connection: RedisConnection,
+  key: Text,
+  needs: Needs,
+  signal: AbortSignal,
+): Promise<Preflight | undefined> {
+  const checks = checksOf(needs);
+  const args = checks.map(toCommand).flatMap((words) => [words.length, ...words]);
+  const run = (...keys: Buffer[]): Promise<unknown> =>
+    connection
+      .send(['EVAL', preflightScript, keys.length, ...keys, ...args], { signal })
+      .catch(tolerated);
+  // Without a key, the script can also report a key that the ACL denies. Some services require one.
+  let reply = await run();
+  if (reply instanceof Error) reply = await run(keyBytes(key));
+  if (isCommandUnavailable(reply)) return undefined;
+  if (isRefusal(reply))
+    return summarize([{ needed: ['EVAL', key], required: true }], ['denied'], connection.endpoint);
+  if (reply instanceof Error) return unchecked(reply);
+  return summarize(checks, asArray(reply, 'the preflight script').map(String), connection.endpoint);
+}
+
+async function checkTransaction(
+  connection: RedisConnection,
+  key: Text,
   needs: Needs,
   signal: AbortSignal,
 ): Promise<Preflight> {
-  const { endpoint } = connection;
-  const required = [...new Map(needs.required.map((one) => [one.join(' '), one])).values()];
-  const all = [...required, ...needs.notifying];
-  const reply = await connection
-    .send(['EVAL', preflightScript, 0, ...all.flatMap(toArguments)], { signal })
-    .catch(tolerated);
-  if (isRefusal(reply)) return { result: 'denied', ...explain(['EVAL'], 'denied', endpoint) };
-  if (isUnknownCommand(reply))
-    return { result: 'denied', ...explain(['EVAL'], 'missing', endpoint) };
-  if (reply instanceof Error)
-    return { result: 'unchecked', reason: `permissions were not checked: ${reply.message}` };
-  const answers = asArray(reply, 'the preflight script').map(String);
-  const at = answers.findIndex((answer) => answer === 'denied' || answer === 'missing');
-  const failed = all[at];
-  if (failed !== undefined) {
-    const { reason, remedy } = explain(failed, answers[at], endpoint);
-    return at < required.length
-      ? { result: 'denied', reason, remedy }
-      : { result: 'incomplete', reason: `waiters would not be notified: ${reason}`, remedy };
-  }
-  return answers.includes('unchecked')
-    ? {
-        result: 'unchecked',
-        reason: 'permissions can be checked in advance only on Redis 7 or later',
-      }
-    : { result: 'ok' };
-}
-
-function toArguments([command, subject, ...rest]: Needed): Argument[] {
-  const words: Argument[] = command === 'EVAL' ? [command, '', 1] : [command];
-  if (subject !== undefined) words.push(keyBytes(subject));
-  for (const word of rest) words.push(word);
-  return [words.length, ...words];
-}
-
-function explain(
-  [command, subject]: Needed,
-  answer: string | undefined,
-  endpoint: string,
-): { reason: string; remedy: string } {
-  if (answer === 'missing') {
+  // Any refused command inside MULTI aborts the transaction.
+  const checks = checksOf(needs)
+    .filter(({ needed }) => needed[0] !== 'EVAL')
+    .map(({ needed, required }) => ({
+      needed,
+      required: required || !['PUBLISH', 'TIME'].includes(needed[0]),
+    }));
+  const replies = await dryRun(connection, key, checks.map(toCommand), { signal }).catch(tolerated);
+  if (replies instanceof Error) return unchecked(replies);
+  if (replies === undefined) {
     return {
-      reason: `${endpoint} has no ${command} command`,
-      remedy: `enable ${command} on the server`,
+      result: 'denied',
+      reason: `neither scripts nor transactions are available to this account on ${connection.endpoint}`,
+      remedy: `needs +eval, or +watch +multi +exec. The plan also uses ${permissions(checks)}`,
     };
   }
-  const needed = `needs +${command.toLowerCase()}`;
+  const failure = replies.find((one) => one instanceof Error && answerOf(one) === 'ok');
+  if (failure instanceof Error) return { result: 'denied', reason: failure.message };
   return {
-    reason: `this account may not run ${subject === undefined ? command : `${command} for ${subject}`} on ${endpoint}`,
-    remedy:
-      subject === undefined
-        ? needed
-        : `${needed} and access to that ${command === 'PUBLISH' ? 'channel' : 'key'}`,
+    ...summarize(checks, replies.map(answerOf), connection.endpoint),
+    atomicity:
+      'one WATCH/MULTI transaction that commits only if the lock is unchanged; messages are published after it',
   };
+}
+
+function answerOf(reply: unknown): string {
+  if (isRefusal(reply)) return 'denied';
+  return isUnknownCommand(reply) ? 'missing' : 'ok';
+}
+
+function unchecked(error: Error): Preflight {
+  return { result: 'unchecked', reason: `permissions were not checked: ${error.message}` };
+}
+
+function toCommand({ needed: [command, subject, ...rest] }: Check): Command {
+  const script = command === 'EVAL' ? ['', 1] : [];
+  return [command, ...script, ...(subject === undefined ? [] : [keyBytes(subject)]), ...rest];
+}
+
+function commandNames(checks: readonly Check[]): string[] {
+  return [...new Set(checks.map(({ needed: [command] }) => command))];
+}
+
+function permissions(checks: readonly Check[]): string {
+  return commandNames(checks)
+    .map((name) => `+${name.toLowerCase()}`)
+    .join(' ');
+}
+
+/** Reports every missing command and permission at once. */
+function summarize(
+  checks: readonly Check[],
+  answers: readonly string[],
+  endpoint: string,
+): Preflight {
+  const denied = checks.filter((_, at) => answers[at] === 'denied');
+  const missing = checks.filter((_, at) => answers[at] === 'missing');
+  const reasons: string[] = [];
+  const remedies: string[] = [];
+  if (denied.length > 0) {
+    const subjects = [...new Set(denied.flatMap(({ needed: [, subject] }) => subject ?? []))];
+    reasons.push(`this account may not run ${commandNames(denied).join(', ')} on ${endpoint}`);
+    remedies.push(
+      `needs ${permissions(denied)}${subjects.length === 0 ? '' : ` and access to ${subjects.join(', ')}`}`,
+    );
+  }
+  if (missing.length > 0) {
+    reasons.push(`${endpoint} has no ${commandNames(missing).join(' or ')} command`);
+    remedies.push(`enable ${commandNames(missing).join(' and ')} on the server`);
+  }
+  if (reasons.length === 0) {
+    return answers.includes('unchecked')
+      ? {
+          result: 'unchecked',
+          reason: 'permissions can be checked in advance only on Redis 7 or later',
+        }
+      : { result: 'ok' };
+  }
+  const [reason, remedy] = [reasons.join('; '), remedies.join('; ')];
+  return [...denied, ...missing].some(({ required }) => required)
+    ? { result: 'denied', reason, remedy }
+    : { result: 'incomplete', reason: `waiters would not be notified: ${reason}`, remedy };
 }

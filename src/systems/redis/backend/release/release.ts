@@ -9,11 +9,11 @@ import { known, unknown } from '../../../../domain/known.ts';
 import type { Endpoint } from '../../../../domain/target.ts';
 import type { ReleaseOptions, ReleaseResult } from '../../../../domain/lock/release.ts';
 import { bytesToText, stringToText } from '../../../../domain/text.ts';
-import type { Command, RedisConnection, Sender } from '../../client/connection.ts';
+import type { Command, RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
 import { redirection, unreadable } from '../../client/errors.ts';
 import { grantBytes } from './grant.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
-import { impossible, noFloor, planFor } from './preview.ts';
+import { impossible, noFloor, planFor, type ReleasePlan } from './preview.ts';
 import { RecordReader } from '../reader.ts';
 import type { RedisConventions } from '../recognise.ts';
 import { asArray, asBuffer, asNumber } from '../../client/replies.ts';
@@ -22,6 +22,8 @@ import { readServerFacts } from '../server-view.ts';
 import { withSiblings } from '../siblings.ts';
 import { requireGrantRead } from '../unread.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
+import { isCommandUnavailable } from '../../client/refusals.ts';
+import { releaseWithoutScript } from '../scriptless/release.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
@@ -72,19 +74,35 @@ export async function releaseLock(
   }
   if (signal.aborted) throw new Interrupted();
   try {
-    const { reply, by } = await sendOnce(
-      context,
-      session,
-      releaseCommand(plan, how),
-      how.timeoutMs,
-    );
-    const result = await interpret(context, stored, asArray(reply, 'the release script'));
-    if (result.outcome !== 'released') return result;
-    const replicas = await confirmations(by);
-    return replicas === undefined ? result : { ...result, replicas };
+    return await write(context, session, plan, how);
   } catch (error) {
     return await afterError(context, stored, error);
   }
+}
+
+/** Uses the script, or an equivalent if the server rejects EVAL without running it. */
+async function write(
+  context: ReleaseContext,
+  session: Sender,
+  plan: ReleasePlan,
+  how: ReleaseOptions,
+): Promise<ReleaseResult> {
+  const conclude = async (reply: unknown, by: Sender): Promise<ReleaseResult> => {
+    if (reply instanceof Error) throw reply;
+    const result = await interpret(context, plan.stored, asArray(reply, 'the release script'));
+    if (result.outcome !== 'released') return result;
+    const replicas = await confirmations(by);
+    return replicas === undefined ? result : { ...result, replicas };
+  };
+  const request = { signal: unabortable(), doing: 'write', timeoutMs: how.timeoutMs } as const;
+  const { reply, by } = await sendOnce(context, session, releaseCommand(plan, how), request);
+  if (!isCommandUnavailable(reply)) return conclude(reply, by);
+  return context.connection.withDedicatedSession(
+    request.signal,
+    async (dedicated) =>
+      (await roleProblem(dedicated, plan.stored, request.signal)) ??
+      conclude(await releaseWithoutScript(dedicated, plan, how.hold, request), dedicated),
+  );
 }
 
 /**
@@ -95,9 +113,8 @@ async function sendOnce(
   { ahead }: ReleaseContext,
   session: Sender,
   command: Command,
-  timeoutMs: number,
+  how: RequestOptions,
 ): Promise<{ readonly reply: unknown; readonly by: Sender }> {
-  const how = { signal: unabortable(), doing: 'write', timeoutMs } as const;
   let by = session;
   let [reply] = await by.sendAll([command], how);
   const there = redirection(reply);
@@ -105,7 +122,6 @@ async function sendOnce(
     by = await ahead(there.to).session(how.signal);
     [, reply] = await by.sendAll([['ASKING'], command], how);
   }
-  if (reply instanceof Error) throw reply;
   return { reply, by };
 }
 
@@ -249,7 +265,7 @@ async function afterError(
   error: unknown,
 ): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
-  if (context.ahead !== undefined && redirection(error)?.kind === 'moved') {
+  if (context.ahead !== undefined && redirection(error) !== undefined) {
     return refused('another node serves its slot by now, and this one did nothing', 'plan again');
   }
   if (error.definite) {

@@ -42,11 +42,12 @@ import { preflightClean, preflightRelease } from '../release/preflight.ts';
 import { grantOf } from '../release/grant.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
 import type { RedisBackend } from '../types.ts';
+import { noteOtherDatabases } from '../databases.ts';
 
-/** Opens nothing yet. @throws {UsageError} when the target names a database, or on a bad TLS file */
+/** Opens nothing yet. @throws {UsageError} on a bad database number or TLS file */
 export function openClusterBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   const conventions = selectConventions(redisConventions, options);
-  return Promise.resolve(new ClusterBackend(new Cluster(target, options), conventions));
+  return Promise.resolve(new ClusterBackend(new Cluster(target, options), conventions, target));
 }
 
 /** What one node is read by: its own pages, and whatever belongs to their locks, wherever it is. */
@@ -70,9 +71,11 @@ class ClusterBackend implements Backend {
     },
   };
   readonly #cluster: Cluster;
+  readonly #target: Target;
   readonly #conventions: RedisConventions;
 
-  constructor(cluster: Cluster, conventions: RedisConventions) {
+  constructor(cluster: Cluster, conventions: RedisConventions, target: Target) {
+    this.#target = target;
     this.#cluster = cluster;
     this.#conventions = conventions;
   }
@@ -138,6 +141,10 @@ class ClusterBackend implements Backend {
     });
     const moved = await this.#movedSince(map, disputed, signal);
     if (moved !== undefined) tally.holes.push(moved);
+    if (tally.read === tally.others && failed === 0) {
+      const primaries = map.primaries.map(({ endpoint }) => this.#cluster.at(endpoint));
+      await noteOtherDatabases(this.#target, primaries, tally, signal);
+    }
   }
 
   /** A lock may have gone from a node not yet read to a part of another that was read already. */
@@ -275,7 +282,7 @@ class ClusterBackend implements Backend {
   async #context({ connection }: Shard, signal: AbortSignal): Promise<SnapshotContext> {
     const facts = await readServerFacts(connection, { signal });
     return {
-      database: 0,
+      database: connection.database,
       runId: valueOf(facts.runId),
       server: { ...toServerView(connection, facts), doubts: this.#cluster.doubts },
       slotOf,

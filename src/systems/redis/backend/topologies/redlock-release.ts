@@ -67,7 +67,7 @@ export function previewRedlock(
       record: stringToText(`${condition?.record ?? seen.ref.name} on ${endpoint}`),
       condition: condition?.condition ?? '',
     })),
-    atomicity: `one script on each of ${nodes} servers, side by side: no step covers them all, and it is released when ${majorityOf(nodes)} lack it`,
+    atomicity: `one atomic step on each of ${nodes} servers, side by side: no step covers them all, and it is released when ${majorityOf(nodes)} lack it`,
     possible: plan.possible.can && refused !== undefined ? refused : plan.possible,
   };
 }
@@ -126,7 +126,9 @@ export function untouched(
 
 /** A server that would refuse can be overridden if the others suffice to end the majority. */
 export function joinPreflights(nodes: number, checks: readonly Preflight[]): Preflight {
-  const failing = checks.filter((one) => one.result !== 'ok');
+  const failing = checks
+    .filter((one) => one.result !== 'ok')
+    .map((one) => ({ ...one, atomicity: undefined }));
   const denied = failing.filter(({ result }) => result === 'denied');
   const [first] = denied;
   if (first === undefined)

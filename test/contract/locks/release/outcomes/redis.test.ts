@@ -116,7 +116,7 @@ describe('a record that still exists is not gone', () => {
 
   test('when the account cannot read its content', async () => {
     await readers(1);
-    expect(await release(await account('-hgetall'), 'catalog')).toBe('permission-denied');
+    expect(await release(await account('-hgetall', '-hscan'), 'catalog')).toBe('permission-denied');
   });
 
   test('when it is too large to read', async () => {
@@ -186,8 +186,8 @@ describe('a plan is refused if execution would lack a command', () => {
     expect(await clean(await account(rule), 'order')).toBe('plan:account-may-release');
   });
 
-  describe.each(['EVAL', 'DEL'])('on a server without %s', (command) => {
-    const limited = useLab({ system: 'redis', options: { 'rename-command': `${command} hidden` } });
+  describe('on a server without DEL', () => {
+    const limited = useLab({ system: 'redis', options: { 'rename-command': 'DEL hidden' } });
     test('release', async () => {
       const other = rawRedis(limited.target);
       await other.set('job:lock', token(1));

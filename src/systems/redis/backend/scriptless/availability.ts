@@ -1,0 +1,40 @@
+/** Finds out, without changing data, which writes are possible without a script. */
+import { stringToText, type Text } from '../../../../domain/text.ts';
+import type { Command, RedisConnection, RequestOptions } from '../../client/connection.ts';
+import { isCommandUnavailable } from '../../client/refusals.ts';
+import { keyBytes } from '../release/release-command.ts';
+import { probeDeleteIfEqual } from './conditional-delete.ts';
+import { Transaction } from './transaction.ts';
+
+async function hasTransactions(transaction: Transaction, key: Text): Promise<boolean> {
+  const replies = await transaction.attempt([['WATCH', keyBytes(key)], ['MULTI'], ['EXEC']]);
+  return !replies.some(isCommandUnavailable);
+}
+
+/** Whether the commands are permitted. Access to a lock's keys is checked with its plan. */
+export function scriptlessMethods(
+  connection: RedisConnection,
+  how: RequestOptions,
+): Promise<{ readonly transaction: boolean; readonly conditionalDelete: boolean }> {
+  const key = stringToText('fencepost:probe');
+  return connection.withDedicatedSession(how.signal, async (session) => ({
+    conditionalDelete: (await probeDeleteIfEqual(session, keyBytes(key), how)) !== undefined,
+    transaction: await hasTransactions(new Transaction(session, how), key),
+  }));
+}
+
+/**
+ * Queues the commands and disconnects without EXEC. Returns QUEUED or an error for each, or
+ * undefined if transactions are unavailable.
+ */
+export function dryRun(
+  connection: RedisConnection,
+  key: Text,
+  commands: readonly Command[],
+  how: RequestOptions,
+): Promise<unknown[] | undefined> {
+  return connection.withDedicatedSession(how.signal, async (session) => {
+    const transaction = new Transaction(session, how);
+    return (await hasTransactions(transaction, key)) ? transaction.queue(key, commands) : undefined;
+  });
+}

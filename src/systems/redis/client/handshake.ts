@@ -1,0 +1,69 @@
+/** The commands that start a connection, and which of their errors are fatal. */
+import { UsageError, type FencepostError } from '../../../domain/errors.ts';
+import type { Target } from '../../../domain/target.ts';
+import { databaseOf } from '../target.ts';
+import { isRefusal, isUnknownCommand, toFencepostError, type ErrorContext } from './errors.ts';
+import type { Command, ConnectionOptions } from './session.ts';
+
+/** AUTH and SELECT must succeed. SETNAME and NO-TOUCH (Redis 7.2) are optional. */
+export function handshake(
+  target: Target,
+  database: number,
+  options: ConnectionOptions,
+): readonly Command[] {
+  const commands: Command[] = [];
+  const { username } = target;
+  const password = target.password?.reveal();
+  if (username !== undefined) {
+    // Authenticate even without a password, so that we never act as the default user instead.
+    commands.push(['AUTH', username, password ?? '']);
+  } else if (password !== undefined) commands.push(['AUTH', password]);
+  commands.push(['CLIENT', 'SETNAME', options.clientName]);
+  if (options.asApplication !== true) commands.push(['CLIENT', 'NO-TOUCH', 'ON']);
+  if (database !== 0) commands.push(['SELECT', database]);
+  return commands;
+}
+
+const temporaryStates = new Set(['target-busy', 'target-loading', 'replica-stale']);
+
+function isUnavailable(error: FencepostError): boolean {
+  return error.code === 'server-error' || isUnknownCommand(error) || isRefusal(error);
+}
+
+export function checkHandshake(
+  commands: readonly Command[],
+  answers: readonly unknown[],
+  at: ErrorContext,
+  { asApplication = false }: ConnectionOptions,
+): void {
+  for (const [index, answer] of answers.entries()) {
+    if (!(answer instanceof Error)) continue;
+    const name = commands[index]?.[0];
+    // Ignore a password that the server does not require.
+    if (
+      name === 'AUTH' &&
+      /without any password configured|no password is set/i.test(answer.message)
+    ) {
+      continue;
+    }
+    const error = toFencepostError(answer, at);
+    // An application stays connected to a busy server, which then refuses each command.
+    const tolerable = isUnavailable(error) || (asApplication && temporaryStates.has(error.code));
+    if (name === 'CLIENT' && tolerable) continue;
+    throw error;
+  }
+}
+
+export function parseDatabase(target: Target): number {
+  const path = databaseOf(target);
+  if (path === '') return 0;
+  const number = /^\d{1,5}$/.test(path) ? Number(path) : undefined;
+  if (number === undefined) {
+    throw new UsageError(`"${path}" is not a Redis database number`, {
+      code: 'bad-target',
+      hint: `write ${target.scheme.name}://host:port${target.kind === 'redis-sentinel' ? '/PRIMARY_NAME' : ''}/0, or omit the number`,
+      definite: true,
+    });
+  }
+  return number;
+}
