@@ -1,5 +1,6 @@
 // Closes an unpaid order: returns its item to stock and mails the customer.
 // Fix: a conditional write. Only the instance that changes the status continues.
+// Both tables change in one statement, so that a crash cannot separate them.
 import { createServer } from 'node:http';
 import { Redis } from 'ioredis';
 import pg from 'pg';
@@ -12,12 +13,12 @@ const db = new pg.Pool({ connectionString: DATABASE_URL });
 async function closeOrder(id) {
   const lock = await redlock.lock(`lock:order:${id}`, 3000);
   try {
-    const { rows } = await db.query(
-      "UPDATE orders SET status = 'closed' WHERE id = $1 AND status = 'unpaid' RETURNING sku",
+    const { rowCount } = await db.query(
+      `WITH closed AS (UPDATE orders SET status = 'closed' WHERE id = $1 AND status = 'unpaid' RETURNING sku)
+       UPDATE stock SET available = available + 1 WHERE sku IN (SELECT sku FROM closed)`,
       [id],
     );
-    if (rows.length === 0) return;
-    await db.query('UPDATE stock SET available = available + 1 WHERE sku = $1', [rows[0].sku]);
+    if (rowCount === 0) return;
     await fetch(`${MAIL_URL}/send`, { method: 'POST', body: `Order ${id} was closed.` });
   } finally {
     await lock.unlock();
