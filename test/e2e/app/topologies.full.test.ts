@@ -15,7 +15,7 @@ describe.each(['redis-sentinel', 'redis-cluster', 'redlock'])(
       const url = servers.target.replace('//', `//:${password}@`);
       // One seed is enough to discover the other servers.
       const target = system === 'redlock' ? url : url.replace(/,[\d.:,]+/, '');
-      const spec = mailerOn(system, 'no-key resp3', { name: 'lock:*' });
+      const spec = mailerOn(system, 'no-key resp3 events', { name: 'lock:*' });
       const report = await expectExit(1, spec, '--target', target, '--fail-fast');
       expect(report.findings).toMatchObject([{ invariant: 'one-mail' }]);
       expect(report.points).toMatchObject([{ channel: 'mail' }, { lockEffect: 'release' }]);

@@ -30,6 +30,7 @@ async function inject(trial: Trial): Promise<Verdict> {
   if (loss === undefined) throw new InternalError('the lock has no primary', { code: 'bug' });
   const a = await trial.startA({
     holdAt: point.id,
+    reconnects: true,
     onHold: () => {
       trial.reach('hold', pointText(point));
     },

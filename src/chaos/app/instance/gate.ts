@@ -20,6 +20,8 @@ export interface GateRules {
   readonly holdAt?: string | undefined;
   /** Called when that request arrives. If it is set, all later requests are held too. */
   readonly onHold?: (() => void) | undefined;
+  /** Exempts control requests from that, so that the instance can find a new primary and reconnect. */
+  readonly reconnects?: boolean;
   /** Called when a request arrives, before it is held or forwarded. */
   readonly onRequest?: (exchange: Exchange) => void;
   /** Called when the server has answered or closed the connection. The reply waits for the result. */
@@ -119,10 +121,16 @@ export class InstanceGate {
   get delivered(): boolean {
     const { held, trace } = this;
     if (held === undefined) return false;
+    const reconnectedByMs =
+      this.#rules.reconnects === true && held.channel === lockChannel ? (held.sentMs ?? 0) : 0;
     // After a new grant, the same request is new work and not a retry.
     const retries = trace.exchanges
       .slice(trace.exchanges.indexOf(held))
-      .filter((one) => one.signature === held.signature && one.occurrence === 0);
+      .filter(
+        (one) =>
+          one.signature === held.signature &&
+          (one.occurrence === 0 || one.arrivedMs < reconnectedByMs),
+      );
     return [held, ...retries].some(({ reply }) => reply !== undefined);
   }
 
@@ -135,7 +143,7 @@ export class InstanceGate {
   }
 
   async #admitControl(channel: string, request: WireRequest): Promise<CompleteRequest | undefined> {
-    if (this.#frozen) await this.#released.promise;
+    if (this.#frozen && this.#rules.reconnects !== true) await this.#released.promise;
     await this.partition.holdRequest(channel);
     if (!this.#open) return undefined;
     const keepalive = this.#recordKeepalive(channel, request);

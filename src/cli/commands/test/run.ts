@@ -35,31 +35,13 @@ import { identityOf } from './identity.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
-  const systems = await appSystems();
-  const lockSystems = systemsFor(systems, 'lock');
-  const file = readAppFile(path, { env: io.env, systems });
-  requirePlaces(options);
-  const lockService = await chooseLockService(file, lockSystems, options, io);
-  await requireWriteConsent(file, lockSystems, options, io);
   const progress = progressOn(io);
   const onProgress = (text: string): void => {
     if (io.errIsTerminal) progress.show(printable(text));
     else io.err(`fencepost: ${fitCells(printable(text), 160)}\n`);
   };
-  const base = {
-    ...lockService,
-    chaos: await chaosSystems(),
-    file,
-    systems,
-    parseTarget,
-    labRecipe,
-    env: io.env,
-    onProgress,
-  };
-  // A trial ID begins with its fault.
-  const wanted =
-    options.only?.split(',').flatMap((id) => id.split(':', 1)) ?? options.fault ?? file.faults;
-  const request = { ...base, ...(await selectFaults(wanted, base)) };
+  const request = await readRequest(path, options, io, onProgress);
+  const { file } = request;
   const permitted = await checkServers(request, options, io);
   const plan = planOf(request, options);
   const planJson = `${toJsonText({ schemaVersion, kind: 'application', name: file.name, ...plan })}\n`;
@@ -99,6 +81,35 @@ export async function runTest(path: string, options: TestOptions, io: Io): Promi
     progress.clear();
     letExit();
   }
+}
+
+/** Reads the file, and chooses the lock service and the faults. */
+async function readRequest(
+  path: string,
+  options: TestOptions,
+  io: Io,
+  onProgress: (text: string) => void,
+): Promise<EnvironmentRequest & FaultSelection> {
+  const systems = await appSystems();
+  const lockSystems = systemsFor(systems, 'lock');
+  const file = readAppFile(path, { env: io.env, systems });
+  requirePlaces(options);
+  const lockService = await chooseLockService(file, lockSystems, options, io);
+  await requireWriteConsent(file, lockSystems, options, io);
+  const base = {
+    ...lockService,
+    chaos: await chaosSystems(),
+    file,
+    systems,
+    parseTarget,
+    labRecipe,
+    env: io.env,
+    onProgress,
+  };
+  // A trial ID begins with its fault.
+  const wanted =
+    options.only?.split(',').flatMap((id) => id.split(':', 1)) ?? options.fault ?? file.faults;
+  return { ...base, ...(await selectFaults(wanted, base)) };
 }
 
 /** Checks that the lab can start the servers, or that the target permits the faults that act on them. */
