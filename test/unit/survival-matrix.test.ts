@@ -7,12 +7,12 @@ import { parseScenario } from '../../src/chaos/scenario/schema.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { UsageError } from '../../src/domain/errors.ts';
 import { textOf } from '../helpers/documents.ts';
-import { targetKinds } from '../../src/systems/registry.ts';
+import { chaosSystems } from '../../src/systems/registry.ts';
 import { catalog } from '../helpers/chaos.ts';
 
 const root = new URL('../../', import.meta.url);
 const columns: readonly Column[] = [
-  ...targetKinds().map((kind) => ({ name: kind, kind, protocol: undefined })),
+  ...(await chaosSystems()).kinds.map((kind) => ({ name: kind, kind, protocol: undefined })),
   { name: 'none', kind: 'sql', protocol: 'none' },
 ];
 

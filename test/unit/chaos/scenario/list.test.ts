@@ -8,7 +8,7 @@ import { invariantLevels } from '../../../../src/history/invariants/registry.ts'
 import type { Scenario } from '../../../../src/domain/run/scenario.ts';
 import { mutationRoles } from '../../../../src/chaos/protocol/protocol.ts';
 import { workerMutations } from '../../../../src/chaos/workers/worker-mutations.ts';
-import { targetKinds } from '../../../../src/systems/registry.ts';
+import { chaosSystems } from '../../../../src/systems/registry.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
 const folder = new URL('../../../../scenarios/', import.meta.url);
@@ -31,7 +31,7 @@ describe('the list of scenarios', () => {
       protocol: 'fenced',
       faults: ['pause'],
       controls: ['resource-accepts-any', 'release-without-owner-check'],
-      lab: targetKinds(),
+      lab: (await chaosSystems()).kinds,
       servers: 1,
     });
   });

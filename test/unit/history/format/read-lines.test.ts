@@ -197,7 +197,8 @@ describe('reading a line without the schema', () => {
       ...['a', 'a"', 'a\\', 'a\\"', '"a', 'ab', 'aaaaaaaaa', 'aaaaaaaab', 'é', '\n', '\ud800'],
       ...['0', '1', '01', '10', '123456789', '1234567890', '-1', ' 1', 'worker', 'ok'],
     );
-    const line = fc.record({ process: nearly, op: nearly, worker: nearly, owner: nearly });
+    // One process, because operation IDs that several processes use are qualified by the reader.
+    const line = fc.record({ lock: nearly, op: nearly, worker: nearly, owner: nearly });
     fc.assert(
       fc.property(fc.array(line, { maxLength: 20 }), (lines) => {
         const events = lines.map((texts, seq) => {
@@ -205,7 +206,7 @@ describe('reading a line without the schema', () => {
             seq,
             atNs: BigInt(seq),
             source: 'worker',
-            lock: 'l',
+            process: 'A',
             attempt: 1,
           } as const;
           return { ...common, kind: 'invoke', action: 'acquire', ...texts } as const;
