@@ -92,3 +92,10 @@ function checkWaiters({ waiters }: LockSnapshot, wanted: readonly string[]): voi
       expect(wanted).toEqual([]);
   }
 }
+
+/** Fixtures store times relative to their capture: `{nowMs+500}`, `{nowSeconds-20}`. */
+export function resolveTime(word: string): string {
+  const [, unit, offset] = /^\{now(Ms|Seconds)([+-]\d+)\}$/.exec(word) ?? [];
+  if (unit === undefined) return word;
+  return String(Math.floor(Date.now() / (unit === 'Ms' ? 1 : 1000)) + Number(offset));
+}

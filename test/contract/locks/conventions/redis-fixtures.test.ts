@@ -12,7 +12,7 @@ import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
 import { openTarget, rawRedis } from '../../systems/redis/redis-seeder.ts';
-import { readFixtures, type Fixture } from './fixture.ts';
+import { readFixtures, type Fixture, resolveTime } from './fixture.ts';
 
 const fixtures = readFixtures('redis', z.array(z.string()).min(1));
 type RedisFixture = Fixture<string[]>;
@@ -36,13 +36,6 @@ afterAll(async () => {
 async function seed(fixture: RedisFixture): Promise<void> {
   for (const [command = '', ...args] of fixture.setup)
     await raw.call(command, ...args.map(resolveTime));
-}
-
-/** Fixtures store times relative to their capture: `{nowMs+500}`, `{nowSeconds-20}`. */
-function resolveTime(word: string): string {
-  const [, unit, offset] = /^\{now(Ms|Seconds)([+-]\d+)\}$/.exec(word) ?? [];
-  if (unit === undefined) return word;
-  return String(Math.floor(Date.now() / (unit === 'Ms' ? 1 : 1000)) + Number(offset));
 }
 
 function owners(lock: LockSnapshot): readonly string[] {

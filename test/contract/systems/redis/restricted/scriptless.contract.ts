@@ -6,7 +6,7 @@ import { valueOf } from '../../../../../src/domain/known.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
 import type { Backend } from '../../../../../src/locks/backend.ts';
 import { forever } from '../../../locks/backend/subject.ts';
-import { readFixtures, type Fixture } from '../../../locks/conventions/fixture.ts';
+import { readFixtures, type Fixture, resolveTime } from '../../../locks/conventions/fixture.ts';
 import { holdOwner, open } from '../../../locks/release/outcomes/operator.ts';
 import { transactionsOnly, type useRedis } from './server.ts';
 
@@ -54,7 +54,8 @@ export function testTransactionsMatchScripts(server: ReturnType<typeof useRedis>
       const script = await open(server.lab.target);
       const transaction = await open(await server.account(transactionsOnly));
       let released = 0;
-      for (const [name, fixture] of readFixtures('redis', z.array(z.string()))) {
+      for (const [name, stored] of readFixtures('redis', z.array(z.string()))) {
+        const fixture = { ...stored, setup: stored.setup.map((words) => words.map(resolveTime)) };
         const expected = await effects(script, fixture);
         expect(await effects(transaction, fixture), name).toEqual(expected);
         if (expected.result.outcome === 'released') released += 1;
