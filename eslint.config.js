@@ -49,7 +49,7 @@ export default tseslint.config(
   },
   {
     // Programs that `fencepost test` runs.
-    files: ['scenarios/apps/**/*.js', 'test/fixtures/apps/*.js'],
+    files: ['scenarios/apps/**/*.js', 'test/fixtures/apps/*.js', 'test/libraries/programs/*.js'],
     languageOptions: { globals: { console: 'readonly', fetch: 'readonly' } },
   },
   {

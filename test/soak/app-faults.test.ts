@@ -1,6 +1,7 @@
 /** Correct programs of every shape and lock system must pass every fault on an instance. */
 import { expect, it } from 'vitest';
 import { example, expectExit, fixture, mailer } from '../e2e/app/harness.ts';
+import { mailerOn } from '../e2e/app/topology-apps.ts';
 
 const job = (system: string, file: string, ...args: string[]) =>
   mailer('', {
@@ -15,6 +16,8 @@ it.each(
     'a leader': mailer('leader timers', { app: service }),
     'the etcd gateway': job('etcd', 'etcd-gateway.js'),
     'a ZooKeeper queue': job('zookeeper', 'zookeeper-queue.js'),
+    'Redlock on several servers': mailerOn('redlock', '', {}, { LEASE_MS: 3000 }),
+    'Redis Cluster': mailerOn('redis-cluster', '', {}, { LEASE_MS: 3000 }),
     ...Object.fromEntries(
       ['order-service', 'interest-job', 'refund-job', 'invoice-worker'].map((name) => [
         name,
