@@ -10,6 +10,8 @@ export interface Library {
   readonly system: 'redis' | 'etcd' | 'zookeeper';
   /** The calls that its program makes. */
   readonly usage: string;
+  /** It has no way to extend a lease. */
+  readonly fixedLease?: true;
 }
 
 export const leaseMs = 3000;
@@ -35,7 +37,7 @@ export const libraries: readonly Library[] = [
   npm('redlock4', 'redis', '`lock`, `extend`, `unlock`'),
   npm('redis-semaphore', 'redis', '`Mutex`, `isAcquired`'),
   npm('ioredis-lock', 'redis', '`acquire`, `extend`, `release`'),
-  npm('redis-lock', 'redis', '`lock`, `done`'),
+  { ...npm('redis-lock', 'redis', '`lock`, `done`'), fixedLease: true },
   npm('simple-redis-mutex', 'redis', '`lock`, `refreshTimeout`, `release`'),
   debian('python3-redis', 'redis', '`with lock`, `reacquire`'),
 ];

@@ -43,6 +43,12 @@ export async function measure(library: Library): Promise<readonly MeasuredTrial[
     return report as AppReport;
   };
   const { planned, points } = await test('--list');
+  // Without the trials of one of these requests, a "no" would be unfounded.
+  const missing = ['acquire', 'release', ...(library.fixedLease ? [] : ['renew'])].find(
+    (effect) => !planned.some(({ point }) => point.lockEffect === effect),
+  );
+  if (missing !== undefined)
+    throw new Error(`${library.id}: the baseline has no ${missing} request. Use an idle machine.`);
   const pair = points.find(({ channel }) => channel === 'work');
   const ids = planned.flatMap((spec) => {
     if (pairs.includes(roleOf(spec))) return trialId({ ...spec, pair });
@@ -50,6 +56,9 @@ export async function measure(library: Library): Promise<readonly MeasuredTrial[
   });
   const { trials, problems } = await test('--natural-expiry', '--only', ids.join(','));
   if (trials.length < ids.length) throw new Error(`${library.id}: ${JSON.stringify(problems)}`);
+  const roles = new Map(planned.map((spec) => [trialId(spec), roleOf(spec)]));
+  if (trials.some((trial) => roles.get(trialId({ ...trial, pair: undefined })) !== roleOf(trial)))
+    throw new Error(`${library.id}: the baselines differ. Use an idle machine.`);
   return trials.map((trial) => ({
     ...trial,
     role: roleOf(trial),

@@ -85,9 +85,8 @@ ${replyTable}
 ## Method
 
 Each program acquires a lock with a ${leaseMs / 1000} s lease on one lab server, sends one HTTP request, renews or checks the lock if the
-library can, and releases it. Background renewals are set to a third of the lease, and the program waits for one. The
-redlock libraries retry every 100 ms, so that their retries end within the lease. Other options have their defaults.
-Reconnection depends on the client: the npm libraries for Redis use
+library can, and releases it. Background renewals are set to a third of the lease, and the program waits for one. Other
+options, including retries, have their defaults. Reconnection depends on the client: the npm libraries for Redis use
 ${clients}, and ioredis-lock uses ${titleOf({ id: 'ioredis4', source: 'npm' })}.
 
 ${usageTable}
@@ -96,7 +95,8 @@ Leases expire naturally, and each trial runs once. A cell is "unknown" if its tr
 faults are not part of this comparison.
 
 \`npm run libraries\` runs the ${measurements.flatMap(({ trials }) => trials).length} trials and writes this page. It requires the Debian packages above. The programs are in
-\`test/libraries\`, and the reports are saved in \`build/libraries\`. \`npm run soak\` fails if a cell has changed.
+\`test/libraries\`, and the reports are saved in \`build/libraries\`. \`npm run soak\` fails if a known cell has changed.
+Use an idle machine: under load, leases expire too early and more cells are unknown.
 
 Measured with Node.js ${process.versions.node} on ${process.platform} ${process.arch} with ${availableParallelism()} cores.
 `;

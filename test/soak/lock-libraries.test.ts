@@ -7,7 +7,16 @@ import { measure } from '../libraries/measure.ts';
 import { renderPage } from '../libraries/page.ts';
 
 const file = new URL('../../docs/lock-libraries.md', import.meta.url);
-const tableRows = (page: string) => page.split('\n').filter((line) => line.startsWith('|'));
+const tableRows = (page: string) =>
+  page
+    .split('\n')
+    .filter((line) => /^\| [^-]/.test(line))
+    .map((line) => line.split('|').map((cell) => cell.trim()));
+/** The page makes no claim in a cell that is unknown. */
+const claims = (page: string) =>
+  tableRows(page).map((row) =>
+    row.map((cell): unknown => (cell === 'unknown' ? expect.any(String) : cell)),
+  );
 
 it('measures what the comparison of lock libraries says', async () => {
   installNpmLibraries();
@@ -20,7 +29,7 @@ it('measures what the comparison of lock libraries says', async () => {
   }));
   const page = await renderPage(measurements);
   if (process.env.WRITE_PAGE === '1') writeFileSync(file, page);
-  else expect(tableRows(page)).toEqual(tableRows(readFileSync(file, 'utf8')));
+  else expect(tableRows(page)).toEqual(claims(readFileSync(file, 'utf8')));
   const problems = measurements.flatMap(({ library, trials }) =>
     trials.flatMap(({ id, problem }) => (problem ? `${library.id} ${id}: ${problem.message}` : [])),
   );

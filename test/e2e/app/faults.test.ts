@@ -50,10 +50,12 @@ it('is inconclusive if the server gives no reply that could be lost', async () =
   expect(report.trials[0]?.problem?.code).toBe('fault-not-proven');
 });
 
-it('lets --fault override the file, and rejects an unknown fault', async () => {
+it('lets --fault override the file, and skips a fault only for "all"', async () => {
   const plan = (faults: string) =>
     startTest(mailer('', { faults: ['pause'] }), '--dry-run', '-o', 'json', '--fault', faults)
       .ended;
   expect(JSON.parse((await plan('cut,crash')).stdout)).toMatchObject({ faults: ['crash', 'cut'] });
   expect((await plan('cut,flood')).code).toBe(2);
+  expect((await plan('all')).stdout).toContain('change-leader is skipped');
+  expect((await plan('change-leader')).code).toBe(2);
 });

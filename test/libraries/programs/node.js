@@ -5,8 +5,6 @@ import { post } from '../../fixtures/apps/clients.js';
 const { LOCK_URL, LOCK_HOSTS, WORK_URL } = process.env;
 const leaseMs = Number(process.env.LEASE_MS);
 const name = 'job-lock';
-/** The default retries take about as long as this short lease, which would make results vary. */
-const redlockRetries = { retryDelay: 100, retryJitter: 50 };
 const ignore = () => undefined;
 
 async function ioredis(module = 'ioredis') {
@@ -34,7 +32,6 @@ const afterRenewal = (isHeld) => () => sleep(leaseMs / 2).then(isHeld);
 
 async function redlockUsing(Redlock) {
   const redlock = new Redlock([await ioredis()], {
-    ...redlockRetries,
     automaticExtensionThreshold: (leaseMs * 2) / 3,
   });
   await redlock.using([name], leaseMs, (signal) => work(afterRenewal(() => !signal.aborted)));
@@ -43,7 +40,7 @@ async function redlockUsing(Redlock) {
 const programs = {
   async redlock4() {
     const { default: Redlock } = await import('redlock4');
-    const lock = await new Redlock([await ioredis()], redlockRetries).lock(name, leaseMs);
+    const lock = await new Redlock([await ioredis()]).lock(name, leaseMs);
     await work(() => lock.extend(leaseMs));
     await lock.unlock();
   },
