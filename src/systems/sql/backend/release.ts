@@ -1,8 +1,8 @@
 /** Releases one grant: a row by one conditional statement, a session lock by ending the session. */
 import { FencepostError, Interrupted } from '../../../domain/errors.ts';
-import { known, valueOf } from '../../../domain/known.ts';
+import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
+import type { EndedSession, Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { sleep } from '../../../domain/waiting.ts';
 import { orUnknown } from '../client/connection.ts';
@@ -128,6 +128,10 @@ export async function endSession(
   };
   const reread = (): Promise<LockSnapshot | undefined> => inspectLock(after, ref);
   let reply = `session ${session.id} was told to end`;
+  let ending: EndedSession = {
+    ended: known(true),
+    text: `session ${session.id} ended, with its transaction and its other locks`,
+  };
   try {
     const allowed = await sessions.mayEnd(context, session);
     if (allowed.result === 'denied') return refused(allowed);
@@ -138,6 +142,10 @@ export async function endSession(
     const result = failed(error);
     if (result.outcome === 'refused') return result;
     reply = result.reply;
+    ending = {
+      ended: unknown('the reply was lost'),
+      text: `the reply was lost, and session ${session.id} no longer holds the lock`,
+    };
   }
   const problem = await waitForEnd(reread, timeoutMs, after.signal);
   if (problem !== undefined) return undecided(problem, reply);
@@ -146,10 +154,7 @@ export async function endSession(
     reply,
     woken: known(0),
     fenceRaisedTo: undefined,
-    session: {
-      ended: known(true),
-      text: `session ${session.id} ended, with its transaction and its other locks`,
-    },
+    session: ending,
   };
 }
 

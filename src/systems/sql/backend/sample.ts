@@ -45,9 +45,8 @@ export async function sampleRow(
     read,
     pause: (ms) => sleep(ms, context.signal),
   };
-  if (seen.lease.kind === 'ttl') return sampleTtl(source, forMs, onProgress);
   const sample = await sampleTtl(source, forMs, onProgress);
-  return sample.outcome === 'not-renewed'
+  return sample.outcome === 'not-renewed' && seen.lease.kind !== 'ttl'
     ? { ...sample, note: `the row did not change in ${formatDuration(sample.windowMs)}` }
     : sample;
 }
