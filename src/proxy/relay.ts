@@ -40,3 +40,18 @@ function forward(from: Socket, to: Socket): void {
   if (from.destroyed) end();
   else from.once('close', end).pipe(to);
 }
+
+/** Leaves later bytes in the socket. */
+export function readBytes(socket: Socket, length: number): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const attempt = (): void => {
+      const bytes = socket.read(length) as Buffer | null;
+      if (bytes === null && !socket.destroyed) return;
+      socket.off('readable', attempt).off('close', attempt);
+      if (bytes?.length === length) resolve(bytes);
+      else reject(new Error('the connection closed during login'));
+    };
+    socket.on('readable', attempt).on('close', attempt);
+    attempt();
+  });
+}

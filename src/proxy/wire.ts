@@ -33,6 +33,8 @@ export interface WireRequest {
   readonly transactional?: boolean;
   /** Database: the server's ID of the connection. */
   readonly backendId?: number | undefined;
+  /** Database: the bytes that contain the statement's values. Never stored. */
+  readonly payloads?: readonly Buffer[];
   /** HTTP: what identifies a duplicate. Never stored. */
   readonly http?: HttpRequestFacts;
 }
@@ -61,6 +63,8 @@ export interface WireReply {
    * - `resend`: the server asks for the same request in another form (NOSCRIPT) or place (MOVED)
    */
   readonly status: 'accepted' | 'rejected' | 'resend';
+  /** Database: the connection is still in a transaction. */
+  readonly uncommitted?: boolean;
   /** The session that this reply granted. */
   readonly session?: LockSession;
 }

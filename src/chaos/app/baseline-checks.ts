@@ -5,12 +5,14 @@ import { Inconclusive } from './inconclusive.ts';
 import type { Instance } from './instance/instance.ts';
 import type { Exchange } from './instance/trace.ts';
 import type { LockScope } from './lock/tracker.ts';
+import type { LockStore } from './services.ts';
 
 /** Whether a request is for the business, rather than for the lock. */
-export function isBusiness({ channel, request }: Exchange, scope: LockScope): boolean {
+export function isBusiness({ channel, request, tableUse }: Exchange, scope: LockScope): boolean {
   const { records = [] } = request;
   return (
     channel !== lockChannel ||
+    tableUse?.business === true ||
     records.some((record) => !scope.includes(record) && !scope.includes(`${record}/`))
   );
 }
@@ -40,6 +42,7 @@ export function lockNotTaken(
   instance: Instance,
   { lock, app }: AppFile,
   otherNames: readonly string[],
+  { tables }: LockStore,
 ): Inconclusive {
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
   if (otherNames.length > 0) {
@@ -49,6 +52,11 @@ export function lockNotTaken(
       `It took ${otherNames.join(', ')}. Correct lock.name, or remove it.`,
     );
   }
+  const reason = tables?.whyNoLock(
+    instance.gate.trace.exchanges.map(({ request }) => request.text),
+  );
+  if (reason !== undefined)
+    return new Inconclusive('lock-not-taken', `${message} (${instance.summary})`, reason);
   if (hasCrashed(instance)) return crashed(instance);
   const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
   const hints = [
@@ -129,7 +137,9 @@ export function missingWork(
   const { exchanges } = instance.gate.trace;
   const writes = exchanges.filter(
     (one) =>
-      (changedData(one, scope) && !one.request.transactional && one.lockEffect === undefined) ||
+      (changedData(one, scope) &&
+        !one.request.transactional &&
+        (one.lockEffect === undefined || one.tableUse?.writesLease === true)) ||
       // A GET may have side effects.
       (one.request.http !== undefined && one.reply?.status === 'accepted'),
   );

@@ -147,7 +147,8 @@ class BaselineRuns {
       );
       await requireNoBypass([...this.#direct, ...directConnections(instance)], environment);
       const { scope, grants, otherNames } = discovery.identify(execution.tracker.grants);
-      if (grants.length === 0) throw lockNotTaken(instance, file, otherNames);
+      if (grants.length === 0)
+        throw lockNotTaken(instance, file, otherNames, environment.lock.store);
       if (!finished && !loops && instance.triggered === undefined)
         throw execution.timedOut(instance);
       requireDependenciesUsed(file, instance);

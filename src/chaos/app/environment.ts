@@ -88,7 +88,7 @@ async function connect(
   const lockTarget = target ?? parseTarget(lockLab?.target ?? '');
   const lock = await openService(
     [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
-    ({ openLock }) => openLock?.(lockTarget),
+    ({ openLock }) => openLock?.(lockTarget, file.lock.convention),
   );
   Object.assign(variables, lockVariables(lockTarget));
   add(lockChannel, lock);

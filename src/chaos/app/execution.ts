@@ -61,6 +61,7 @@ export class Execution {
         'Setup runs before every trial, so it must be repeatable.',
       );
     }
+    await environment.lock.store.tables?.discover();
   }
 
   async start(name: InstanceName, rules: TrialRules = {}): Promise<Instance> {

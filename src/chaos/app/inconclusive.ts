@@ -10,3 +10,14 @@ export class Inconclusive extends Error {
     this.problem = { code, message, hint };
   }
 }
+
+/** Nobody can end or take over the lease until the transaction that locks its row has ended. */
+export class RowLocked extends Inconclusive {
+  constructor(name: string) {
+    super(
+      'lease-not-ended',
+      `an open transaction locks the row of ${name}`,
+      'Run the test with --natural-expiry.',
+    );
+  }
+}

@@ -2,6 +2,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import type { Feature } from '../../domain/feature.ts';
 import type { Endpoint, Target, TargetKind } from '../../domain/target.ts';
+import type { FileEntry } from '../../locks/conventions/custom/entry.ts';
 import type { Listener } from '../../proxy/listen.ts';
 import type { Topology } from '../../proxy/proxy-group.ts';
 import type { LockSession, ProxyRoutes, RequestGate, OpenWireProxy } from '../../proxy/wire.ts';
@@ -60,6 +61,24 @@ export interface LockEntry {
   /** The exact deadline on the server's clock, if the server reports it. */
   readonly expiresAtMs?: number | undefined;
   readonly sessionId?: bigint | undefined;
+  /** Lease row: its name and owner, which the transaction that acquired it must have sent. */
+  readonly values?: readonly string[];
+}
+
+/** How an SQL statement uses the database that contains the lock. */
+export type TableUse = Readonly<
+  Record<'namesLease' | 'writesLease' | 'business' | 'changesSchema', boolean>
+>;
+
+/** Locks that are rows in a database. Statements are not parsed for names, so all rows are read. */
+export interface LeaseTables {
+  /** Finds the tables again, after the schema may have changed. */
+  discover(): Promise<void>;
+  /** The committed rows that are held, by record. */
+  readAll(): Promise<ReadonlyMap<string, readonly LockEntry[]>>;
+  useOf(statement: string): TableUse;
+  /** A hint for a program that sent these statements and acquired no row. */
+  whyNoLock(statements: readonly string[]): string | undefined;
 }
 
 /**
@@ -67,6 +86,7 @@ export interface LockEntry {
  * key or a queue of keys, in a notation that only the store and its codec interpret.
  */
 export interface LockStore {
+  readonly tables?: LeaseTables;
   nameOf(record: string): string;
   /** Records that may match a name or glob. The search is bounded. */
   find(pattern: string): Promise<readonly string[]>;
@@ -94,7 +114,9 @@ export type LockService = LockConnection & Service;
 /** Each function connects, and rejects with a `FencepostError` if the server does not answer. */
 export interface AppSupport {
   /** Present if the system can be the lock service. */
-  readonly openLock?: (target: Target) => Promise<LockConnection>;
+  readonly openLock?: (target: Target, convention?: object) => Promise<LockConnection>;
+  /** Present if the system takes `lock.convention`. Reports its problems to `entry`. */
+  readonly checkConvention?: (convention: object, entry: FileEntry) => void;
   /** The topologies in which a primary replicates asynchronously. */
   readonly replicatedKinds?: readonly TargetKind[];
   /** Present if the system can be the `type` of a dependency. */

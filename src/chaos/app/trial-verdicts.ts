@@ -18,11 +18,17 @@ export function pointNotReached({ plan: { point }, baseline }: Trial, a: Instanc
 }
 
 /** A program may check for work before it takes the lock, and find none. @throws {Inconclusive} */
-export function noTakeover({ records, blocked }: Trial, b: Instance): Verdict {
+export function noTakeover({ records, blocked, rowLocked }: Trial, b: Instance): Verdict {
   const { exchanges } = b.gate.trace;
-  const tried = exchanges.some(({ request }) =>
-    request.records?.some((record) => records.includes(record)),
+  const tried = exchanges.some(
+    ({ request, tableUse }) =>
+      tableUse?.writesLease ?? request.records?.some((record) => records.includes(record)),
   );
+  if (rowLocked)
+    return {
+      outcome: 'not-reached',
+      note: 'an open transaction locked the lease row, which prevents a takeover',
+    };
   if (blocked === databaseLock)
     return { outcome: 'not-reached', note: 'B was blocked before it took the lock' };
   if (exchanges.length > 0 && !tried)

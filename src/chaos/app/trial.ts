@@ -1,4 +1,5 @@
 /** One trial: the steps that all faults share, the check of their evidence, and the report. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   pointText,
   trialId,
@@ -14,7 +15,7 @@ import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Baseline } from './baseline.ts';
 import type { TestContext } from './context.ts';
 import { Execution } from './execution.ts';
-import { Inconclusive } from './inconclusive.ts';
+import { Inconclusive, RowLocked } from './inconclusive.ts';
 import type { TrialRules } from './instance/gate.ts';
 import type { Instance } from './instance/instance.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
@@ -35,6 +36,9 @@ export interface TrialResult {
 
 export type Verdict = Pick<TrialReport, 'outcome' | 'note' | 'problem'>;
 
+/** A program may compare the expiry of a lease row in whole seconds. */
+const rowPrecisionMs = 1000;
+
 /** A fault usually calls `startA`, `reach`, `runToPoint`, `endLease`, `takeOver` and `finish`. */
 export class Trial {
   readonly context: TestContext;
@@ -49,6 +53,8 @@ export class Trial {
   takeover = false;
   /** What B was waiting for at the end of `takeOver`. */
   blocked: string | undefined;
+  /** A's lease could not be ended, because a transaction locked its row. */
+  rowLocked = false;
   readonly #steps: TrialEvent[] = [];
   readonly #violations: Violation[] = [];
   #reached = false;
@@ -114,8 +120,10 @@ export class Trial {
     await tracker.refresh();
     if (tracker.checkExpiry('A', situation)) return false;
     const shortened = !natural && (await this.shortenLease());
+    if (this.rowLocked) return true;
     if (this.#expiry === 'none') this.#expiry = 'natural';
     await this.execution.waitForExpiry('A', this.records);
+    if (!shortened && this.context.environment.lock.store.tables) await sleep(rowPrecisionMs);
     this.step('A', 'expire', shortened ? 'shortened' : 'natural');
     return true;
   }
@@ -124,10 +132,13 @@ export class Trial {
   async shortenLease(): Promise<boolean> {
     if (this.plan.naturalExpiry) return false;
     // Deleting a lock that clients expire would skip the program's own takeover code.
-    const shortened = await this.execution.tracker.endLeases(
-      'A',
-      ({ expiry }) => expiry === 'server',
-    );
+    const shortened = await this.execution.tracker
+      .endLeases('A', ({ expiry }) => expiry === 'server')
+      .catch((error: unknown) => {
+        if (!(error instanceof RowLocked)) throw error;
+        this.rowLocked = true;
+        return false;
+      });
     if (shortened) this.#expiry = 'shortened';
     return shortened;
   }

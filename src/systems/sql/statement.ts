@@ -2,7 +2,7 @@
 import { stringToText } from '../../domain/text.ts';
 
 /** Each pattern also matches an unterminated token, so a truncated literal is still removed. */
-const tokens = new RegExp(
+const postgresTokens = new RegExp(
   [
     String.raw`(?<comment>--[^\n]*|/\*.*?(?:\*/|$))`,
     String.raw`\bE'(?:\\.?|''|[^'\\])*(?:'|$)`,
@@ -15,14 +15,34 @@ const tokens = new RegExp(
   'gis',
 );
 
+/** Has the same groups. Double quotes enclose a string, and backticks (\x60) a name. */
+function mysqlTokens(escapeAlternative: string): RegExp {
+  return new RegExp(
+    [
+      String.raw`(?<comment>(?:#|--(?=\s))[^\n]*|/\*.*?(?:\*/|$))`,
+      String.raw`(?:(?<tag>['"])(?:${escapeAlternative}(?!\k<tag>).)*(?:\k<tag>|$))+`,
+      String.raw`\b(?:true|false)\b`,
+      String.raw`(?<name>\x60[^\x60]*\x60|[a-z_][\w$]*)`,
+      String.raw`\d[\w.]*`,
+    ].join('|'),
+    'gis',
+  );
+}
+
+const tokens = {
+  postgres: postgresTokens,
+  mysql: mysqlTokens(String.raw`\\.|`),
+  mysqlWithoutEscapes: mysqlTokens(''),
+};
+
 /** Longer statements are named by their beginning, and count as writes. */
 const maxChars = 20_000;
 
 /** `UPDATE t SET n = 5 WHERE id IN ($1, $2)` becomes `UPDATE t SET n = ? WHERE id IN (?)`. */
-export function normalizeStatement(sql: string): string {
+export function normalizeStatement(sql: string, syntax: keyof typeof tokens = 'postgres'): string {
   const text = sql
     .slice(0, maxChars)
-    .replace(tokens, (_token, comment?: string, _tag?: string, name?: string) => {
+    .replace(tokens[syntax], (_token, comment?: string, _tag?: string, name?: string) => {
       if (comment !== undefined) return ' ';
       return name?.replace(/(?=[a-f-]*\d)[\da-f-]{8,}|\d{4,}/gi, '*') ?? '?';
     })
@@ -37,24 +57,28 @@ export function normalizeStatement(sql: string): string {
 
 /** Keywords and built-in functions that precede a parenthesis and change nothing. */
 const harmlessCall =
-  /^(?:select|from|join|where|and|or|not|in|on|as|any|all|exists|over|using|cast|count|sum|min|max|avg|coalesce|now|version|pg_sleep|clock_timestamp)$/i;
+  /^(?:select|from|join|where|and|or|not|in|on|as|any|all|exists|over|using|cast|count|sum|min|max|avg|coalesce|now|version|pg_sleep|sleep|ifnull|database|utc_timestamp|unix_timestamp|clock_timestamp)$/i;
 
 /** Whether a normalized statement certainly changes nothing. An unknown function may write. */
 export function isReadOnly(statement: string): boolean {
   if (!/^(?:select|show|values|table|with)\b/i.test(statement)) return false;
   if (/;|\b(?:insert|update|delete|merge|into|share)\b/i.test(statement)) return false;
-  return [...statement.matchAll(/([\w"]+) ?\(/g)].every(([, name = '']) => harmlessCall.test(name));
+  return [...statement.matchAll(/([\w"`]+) ?\(/g)].every(([, name = '']) =>
+    harmlessCall.test(name),
+  );
 }
 
 /** Whether a normalized statement affects at most its transaction, locks or session. */
 export function isTransactional(statement: string): boolean {
   const control =
-    /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate|lock)\b/i;
+    /^(?:begin|start|commit|end|rollback|savepoint|release|set|reset|discard|deallocate|lock|unlock|use)\b/i;
   return statement
     .split(/; ?/)
     .every(
       (one) =>
         control.test(one) ||
-        isReadOnly(one.replace(/ for (?:no key |key )?(?:update|share)\b/gi, '')),
+        isReadOnly(
+          one.replace(/ for (?:no key |key )?(?:update|share)\b| lock in share mode/gi, ''),
+        ),
     );
 }

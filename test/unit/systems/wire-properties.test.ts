@@ -7,6 +7,7 @@ import type { WireCodec } from '../../../src/proxy/wire.ts';
 import { EtcdCodec } from '../../../src/systems/etcd/wire.ts';
 import { respFraming } from '../../../src/systems/redis/framing.ts';
 import { RedisCodec } from '../../../src/systems/redis/wire.ts';
+import { MysqlCodec } from '../../../src/systems/sql/mysql/wire.ts';
 import { PostgresCodec } from '../../../src/systems/sql/postgres/wire.ts';
 import { zooKeeperFraming } from '../../../src/systems/zookeeper/framing.ts';
 import { ZooKeeperCodec } from '../../../src/systems/zookeeper/wire.ts';
@@ -29,6 +30,15 @@ function bytes(...parts: readonly Part[]): Buffer {
 const sized = (...parts: readonly Part[]): Buffer => bytes(bytes(...parts).length, ...parts);
 const command = (...words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+
+const packets = (sequence: number, ...payloads: readonly string[]): Buffer =>
+  bytes(
+    ...payloads.flatMap((payload, index) => [
+      Buffer.of(payload.length, 0, 0, sequence + index),
+      payload,
+    ]),
+  );
+const [ok, eof] = ['\0\x01\0\x02\0\0\0', '\xfe\0\0\x02\0'];
 
 interface Conversation {
   readonly open: () => WireCodec;
@@ -70,6 +80,25 @@ const conversations = {
     ),
     server: bytes('R', 8, 0, 'Z', 5, 'I', 'C', 15, 'ALTER ROLE\0', 'Z', 5, 'I'),
     requests: 2,
+  },
+  mysql: {
+    open: () => new MysqlCodec(),
+    client: bytes(
+      packets(1, `\0\x02\0\0me\0${password}`),
+      packets(0, `\x03SELECT "${password}"`),
+      packets(0, '\x16DELETE FROM t WHERE a = ?'),
+      packets(0, `\x17\xff\xff\xff\xff${password}`),
+      packets(0, `\x03SET PASSWORD = '\\'${password}'`),
+    ),
+    server: bytes(
+      packets(0, `\x0a8.0${'\0'.repeat(32)}`),
+      packets(2, ok),
+      packets(1, '\x01', '\x03def', eof, `\x08${password}`, eof),
+      packets(1, '\0\x01\0\0\0\0\0\x01\0\0\0\0', '\x03def', eof),
+      packets(1, ok),
+      packets(1, `\xff\x28\x04#42000${password}`),
+    ),
+    requests: 5,
   },
   etcdLogin: {
     open: () => new EtcdCodec('/etcdserverpb.Auth/Authenticate'),

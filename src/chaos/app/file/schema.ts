@@ -79,7 +79,7 @@ const container = z.strictObject({
 });
 export type ContainerSpec = z.infer<typeof container>;
 
-const on = text.describe('The name of a dependency.');
+const on = text.describe('The name of a dependency, or "lock" for the database of a lease table.');
 const sqlSource = {
   on,
   file: text.optional().describe('An SQL file, relative to this file.'),
@@ -176,10 +176,14 @@ const baseShape = z.strictObject({
       system: text
         .optional()
         .describe(
-          'redis, redis-sentinel, redis-cluster, redlock, etcd or zookeeper. Required with --lab.',
+          'redis, redis-sentinel, redis-cluster, redlock, etcd, zookeeper, postgres or mysql. Required with --lab.',
         ),
       members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
       name: text.optional().describe('A name or glob. By default, it is found in the baseline.'),
+      convention: z
+        .record(text, z.unknown())
+        .optional()
+        .describe('Your own lease table, as an entry of a conventions file.'),
     })
     .default({}),
   faults: z

@@ -1,5 +1,6 @@
 /** Checks the references within an application file: dependencies, templates and URLs. */
 import { builtInInvariants, lockChannel } from '../../../domain/run/app-report.ts';
+import { FileEntry } from '../../../locks/conventions/custom/entry.ts';
 import { unknownWord } from '../../../platform/files/shapes.ts';
 import type { Path, Problem } from '../../../platform/files/yaml-source.ts';
 import { invariantName, type AppSpec, type Dependency } from './schema.ts';
@@ -29,9 +30,10 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
       hint: `use one of: ${lockSystems.join(', ')}`,
     };
   }
-  const logins = Object.entries(spec.dependencies)
-    .filter(([, { type }]) => databases.includes(type))
-    .flatMap(([name]) => loginFields.map((field) => `${name}.${field}`));
+  yield* conventionProblems(spec, systems);
+  const logins = namesWithType(spec, databases).flatMap((name) =>
+    loginFields.map((field) => `${name}.${field}`),
+  );
   const addresses = [...addressesOf([lockChannel, ...Object.keys(spec.dependencies)]), ...logins];
   const perInstance = ['port', 'instance', 'caFile', ...(spec.app.container ? ['container'] : [])];
   yield* templateProblems(spec.app, ['app'], [...addresses, ...perInstance], env);
@@ -50,6 +52,24 @@ export function* validate(spec: AppSpec, { env, systems }: FileContext): Iterabl
     yield* referenceProblems(spec, sql?.on, databases, ['setup', index, 'sql', 'on']);
   }
   yield* invariantProblems(spec, databases);
+}
+
+function namesWithType({ lock, dependencies }: AppSpec, types: readonly string[]): string[] {
+  return Object.entries({ ...dependencies, [lockChannel]: { type: lock.system ?? '' } })
+    .filter(([, { type }]) => types.includes(type))
+    .map(([name]) => name);
+}
+
+function conventionProblems({ lock }: AppSpec, systems: AppSystems): readonly Problem[] {
+  if (lock.convention === undefined) return [];
+  const problems: Problem[] = [];
+  const entry = new FileEntry(['lock', 'convention'], problems);
+  const check = systems.get(lock.system ?? '')?.checkConvention;
+  if (check === undefined) {
+    const hint = `set lock.system to ${systemsFor(systems, 'sql').join(' or ')}`;
+    entry.report([], '"convention" applies only to a lease table', hint);
+  } else check(lock.convention, entry);
+  return problems;
 }
 
 function addressesOf(names: readonly string[]): readonly string[] {
@@ -148,11 +168,17 @@ function* referenceProblems(
   types: readonly string[],
   path: Path,
 ): Iterable<Problem> {
-  const known = Object.keys(spec.dependencies).filter((key) =>
-    types.includes(spec.dependencies[key]?.type ?? ''),
-  );
+  const known = namesWithType(spec, types);
   if (name === undefined || known.includes(name)) return;
   const type = types.join(' or ');
+  if (name === lockChannel && type !== 'http') {
+    yield {
+      path,
+      message: 'the lock service is not a database',
+      hint: `set lock.system to ${type}, or name a dependency`,
+    };
+    return;
+  }
   const problem = { path, ...unknownWord(name, known, `there is no ${type} dependency named`) };
   yield known.length > 0
     ? problem

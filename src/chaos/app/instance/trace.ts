@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { InstanceName, LockEffect, PausePoint } from '../../../domain/run/app-report.ts';
 import type { WireReply, WireRequest } from '../../../proxy/wire.ts';
+import type { TableUse } from '../services.ts';
 
 /** A request and its reply. */
 export interface Exchange {
@@ -20,6 +21,10 @@ export interface Exchange {
   sentMs?: number;
   reply?: WireReply | undefined;
   lockEffect?: LockEffect;
+  /** Set if the lock is a row in the database that received this request. */
+  tableUse?: TableUse;
+  /** There, the writes of the transaction that this request committed, including itself. */
+  committed?: readonly Exchange[];
 }
 
 /** Further repetitions of a request are polling or retries, and do not show progress. */

@@ -64,7 +64,17 @@ export function attribute(
   });
 }
 
-function carriesToken({ request: { tokens } }: Exchange, { id }: LockEntry): boolean {
+/** Whether the transaction that a request committed contained all of these values. */
+export function sentValues({ committed = [] }: Exchange, values: readonly string[]): boolean {
+  const payloads = committed.flatMap(({ request }) => request.payloads ?? []);
+  return (
+    values.length > 0 && values.every((value) => payloads.some((bytes) => bytes.includes(value)))
+  );
+}
+
+function carriesToken(cause: Exchange, { id, values }: LockEntry): boolean {
+  if (values !== undefined) return sentValues(cause, values);
+  const { tokens } = cause.request;
   return tokens?.some((token) => token === id || (token.length >= 8 && id.includes(token))) ?? true;
 }
 

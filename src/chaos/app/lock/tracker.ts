@@ -15,6 +15,7 @@ import {
   type OwnedSession,
   type RecordChange,
 } from './attribution.ts';
+import { CommitLog, leaseWriteOf, stepsOf, waitBriefly } from './commits.ts';
 
 /** The time during which an instance held a record. */
 export interface Grant {
@@ -63,11 +64,13 @@ export class LockTracker {
   /** The request that created an entry, by owner and record. */
   readonly #creators = new Map<string, Exchange>();
   readonly #blocking = new Set<Exchange>();
+  readonly #commits: CommitLog | undefined;
 
   constructor(store: LockStore, scope: LockScope, live: boolean) {
     this.#store = store;
     this.#scope = scope;
     this.#live = live;
+    this.#commits = store.tables && new CommitLog(store.tables);
   }
 
   grantsOf(owner: InstanceName): readonly Grant[] {
@@ -93,6 +96,7 @@ export class LockTracker {
    * @throws {GuardRefused} without calling `send`, if another client holds the lock
    */
   async observe(exchange: Exchange, send: () => Promise<void>): Promise<void> {
+    if (this.#commits !== undefined) return this.#observeStatement(this.#commits, exchange, send);
     const { records = [], blocking, effect } = exchange.request;
     const named = records.filter((record) => this.#scope.includes(record));
     if (blocking === true) {
@@ -155,6 +159,23 @@ export class LockTracker {
     return true;
   }
 
+  /** A statement may wait for another transaction, so it delays other requests only briefly. */
+  async #observeStatement(
+    log: CommitLog,
+    exchange: Exchange,
+    send: () => Promise<void>,
+  ): Promise<void> {
+    if (exchange.request.effect !== 'write') return log.follow(exchange, send());
+    const { replied } = await this.#exclusive(async () => {
+      await this.#readBefore([]);
+      const sent = { replied: log.follow(exchange, send()) };
+      await waitBriefly(sent.replied);
+      return sent;
+    });
+    await replied;
+    if (exchange.committed !== undefined) await this.refresh();
+  }
+
   async #readBefore(named: readonly string[]): Promise<readonly string[]> {
     const records = await this.#read(named);
     const used = records.find((record) =>
@@ -171,6 +192,7 @@ export class LockTracker {
 
   /** @returns the records that were read */
   async #read(named: readonly string[], cause?: Exchange): Promise<readonly string[]> {
+    if (this.#commits !== undefined) return this.#readRows(this.#commits);
     const followed = [...this.#records]
       .filter(([record, { entries }]) =>
         entries.some(
@@ -186,28 +208,47 @@ export class LockTracker {
       record,
       after: await this.#store.read(record),
     }));
-    for (const { record, after } of reads) {
-      const last = this.#records.get(record) ?? { entries: [], readMs };
-      const change = {
-        record,
-        before: last.entries,
-        after,
-        elapsedMs: performance.now() - last.readMs,
-        cause,
-      };
-      const creator =
-        cause ?? [...this.#blocking].find(({ request }) => request.records?.includes(record));
-      const entries = attribute({ ...change, cause: creator }, this.sessions);
-      if (entries.length === 0) this.#records.delete(record);
-      else this.#records.set(record, { entries, readMs });
-      for (const owner of ['A', 'B'] as const) {
-        const isNew = !last.entries.some((entry) => entry.owner === owner);
-        if (isNew && creator?.instance === owner) this.#creators.set(owner + record, creator);
-        this.#updateGrant(owner, change);
-        this.#checkOwnership(owner, change);
-      }
+    for (const { record, after } of reads) this.#apply({ record, after, cause }, readMs);
+    return records;
+  }
+
+  async #readRows(log: CommitLog): Promise<readonly string[]> {
+    const readMs = performance.now();
+    const { rows, commits } = await log.read();
+    const records = [...new Set([...this.#records.keys(), ...rows.keys()])].filter((record) =>
+      this.#scope.includes(record),
+    );
+    for (const record of records) {
+      const before = this.#records.get(record)?.entries ?? [];
+      for (const step of stepsOf({ before, after: rows.get(record) ?? [] }, commits))
+        this.#apply({ record, ...step }, readMs);
     }
     return records;
+  }
+
+  #apply(
+    { record, after, cause }: Pick<RecordChange, 'record' | 'after' | 'cause'>,
+    readMs: number,
+  ): void {
+    const last = this.#records.get(record) ?? { entries: [], readMs };
+    const change = {
+      record,
+      before: last.entries,
+      after,
+      elapsedMs: performance.now() - last.readMs,
+      cause,
+    };
+    const creator =
+      cause ?? [...this.#blocking].find(({ request }) => request.records?.includes(record));
+    const entries = attribute({ ...change, cause: creator }, this.sessions);
+    if (entries.length === 0) this.#records.delete(record);
+    else this.#records.set(record, { entries, readMs });
+    for (const owner of ['A', 'B'] as const) {
+      const isNew = !last.entries.some((entry) => entry.owner === owner);
+      if (isNew && creator?.instance === owner) this.#creators.set(owner + record, creator);
+      this.#updateGrant(owner, change);
+      this.#checkOwnership(owner, change);
+    }
   }
 
   #updateGrant(owner: InstanceName, change: RecordChange): void {
@@ -221,7 +262,7 @@ export class LockTracker {
       if (entry !== undefined) this.#beginGrant(owner, record, entry);
     } else if (entry === undefined) {
       grant.toMs = performance.now();
-      grant.releasedBy = own;
+      grant.releasedBy = leaseWriteOf(own) ?? own;
       if (own !== undefined) own.lockEffect = 'release';
     } else {
       grant.leaseMs ??= this.#leaseMs(entry);
@@ -235,7 +276,8 @@ export class LockTracker {
     this.grants.push({
       record,
       owner,
-      acquiredBy,
+      // Every COMMIT looks the same, so the statement that began the attempt identifies it.
+      acquiredBy: acquiredBy?.committed?.find(({ tableUse }) => tableUse?.namesLease) ?? acquiredBy,
       fromMs: performance.now(),
       leaseMs: this.#leaseMs(entry),
     });
@@ -249,7 +291,7 @@ export class LockTracker {
     const { cause, record } = change;
     if (cause === undefined || cause.instance === owner) return;
     const effect = effectOn(owner, change);
-    const lock = `${this.#store.nameOf(record)} with ${cause.request.text} while ${owner} held it`;
+    const lock = `${this.#store.nameOf(record)} with ${(leaseWriteOf(cause) ?? cause).request.text} while ${owner} held it`;
     const hasEntry = this.entriesOf(cause.instance, record).length > 0;
     if (effect === 'release')
       this.#violate(

@@ -1,6 +1,9 @@
 /** Decides which servers a test may use, before anything is started. */
 import type { AppFile } from '../../../chaos/app/file/read.ts';
 import { environmentVariables, expand, variablesIn } from '../../../chaos/app/file/templates.ts';
+import type { EnvironmentRequest } from '../../../chaos/app/environment.ts';
+import { systemsFor } from '../../../chaos/app/services.ts';
+import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
 import { appFaultNames } from '../../../domain/run/app-faults.ts';
 import { UsageError } from '../../../domain/errors.ts';
@@ -91,13 +94,19 @@ async function refuseProduction(chosen: ChosenTarget, options: TestOptions, io: 
 
 /** @throws {UsageError} a dependency is the user's own server, and writes to it are not allowed */
 export async function requireWriteConsent(
-  { dependencies }: AppFile,
-  lockSystems: readonly string[],
+  {
+    file: { dependencies },
+    systems,
+    target: lockTarget,
+  }: Pick<EnvironmentRequest, 'file' | 'systems' | 'target'>,
   options: TestOptions,
   io: Io,
 ): Promise<void> {
   const { allowWrites = [] } = options;
-  const names = Object.keys(dependencies);
+  const databases = systemsFor(systems, 'sql');
+  // The database of a lease table usually holds the business data too.
+  const ownDatabase = databases.some((kind) => kind === lockTarget?.kind) ? [lockChannel] : [];
+  const names = [...ownDatabase, ...Object.keys(dependencies)];
   const unknown = allowWrites.find((name) => !names.includes(name));
   if (unknown !== undefined) {
     throw usage(
@@ -107,23 +116,30 @@ export async function requireWriteConsent(
     );
   }
   const missing = names.filter(
-    (name) => dependencies[name]?.url !== undefined && !allowWrites.includes(name),
+    (name) =>
+      (name === lockChannel || dependencies[name]?.url !== undefined) &&
+      !allowWrites.includes(name),
   );
   if (missing.length > 0 && options.dryRun !== true) {
     throw usage(
       'writes-not-allowed',
       `the test would write to your own server: ${missing.join(', ')}`,
-      `If it holds only test data, add --allow-writes ${missing.join(',')}. To use a temporary server, remove "url".`,
+      `If it holds only test data, add --allow-writes ${missing.join(',')}. To use a temporary server, ${missing.includes(lockChannel) ? 'use --lab' : 'remove "url"'}.`,
     );
   }
   for (const { type, url } of Object.values(dependencies)) {
     if (
-      !lockSystems.includes(type) ||
+      !systemsFor(systems, 'lock').includes(type) ||
       url === undefined ||
       variablesIn(url).some((name) => name.startsWith('lock.'))
     )
       continue;
-    const target = parseTarget(expand(url, environmentVariables(io.env)).trim());
+    const address = expand(url, environmentVariables(io.env)).trim();
+    const { host, pathname } = new URL(address);
+    // A database URL may have driver options that a target does not accept.
+    const target = parseTarget(
+      databases.includes(type) ? `${type}://user@${host}${pathname}` : address,
+    );
     await refuseProduction({ target, context: undefined }, options, io);
   }
 }

@@ -61,7 +61,7 @@ app:
   # ready: { http: "http://127.0.0.1:\${port}/health" }
   # trigger: { http: "http://127.0.0.1:\${port}/close", method: POST }
 lock:
-  system: redis # redis, etcd or zookeeper
+  system: redis # redis, etcd, zookeeper, postgres or mysql
   # name: lock:order:* # By default, fencepost finds the lock.
 
 # Every other server that the program uses. Without a url, a temporary one is started.

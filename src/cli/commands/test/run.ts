@@ -95,7 +95,7 @@ async function readRequest(
   const file = readAppFile(path, { env: io.env, systems });
   requirePlaces(options);
   const lockService = await chooseLockService(file, lockSystems, options, io);
-  await requireWriteConsent(file, lockSystems, options, io);
+  await requireWriteConsent({ ...lockService, file, systems }, options, io);
   const base = {
     ...lockService,
     chaos: await chaosSystems(),

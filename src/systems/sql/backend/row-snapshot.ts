@@ -18,7 +18,7 @@ export interface Origin {
 /** No time zone is further behind UTC. */
 const maxZoneLagMs = 12 * 3_600_000;
 /** An expiry this far ahead, such as PostgreSQL's `infinity`, means never. */
-const neverMs = 1e15;
+export const neverMs = 1e15;
 const clockToleranceMs = 5000;
 
 export const zoneRemedy =

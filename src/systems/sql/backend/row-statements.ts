@@ -22,7 +22,7 @@ export interface LeaseRow {
 const grantRoles = ['owner', 'acquired', 'fence', 'version'] as const;
 
 /** Larger epoch times are milliseconds (from 1973), and smaller ones are seconds. */
-const minEpochMs = 100_000_000_000;
+export const minEpochMs = 100_000_000_000;
 
 export function hasKnownZone({ description }: LeaseTable, column: Column): boolean {
   return column.kind !== 'local-time' || description['time-zone'] !== undefined;
@@ -161,9 +161,14 @@ export function assignments(table: LeaseTable): string {
     .join(', ');
 }
 
-/** Changes the row only if it still has the grant that was seen. */
-export function releaseStatement(table: LeaseTable, row: LeaseRow): string {
-  const { syntax, columns, description } = table;
+/** The row is held. A release that stores the current time may round it up by a millisecond. */
+export function isUnexpired(table: LeaseTable): string {
+  return `${isClaimed(table)} AND COALESCE(${msFromNow(table, table.columns.expiry)} > 1, TRUE)`;
+}
+
+/** The row still has the grant that was seen. */
+function hasGrant(table: LeaseTable, row: LeaseRow): string {
+  const { syntax, columns } = table;
   const conditions = [
     hasKey(table, row.key),
     isClaimed(table),
@@ -174,9 +179,21 @@ export function releaseStatement(table: LeaseTable, row: LeaseRow): string {
   if (columns.expiry !== undefined && columns.held === undefined) {
     conditions.push(`COALESCE(${msFromNow(table, columns.expiry)}, 1) > 0`);
   }
+  return conditions.join(' AND ');
+}
+
+/** Ends a lease as the passage of time would. A row without an expiry is released. */
+export function expireStatement(table: LeaseTable, row: LeaseRow): string {
+  const { expiry } = table.columns;
+  if (expiry === undefined || row.renewal === null) return releaseStatement(table, row);
+  return `UPDATE ${table.sql} SET ${expiry.sql} = ${justPast(table, expiry)} WHERE ${hasGrant(table, row)}`;
+}
+
+/** Changes the row only if it still has the grant that was seen. */
+export function releaseStatement(table: LeaseTable, row: LeaseRow): string {
   const action =
-    description.release === 'delete'
+    table.description.release === 'delete'
       ? `DELETE FROM ${table.sql}`
       : `UPDATE ${table.sql} SET ${assignments(table)}`;
-  return `${action} WHERE ${conditions.join(' AND ')}`;
+  return `${action} WHERE ${hasGrant(table, row)}`;
 }

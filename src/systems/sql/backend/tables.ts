@@ -81,7 +81,7 @@ export async function findTables(
   return { tables: [...tables.values()], gaps, hints };
 }
 
-function columnNames({ description }: SqlConvention): readonly string[] {
+export function columnNames({ description }: SqlConvention): readonly string[] {
   return Object.values(description?.columns ?? {})
     .flat()
     .flatMap((name) => name?.toLowerCase() ?? []);

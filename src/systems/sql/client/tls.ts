@@ -8,7 +8,7 @@ export interface TlsPolicy {
   readonly required: boolean;
 }
 
-function sslModeOf({ sslmode, ssl, sslrootcert, requireSSL }: Target['options']): string {
+export function sslModeOf({ sslmode, ssl, sslrootcert, requireSSL }: Target['options']): string {
   if (sslmode !== undefined) return sslmode;
   if (ssl === 'true' || sslrootcert !== undefined) return 'verify-full';
   if (requireSSL !== undefined) return 'require';

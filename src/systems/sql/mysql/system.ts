@@ -16,6 +16,6 @@ export const mysql: LockSystem<SqlBackend> = {
   },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   chaos: { unsupported: 'scenarios use their own lease table; run them with --lab --matrix sql' },
-  wire: { unsupported: 'its protocol is not decoded' },
-  app: { unsupported: 'its protocol is not decoded' },
+  wire: { load: async () => (await import('./app/proxy.ts')).openProxy },
+  app: { load: async () => (await import('./chaos.ts')).app },
 };

@@ -8,6 +8,7 @@ import {
   CommandCompleteMessage,
   BackendKeyDataMessage,
   DatabaseError,
+  ReadyForQueryMessage,
   type BackendMessage,
 } from 'pg-protocol/dist/messages.js';
 import { Parser } from 'pg-protocol/dist/parser.js';
@@ -82,11 +83,11 @@ export class PostgresCodec implements WireCodec {
     const frame = { bytes: Buffer.concat(this.#batch.splice(0)) };
     const statements = this.#executed.splice(0);
     if ('QSF'.includes(type) && !endsCopy) {
-      return { ...frame, request: this.#expect(statements, Infinity) };
+      return { ...frame, request: this.#expect(statements, Infinity, [frame.bytes]) };
     }
     return statements.length === 0
       ? frame
-      : { ...frame, request: this.#expect(statements, statements.length) };
+      : { ...frame, request: this.#expect(statements, statements.length, [frame.bytes]) };
   }
 
   /** Follows a statement from Parse through Bind to Execute. */
@@ -99,7 +100,11 @@ export class PostgresCodec implements WireCodec {
     else this.#executed.push(normalizeStatement(first));
   }
 
-  #expect(statements: readonly string[], resultsLeft: number): WireRequest {
+  #expect(
+    statements: readonly string[],
+    resultsLeft: number,
+    payloads: readonly Buffer[] = [],
+  ): WireRequest {
     const text = [...new Set(statements)].join('; ');
     const effect = statements.every(isReadOnly) ? 'read' : 'write';
     const request: WireRequest = {
@@ -107,6 +112,7 @@ export class PostgresCodec implements WireCodec {
       effect: text === '' ? 'control' : effect,
       transactional: statements.every(isTransactional),
       backendId: this.#backendId,
+      payloads,
     };
     this.#pending.push({
       request,
@@ -121,7 +127,8 @@ export class PostgresCodec implements WireCodec {
     if (message instanceof BackendKeyDataMessage) this.#backendId = message.processID;
     const [current] = this.#pending;
     if (current === undefined) return [];
-    if (message.name === 'readyForQuery') {
+    if (message instanceof ReadyForQueryMessage) {
+      if (message.status !== 'I') current.reply = { ...current.reply, uncommitted: true };
       const last = this.#pending.findIndex(({ resultsLeft }) => resultsLeft === Infinity);
       return this.#pending.splice(0, last + 1);
     }

@@ -8,7 +8,7 @@ import { connect, TLSSocket, type ConnectionOptions } from 'node:tls';
 import { serialize } from 'pg-protocol';
 import sasl from 'pg/lib/crypto/sasl.js';
 import { proxyCertificate } from '../../../../proxy/certificate.ts';
-import { ignoreErrors } from '../../../../proxy/relay.ts';
+import { ignoreErrors, readBytes } from '../../../../proxy/relay.ts';
 
 const sslRequest = 80877103;
 const gssRequest = 80877104;
@@ -18,7 +18,7 @@ const maxMessageBytes = 65_536;
 
 /** Terminates TLS if the program requests it. */
 export async function acceptClient(client: Socket): Promise<Socket> {
-  const head = await read(client, 8);
+  const head = await readBytes(client, 8);
   const code = head.readInt32BE(4);
   if (code === gssRequest) {
     client.write('N');
@@ -40,7 +40,7 @@ export async function connectServer(
   tls: ConnectionOptions,
 ): Promise<Socket> {
   socket.write(serialize.requestSsl());
-  if ((await read(socket, 1)).toString() !== 'S') throw new Error('the server declined TLS');
+  if ((await readBytes(socket, 1)).toString() !== 'S') throw new Error('the server declined TLS');
   const server = ignoreErrors(connect({ ...tls, socket }));
   await once(server, 'secureConnect');
   server.write(await readMessage(client, 0));
@@ -91,23 +91,8 @@ function payloadOf(message: Buffer, code: number): string | undefined {
 
 /** @param typeBytes 0 for a startup message */
 async function readMessage(socket: Socket, typeBytes = 1): Promise<Buffer> {
-  const head = await read(socket, typeBytes + 4);
+  const head = await readBytes(socket, typeBytes + 4);
   const length = head.readInt32BE(typeBytes);
   if (length <= 4 || length > maxMessageBytes) throw new Error('invalid login message');
-  return Buffer.concat([head, await read(socket, length - 4)]);
-}
-
-/** Leaves later bytes in the socket. */
-function read(socket: Socket, length: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const attempt = (): void => {
-      const bytes = socket.read(length) as Buffer | null;
-      if (bytes === null && !socket.destroyed) return;
-      socket.off('readable', attempt).off('close', attempt);
-      if (bytes?.length === length) resolve(bytes);
-      else reject(new Error('the connection closed during login'));
-    };
-    socket.on('readable', attempt).on('close', attempt);
-    attempt();
-  });
+  return Buffer.concat([head, await readBytes(socket, length - 4)]);
 }

@@ -1,0 +1,59 @@
+/** A database in application tests: as a dependency, and as the lock service. */
+import type { AppSupport, ServerConnection } from '../../../chaos/app/services.ts';
+import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { FileEntry } from '../../../locks/conventions/custom/entry.ts';
+import type { Dialect } from '../backend/dialect.ts';
+import { sslModeOf } from '../client/tls.ts';
+import { builtInConventions } from '../conventions/built-in.ts';
+import { sqlCatalog } from '../conventions/catalog.ts';
+import type { SqlConvention } from '../conventions/lease-table.ts';
+import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+
+interface Database {
+  readonly system: string;
+  readonly urlPattern: RegExp;
+  readonly open: (url: string) => Promise<ServerConnection>;
+  readonly loadDialect: () => Promise<Dialect>;
+}
+
+export function databaseSupport({ system, urlPattern, open, loadDialect }: Database): AppSupport {
+  const parse = (value: object, entry: FileEntry): SqlConvention | undefined =>
+    sqlCatalog(system).parseCustom({ name: 'lock', system, ...value }, entry);
+  return {
+    dependency: { urlPattern, sql: true, open },
+    checkConvention(value, entry) {
+      const columns = parse(value, entry)?.description?.columns;
+      if (columns !== undefined && columns.expiry === undefined)
+        entry.report(['columns'], 'a test requires an expiry column', 'add "expiry: COLUMN"');
+    },
+    async openLock(target, convention) {
+      const { LeaseStore } = await import('./lease-store.ts');
+      const custom = convention && parse(convention, new FileEntry([], []));
+      const conventions = custom
+        ? new ConventionSet([custom], [])
+        : new ConventionSet([], builtInConventions(system));
+      const store = new LeaseStore(await loadDialect(), target, conventions);
+      const server = await open(clientUrl(target));
+      return {
+        ...server,
+        store,
+        close() {
+          store.close();
+          return server.close();
+        },
+      };
+    },
+  };
+}
+
+function clientUrl({ kind, username = '', password, endpoints, path, options }: Target): string {
+  const account = [username, ...(password ? [password.reveal()] : [])].map(encodeURIComponent);
+  const url = new URL(
+    `${kind}://${account.join(':')}@${displayEndpoint(endpoints[0])}/${encodeURIComponent(path)}`,
+  );
+  url.search = Object.entries({ ...options, sslmode: sslModeOf(options) })
+    .filter(([name, value]) => /^ssl./.test(name) && value !== 'prefer')
+    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+    .join('&');
+  return url.href;
+}

@@ -1,0 +1,92 @@
+/**
+ * The packets of the MySQL protocol. mysql2's parser is private, and is tied to its own connection.
+ * @see https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_basic_packets.html
+ */
+export const headerBytes = 4;
+/** A payload of this length continues in the next packet. */
+export const maxPayloadBytes = 0xffffff;
+export const protocolVersion = 10;
+
+export const capability = {
+  deprecateEof: 1 << 24,
+  queryAttributes: 1 << 27,
+  /** zlib, TLS, optional metadata and zstd. */
+  undecodable: (1 << 5) | (1 << 11) | (1 << 25) | (1 << 26),
+};
+const mariaDbCacheMetadata = 1 << 4;
+
+/** The end of the first packet and its continuations. */
+export function packetEnd(bytes: Buffer): number | undefined {
+  for (let end = 0; end + headerBytes <= bytes.length;) {
+    const length = bytes.readUIntLE(end, 3);
+    end += headerBytes + length;
+    if (length < maxPayloadBytes) return end <= bytes.length ? end : undefined;
+  }
+  return undefined;
+}
+
+/** Positions in a greeting, whose first field is the server's version. */
+function offsetsIn(greeting: Buffer): Record<'id' | 'low' | 'high' | 'mariaDb', number> {
+  const id = greeting.indexOf(0) + 1;
+  return { id, low: id + 13, high: id + 18, mariaDb: id + 27 };
+}
+
+export function parseGreeting(greeting: Buffer): { id: number; capabilities: number } {
+  const { id, low, high } = offsetsIn(greeting);
+  return {
+    id: greeting.readUInt32LE(id),
+    capabilities: greeting.readUInt16LE(low) | (greeting.readUInt16LE(high) << 16),
+  };
+}
+
+/** Edits a greeting so that it offers only what the codec can decode. */
+export function restrictGreeting(greeting: Buffer): void {
+  const { low, high, mariaDb } = offsetsIn(greeting);
+  const offered = parseGreeting(greeting).capabilities & ~capability.undecodable;
+  greeting.writeUInt16LE(offered & 0xffff, low);
+  greeting.writeUInt16LE(offered >>> 16, high);
+  greeting.writeUInt8(greeting.readUInt8(mariaDb) & ~mariaDbCacheMetadata, mariaDb);
+}
+
+/** Reads a length-encoded integer. */
+export function readLength(payload: Buffer, offset: number): { value: number; end: number } {
+  const first = payload.readUInt8(offset);
+  const size = [2, 3, 8][first - 0xfc] ?? 0;
+  return {
+    value: size === 0 ? first : payload.readUIntLE(offset + 1, Math.min(size, 6)),
+    end: offset + 1 + size,
+  };
+}
+
+/** By column type. Values of the other types begin with their length. */
+const fixedSizes: Readonly<Record<number, number>> = {
+  1: 1,
+  2: 2,
+  3: 4,
+  4: 4,
+  5: 8,
+  6: 0,
+  8: 8,
+  9: 4,
+  13: 2,
+};
+
+/** The offset of the statement in a COM_QUERY that has query attributes. */
+export function skipAttributes(payload: Buffer): number {
+  const skipString = (start: number): number => {
+    const { value, end } = readLength(payload, start);
+    return end + value;
+  };
+  const { value: count, end } = readLength(payload, 1);
+  const nullBitmap = end + 1;
+  if (count === 0) return nullBitmap;
+  let offset = nullBitmap + Math.ceil(count / 8) + 1;
+  const sizes: (number | undefined)[] = [];
+  for (let index = 0; index < count; index += 1) {
+    const isNull = (payload.readUInt8(nullBitmap + (index >> 3)) >> (index % 8)) & 1;
+    sizes.push(isNull ? 0 : fixedSizes[payload.readUInt8(offset)]);
+    offset = skipString(offset + 2);
+  }
+  for (const size of sizes) offset = size === undefined ? skipString(offset) : offset + size;
+  return offset;
+}

@@ -1,0 +1,81 @@
+/** Finds the end of each kind of MySQL response. The caller handles errors, which end them all. */
+import { maxPayloadBytes, readLength } from './packets.ts';
+
+/** Receives one payload at each `yield`. Returns the number of rows that were read or changed. */
+export type ResponseParser = Generator<undefined, number, Buffer>;
+
+export const serverStatus = {
+  inTransaction: 0x1,
+  moreResults: 0x8,
+  cursorExists: 0x40,
+  noBackslashEscapes: 0x200,
+};
+const marker = { ok: 0x00, localFile: 0xfb, eof: 0xfe };
+
+export class Responses {
+  deprecateEof = false;
+  /** The latest status flags of the connection. */
+  status = 0;
+  /** The client is sending a file for LOAD DATA LOCAL. */
+  uploading = false;
+
+  *login(): ResponseParser {
+    for (;;) {
+      const payload = yield;
+      if (payload[0] === marker.ok) return this.#readOk(payload);
+    }
+  }
+
+  *single(): ResponseParser {
+    const payload = yield;
+    return payload[0] === marker.ok ? this.#readOk(payload) : 0;
+  }
+
+  *prepared(onId: (id: number) => void): ResponseParser {
+    const payload = yield;
+    onId(payload.readUInt32LE(1));
+    for (const definitions of [payload.readUInt16LE(5), payload.readUInt16LE(7)]) {
+      for (let left = definitions; left > 0; left -= 1) yield;
+      if (definitions > 0 && !this.deprecateEof) yield;
+    }
+    return 0;
+  }
+
+  *results(): ResponseParser {
+    let rows = 0;
+    do rows += yield* this.#result();
+    while (this.status & serverStatus.moreResults);
+    return rows;
+  }
+
+  *rows(): ResponseParser {
+    for (let rows = 0; ; rows += 1) {
+      const payload = yield;
+      if (payload[0] !== marker.eof || payload.length >= maxPayloadBytes) continue;
+      if (this.deprecateEof) this.#readOk(payload);
+      else this.status = payload.readUInt16LE(3);
+      return rows;
+    }
+  }
+
+  *#result(): ResponseParser {
+    const first = yield;
+    if (first[0] === marker.ok) return this.#readOk(first);
+    if (first[0] === marker.localFile) {
+      this.uploading = true;
+      return this.#readOk(yield);
+    }
+    for (let columns = readLength(first, 0).value; columns > 0; columns -= 1) yield;
+    if (!this.deprecateEof) {
+      this.status = (yield).readUInt16LE(3);
+      if (this.status & serverStatus.cursorExists) return 0;
+    }
+    return yield* this.rows();
+  }
+
+  #readOk(payload: Buffer): number {
+    const affectedRows = readLength(payload, 1);
+    this.status = payload.readUInt16LE(readLength(payload, affectedRows.end).end);
+    return affectedRows.value;
+  }
+}

@@ -1,0 +1,10 @@
+/** MySQL in application tests. */
+import type { AppSupport } from '../../../chaos/app/services.ts';
+import { databaseSupport } from '../app/support.ts';
+
+export const app: AppSupport = databaseSupport({
+  system: 'mysql',
+  urlPattern: /^(?:mysql|mariadb):\/\/[^/]/i,
+  open: async (url) => (await import('./app/app-service.ts')).openMysqlService(url),
+  loadDialect: async () => (await import('./backend/dialect.ts')).dialect,
+});

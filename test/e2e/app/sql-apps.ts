@@ -1,0 +1,30 @@
+/** Application files for sql-lease.js. */
+import { Trace } from '../../../src/chaos/app/instance/trace.ts';
+import { fixture } from './harness.ts';
+
+const setup = `DROP TABLE IF EXISTS shedlock, bill;
+  CREATE TABLE shedlock (name varchar(64) PRIMARY KEY, lock_until timestamp(3) NULL, locked_at timestamp(3) NULL, locked_by varchar(255));
+  CREATE TABLE bill (paid int);
+  INSERT INTO shedlock VALUES ('bill', '2020-01-01', '2020-01-01', 'nobody');
+  INSERT INTO bill VALUES (0);`;
+
+export function payer(system: string, ...variants: string[]) {
+  const on = variants.includes('redis') ? 'db' : 'lock';
+  return {
+    version: 1,
+    name: 'payer',
+    app: {
+      command: [process.execPath, fixture('sql-lease.js'), ...variants],
+      env: { LOCK_URL: '${lock.url}', DATABASE_URL: `\${${on}.url}` },
+    },
+    lock: { system: on === 'db' ? 'redis' : system },
+    dependencies: on === 'db' ? { db: { type: system } } : {},
+    setup: [{ sql: { on, query: setup } }],
+    invariants: [{ sql: { name: 'paid-once', on, query: 'SELECT paid FROM bill', value: 1 } }],
+  };
+}
+
+/** The ID of the trial that pauses A before a statement. */
+export function pauseBefore(text: string, channel = 'lock') {
+  return `pause:${new Trace().add('A', channel, { text, effect: 'write' }, true).signature}`;
+}

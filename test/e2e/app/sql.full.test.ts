@@ -1,0 +1,39 @@
+/** Selected trials. test/soak/app-sql.test.ts runs whole sweeps. */
+import { expect, it } from 'vitest';
+import { databaseLock } from '../../../src/chaos/app/instance/completion.ts';
+import { allSavedText, expectExit } from './harness.ts';
+import { pauseBefore, payer } from './sql-apps.ts';
+
+const commit = pauseBefore('COMMIT');
+
+it.each(['postgres', 'mysql'])('follows a lease row in %s through transactions', async (system) => {
+  const report = await expectExit(0, payer(system, 'fixed'), '--only', `${commit},${commit}.2`);
+  expect(report.lock.names).toEqual(['bill']);
+  // The COMMIT of the acquisition is not under the lock, and that of the release is.
+  expect(
+    report.points.map(({ request, lockEffect }) => lockEffect ?? request.split(' ')[0]).join(' '),
+  ).toBe('SELECT BEGIN UPDATE COMMIT BEGIN UPDATE release');
+  expect(report.trials).toMatchObject([
+    { outcome: 'passed', expiry: 'shortened', takeover: true, blocked: databaseLock },
+    { outcome: 'not-reached', expiry: 'none', takeover: false },
+  ]);
+  expect(allSavedText(report.out)).not.toContain('private-');
+});
+
+it('finds a stale write to a MySQL dependency', async () => {
+  const report = await expectExit(
+    1,
+    payer('mysql', 'redis'),
+    '--only',
+    pauseBefore('COMMIT', 'db'),
+    '--natural-expiry',
+  );
+  expect(report.findings).toMatchObject([{ invariant: 'paid-once', confirmed: true }]);
+  expect(report.trials).toMatchObject([{ blocked: databaseLock }]);
+});
+
+it('explains that a session lock cannot be tested', async () => {
+  const { problems } = await expectExit(3, payer('postgres', 'session-lock'));
+  expect(problems).toMatchObject([{ code: 'lock-not-taken' }]);
+  expect(problems[0]?.hint).toContain('pg_advisory_lock');
+});
