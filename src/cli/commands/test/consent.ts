@@ -92,6 +92,13 @@ async function refuseProduction(chosen: ChosenTarget, options: TestOptions, io: 
   }
 }
 
+/** A database URL may omit the user, or have driver options that a target does not accept. */
+function dependencyTarget(url: string, isDatabase: boolean): Target {
+  if (!isDatabase) return parseTarget(url);
+  const { protocol, host, pathname } = new URL(url);
+  return parseTarget(`${protocol}//user@${host}${pathname}`);
+}
+
 /** @throws {UsageError} a dependency is the user's own server, and writes to it are not allowed */
 export async function requireWriteConsent(
   {
@@ -135,11 +142,7 @@ export async function requireWriteConsent(
     )
       continue;
     const address = expand(url, environmentVariables(io.env)).trim();
-    const { host, pathname } = new URL(address);
-    // A database URL may have driver options that a target does not accept.
-    const target = parseTarget(
-      databases.includes(type) ? `${type}://user@${host}${pathname}` : address,
-    );
+    const target = dependencyTarget(address, databases.includes(type));
     await refuseProduction({ target, context: undefined }, options, io);
   }
 }
