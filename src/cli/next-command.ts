@@ -41,7 +41,7 @@ export function cleanCommand(
 }
 
 /** A name that looks like an option stands last, behind the end of the options. */
-function aboutLock(command: string, name: string, flags: readonly string[]): string {
+export function aboutLock(command: string, name: string, flags: readonly string[]): string {
   const words = name.startsWith('-')
     ? [...flags, '--', shellQuote(name)]
     : [shellQuote(name), ...flags];

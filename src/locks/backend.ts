@@ -44,6 +44,8 @@ export interface LockQuery {
   readonly ratePerSecond: number | undefined;
   /** The caller ignores leases, so the backend may skip extra requests for them. */
   readonly withoutLeases?: boolean;
+  /** Read the session or lease of every waiter, even if that takes extra requests. */
+  readonly withWaiterSessions?: boolean;
   /** If the account may read only some key ranges, list those instead of failing. */
   readonly readableOnly?: boolean;
 }

@@ -10,6 +10,8 @@ export interface Sizes {
   readonly leaseRows: number;
   /** Lock parents on ZooKeeper, three contenders each. */
   readonly zookeeperLocks: number;
+  /** Waiters of one lock. */
+  readonly zookeeperWaiters: number;
   /** Operations of the judged history: an invocation and a completion each. */
   readonly operations: number;
   /** Requests through a proxy, one after another. */

@@ -13,13 +13,14 @@ import { redisListing } from './redis-listing.ts';
 import { toJson, toTable } from './report.ts';
 import { sqlListing } from './sql-listing.ts';
 import { startUp } from './start-up.ts';
-import { zooKeeperListing } from './zookeeper-listing.ts';
+import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 
 const benches: readonly Bench[] = [
   startUp,
   redisListing,
   etcdListing,
   zooKeeperListing,
+  zooKeeperQueue,
   sqlListing,
   checkHistories,
   proxies,
@@ -30,6 +31,7 @@ const full: Sizes = {
   redisKeys: 1_000_000,
   etcdKeys: 100_000,
   zookeeperLocks: 20_000,
+  zookeeperWaiters: 50_000,
   leaseRows: 100_000,
   operations: 1_000_000,
   requests: 3000,
@@ -82,6 +84,7 @@ function scaled(sizes: Sizes, scale: number): Sizes {
     redisKeys: at(sizes.redisKeys),
     etcdKeys: at(sizes.etcdKeys),
     zookeeperLocks: at(sizes.zookeeperLocks),
+    zookeeperWaiters: at(sizes.zookeeperWaiters),
     leaseRows: at(sizes.leaseRows),
     operations: at(sizes.operations),
     requests: at(sizes.requests),

@@ -1,7 +1,8 @@
-/** `ls` over a ZooKeeper full of lock queues, beside a bare walk of the same tree. */
+/** Reading many ZooKeeper lock queues, and one long queue. */
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import zooKeeper from 'node-zookeeper-client';
-import { compare, type Bench } from './bench.ts';
+import { compare, type Bench, type Contestant, type Row } from './bench.ts';
 import { fencepost, floor, measure } from './child.ts';
 import { withLab } from './lab.ts';
 
@@ -41,6 +42,50 @@ export const zooKeeperListing: Bench = {
       }
     }),
 };
+
+export const zooKeeperQueue: Bench = {
+  name: 'zk-queue',
+  about: 'ls and show of 50,000 ZooKeeper waiters, beside the same with 5,000',
+  run: ({ sizes, runs, tell }) =>
+    withLab('zookeeper', async ({ target }, port) => {
+      const long = sizes.zookeeperWaiters;
+      const short = Math.floor(long / 10);
+      tell(`zk-queue: writing ${long + short} waiters`);
+      const session = await fill(port, 0);
+      try {
+        for (const waiters of [short, long]) await fillQueue(session, waiters);
+        const rows: Row[] = [];
+        for (const [command, ...flags] of [['ls'], ['show', '--observe', 'off']] as const) {
+          const on = (waiters: number): Contestant => ({
+            name: `${command}, ${waiters} waiters`,
+            goal: { ratio: 12, peakMib: 150 },
+            measure: () =>
+              measure(
+                fencepost(
+                  [command, `/locks/q${waiters}`, '--target', target, ...flags],
+                  command === 'ls' ? 2 : waiters,
+                ),
+              ),
+          });
+          rows.push(...(await compare('zk-queue', on(short), [on(long)], { runs, tell })));
+        }
+        return rows;
+      } finally {
+        session.close();
+      }
+    }),
+};
+
+async function fillQueue(client: zooKeeper.Client, waiters: number): Promise<void> {
+  const { EPHEMERAL_SEQUENTIAL, PERSISTENT } = zooKeeper.CreateMode;
+  const parent = await create(client, `/locks/q${waiters}`, PERSISTENT);
+  let created = 0;
+  const write = async (): Promise<void> => {
+    while (created++ <= waiters)
+      await create(client, `${parent}/_c_${randomUUID()}-lock-`, EPHEMERAL_SEQUENTIAL);
+  };
+  await Promise.all(Array.from({ length: writers }, write));
+}
 
 /** Queues as Curator's mutex makes them. */
 async function fill(port: number, locks: number): Promise<zooKeeper.Client> {

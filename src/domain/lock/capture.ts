@@ -18,6 +18,8 @@ export interface CapturedQuery {
   readonly pattern?: Text;
   readonly lockPatterns: readonly string[];
   readonly all: boolean;
+  /** Only the locks that needed attention were saved. */
+  readonly stuck?: boolean;
   readonly conventions?: readonly string[];
 }
 

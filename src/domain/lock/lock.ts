@@ -129,6 +129,8 @@ export interface OwnerEvidence {
   readonly points: 'alive' | 'likely-alive' | 'likely-dead' | 'dead' | 'none';
   /** `known` sentence, or why it could not be had. */
   readonly finding: Known<string>;
+  /** Connections that may be renewing the lock. They do not count as evidence. */
+  readonly suspects?: readonly string[];
 }
 
 /** What is left of a lock whose holder or waiters died, and what cleaning it would do. */

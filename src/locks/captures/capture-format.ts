@@ -22,6 +22,7 @@ export const headerShape: z.ZodType<CaptureFacts> = z.object({
     pattern: text.exactOptional(),
     lockPatterns: z.array(text),
     all: z.boolean(),
+    stuck: z.boolean().exactOptional(),
     conventions: z.array(text).exactOptional(),
   }),
   targets: z

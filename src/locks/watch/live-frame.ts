@@ -5,7 +5,6 @@ import { printable } from '../../platform/terminal/escape.ts';
 import {
   fenceWord,
   leaseWord,
-  needsAttention,
   ownerWord,
   paintState,
   stateWord,
@@ -27,6 +26,7 @@ import {
   type LiveLock,
   type SortOrder,
 } from './live-locks.ts';
+import { needsAttention } from '../../domain/lock/diagnosis.ts';
 
 export interface FrameInput {
   readonly columns: number;

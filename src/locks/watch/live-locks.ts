@@ -2,9 +2,9 @@
  * What a live screen knows: every lock of every target as last seen, what happened to it last, and
  * the latest events. Plain data that looks are fed into; bounded by the number of locks followed.
  */
-import { needsAttention } from '../../reports/locks/words.ts';
 import { waiterCount, type Change, type ChangeKind, type LockChange } from './changes.ts';
 import { nothingSeen, type Memory, type Track } from './observation.ts';
+import { needsAttention } from '../../domain/lock/diagnosis.ts';
 
 /** How much a change wants to be looked at. */
 export type Alarm = 'bad' | 'notable' | 'quiet';

@@ -4,7 +4,7 @@ import type { CapturedQuery, CapturedTarget, CaptureFacts } from '../../domain/l
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
 import {
-  aloneWords,
+  stuckHint,
   foundWords,
   hiddenWords,
   tailLines,
@@ -39,7 +39,8 @@ export function captureSentence({ takenAt, ageMs, tool, targets, query }: Captur
       ? `${formatDuration(-ageMs)} in the future of this machine's clock`
       : `${formatDuration(ageMs)} ago`;
   const only = query.pattern === undefined ? '' : `; only names like ${query.pattern}`;
-  return `capture of ${named.join(', ')}, taken ${instantWord(takenAt)}, ${age}, by ${tool}${only}`;
+  const stuck = query.stuck === true ? '; only locks that needed attention' : '';
+  return `capture of ${named.join(', ')}, taken ${instantWord(takenAt)}, ${age}, by ${tool}${only}${stuck}`;
 }
 
 /** An RFC 3339 time for people, to the second. */
@@ -56,5 +57,5 @@ export function captureSummaryLines(summary: ListSummary, query: CapturedQuery):
       : []),
     ...hiddenWords(summary),
   ];
-  return [parts.join(' · '), ...aloneWords(summary), ...widerWords(summary), ...tailLines(summary)];
+  return [parts.join(' · '), ...stuckHint(summary), ...widerWords(summary), ...tailLines(summary)];
 }

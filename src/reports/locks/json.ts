@@ -37,9 +37,14 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
  * One lock on one line: plain JSON types only, so that no replacer runs for each of a million.
  * `capturedAt` says that it was read then, and not from a target just now.
  */
-export function lockLine({ lock, target, context }: ListedLock, capturedAt?: string): string {
+export function lockLine(
+  { lock, target, context, diagnosis }: ListedLock,
+  capturedAt?: string,
+): string {
   const fields = lockJson(lock, target, context);
-  return JSON.stringify(capturedAt === undefined ? fields : { ...fields, capturedAt });
+  return JSON.stringify(
+    (capturedAt ?? diagnosis) === undefined ? fields : { ...fields, diagnosis, capturedAt },
+  );
 }
 
 function fenceJson(fence: Fence): object {
@@ -56,6 +61,7 @@ export function summaryJson(summary: ListSummary): object {
     hidden: summary.hidden,
     holes: summary.holes,
     hints: summary.hints?.length === 0 ? undefined : summary.hints,
+    stuck: summary.stuck,
     limited: summary.limited,
     elapsedMs: Math.round(summary.elapsedMs),
   };

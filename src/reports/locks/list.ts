@@ -1,7 +1,7 @@
 /** The listing of locks: its columns and its summary. */
 import { amount, countWord } from '../../domain/amount.ts';
 import { valueOf } from '../../domain/known.ts';
-import type { LockNote, LockSnapshot, LockState, ServerView } from '../../domain/lock/lock.ts';
+import type { LockNote, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import {
   fenceWord,
   heldForWord,
@@ -18,6 +18,8 @@ import type { Text } from '../../domain/text.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import type { Column } from '../../platform/terminal/table.ts';
+import { worstFirst } from '../../domain/lock/diagnosis.ts';
+import { stuckHeadline, undecidedLine, type Diagnosis, type StuckSummary } from './stuck.ts';
 
 /** A lock, and where it was found. */
 export interface ListedLock {
@@ -25,6 +27,8 @@ export interface ListedLock {
   /** By its name; undefined: it was named by its URL. */
   readonly context: string | undefined;
   readonly lock: LockSnapshot;
+  /** Only with `--stuck`. */
+  readonly diagnosis?: Diagnosis;
 }
 
 export type TargetWord = 'target' | 'context';
@@ -106,19 +110,14 @@ function serverWord(server: ServerView): string {
   return `${server.endpoint} ${knownWord(server.role, (role) => role)}`;
 }
 
-function bySeverity(notes: readonly LockNote[]): readonly LockNote[] {
-  const warnings = notes.filter((note) => note.severity === 'warn');
-  return [...warnings, ...notes.filter((note) => note.severity !== 'warn')];
-}
-
 function firstNote(notes: readonly LockNote[]): string {
-  const [first, ...others] = bySeverity(notes);
+  const [first, ...others] = worstFirst(notes);
   if (first === undefined) return '';
   return others.length === 0 ? first.text : `${first.text} (+${others.length})`;
 }
 
 function allNotes(notes: readonly LockNote[]): string {
-  return bySeverity(notes)
+  return worstFirst(notes)
     .map((note) => note.text)
     .join('; ');
 }
@@ -146,8 +145,9 @@ export interface ListSummary {
   readonly wider?: string | undefined;
   /** Whether the others were asked for (`--all`). */
   readonly all: boolean;
-  /** Of those that need attention, how many `--state` lists alone. */
-  readonly alone: ReadonlyMap<LockState, number>;
+  /** Only with `--stuck`. */
+  readonly stuck?: StuckSummary;
+  readonly cures?: readonly string[];
 }
 
 /** Lines for stderr: the summary first, then one line for each hole. */
@@ -169,7 +169,7 @@ export function summaryLines(summary: ListSummary): readonly string[] {
     ...(below === undefined
       ? []
       : [`no lock has exactly that name: these are ${shellQuote(below)}`]),
-    ...aloneWords(summary),
+    ...stuckHint(summary),
     ...perhapsWords(summary),
     ...widerWords(summary),
     ...(summary.hints ?? []),
@@ -198,16 +198,14 @@ function perhapsWords({ perhaps: { count, names } }: ListSummary): readonly stri
 const manyLocks = 20;
 
 /** How to find the stuck ones among many. */
-export function aloneWords({ locks, needAttention, alone }: ListSummary): readonly string[] {
-  if (locks < manyLocks || needAttention === locks || alone.size === 0) return [];
-  const found = [...alone.values()].reduce((sum, one) => sum + one, 0);
-  const flags = [...alone.keys()].map((state) => `--state ${state}`).join(' ');
-  const those = found === 1 ? 'that one' : `those ${countWord(found)}`;
-  return [`to list only ${those}: add ${flags}`];
+export function stuckHint({ locks, needAttention }: ListSummary): readonly string[] {
+  if (locks < manyLocks || needAttention === locks || needAttention === 0) return [];
+  return ['to list only the locks that need attention, add --stuck'];
 }
 
 /** `3 locks, 1 needs attention` */
-export function foundWords({ locks, needAttention, holes }: ListSummary): string {
+export function foundWords({ locks, needAttention, holes, stuck }: ListSummary): string {
+  if (stuck !== undefined && stuck.checked > 0) return stuckHeadline(locks, stuck);
   if (locks === 0 && holes.length > 0) return 'no locks in the part that could be read';
   if (locks === 0) return 'no locks found';
   const verb = needAttention === 1 ? 'needs' : 'need';
@@ -219,11 +217,13 @@ export function hiddenWords({ hidden }: ListSummary): readonly string[] {
   return hidden > 0 ? [`${amount(hidden, 'record')} hidden: this account may not read them`] : [];
 }
 
-/** What a listing lacks. */
-export function tailLines({ limited, holes }: ListSummary): readonly string[] {
+/** What a listing lacks, and what to do next. */
+export function tailLines({ limited, holes, stuck, cures = [] }: ListSummary): readonly string[] {
   return [
     ...(limited ? ['stopped at --limit: there may be more'] : []),
     ...holes.map((gap) => `incomplete: ${gap}`),
+    ...(stuck?.undecided ?? []).map(undecidedLine),
+    ...cures,
   ];
 }
 

@@ -23,6 +23,7 @@ import {
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { ColumnLayout, renderTable, type Column } from '../../platform/terminal/table.ts';
 import { hang, hangFields } from '../../platform/terminal/width.ts';
+import { suspectLines } from './stuck.ts';
 
 export interface ShownHistory {
   /** The newest few, oldest first. */
@@ -102,6 +103,7 @@ export async function showText(
     ...block('helpers', lock.helpers),
     ...block('note', noteLines(lock, paint)),
     ...block('liveness', livenessLines(shown, paint)),
+    ...block('suspects', suspectLines(lock, shown.sample)),
     ...(ended === undefined
       ? [
           ...block('expect', lock.identity === undefined ? [] : [lock.identity.expect]),

@@ -36,17 +36,6 @@ export function paintState(text: string, state: LockState, paint: Paint): string
   return state === 'free' ? paint.faint(text) : paint.warn(text);
 }
 
-/** About how a lock is made, not about the state it is in: nobody has to act now. */
-const makingNotes: ReadonlySet<string> = new Set(['weak-owner', 'split-slots']);
-
-/** States that call for a person, and locks with a warning about their state. */
-export function needsAttention(lock: LockSnapshot): boolean {
-  return (
-    !(lock.state === 'held' || lock.state === 'free') ||
-    lock.notes.some((note) => note.severity === 'warn' && !makingNotes.has(note.code))
-  );
-}
-
 /** One cell for all holders. `brief` shortens random tokens: for terminals only. */
 export function ownerWord(lock: LockSnapshot, brief: boolean): string {
   const holders = valueOf(lock.holders);

@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander';
 import { lockStates } from '../../../reports/locks/words.ts';
 import type { RegisterCommand } from '../command.ts';
-import { choiceListValue, countValue, patternValue } from '../../option-values.ts';
+import { choiceListValue, countValue, observeValue, patternValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addRecordOptions } from '../../record-options.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
@@ -11,6 +11,7 @@ import type { ListOptions } from './options.ts';
 const examples = `
 Examples:
   fencepost ls --target redis://10.0.0.4:6379
+  fencepost ls --stuck --target redis://10.0.0.4
   fencepost ls 'orders:*' --target redis://10.0.0.4 --state no-ttl
   fencepost ls --target etcd://a,b,c --target zk://a,b,c -o jsonl | jq -r .name
   FENCEPOST_TARGET=redis://10.0.0.4 fencepost ls -o wide
@@ -37,6 +38,12 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
       new Option('--state <state>', 'only locks in this state (repeatable)')
         .choices(lockStates)
         .argParser(choiceListValue(lockStates)),
+    )
+    .option('--stuck', 'only locks that need attention, worst first, with cause and cure')
+    .option(
+      '--observe <duration>',
+      'observation period of --stuck: auto (3s), off, or a duration',
+      observeValue,
     )
     .option('--rate <n>', 'read at most this many records a second', countValue)
     .option('--limit <n>', 'stop after this many locks', countValue)

@@ -68,6 +68,7 @@ function refuseUnfit(options: ListOptions): void {
   if (options.from !== undefined) refuseLiveOptions(options);
   const flag =
     (options.save !== undefined && '--save') ||
+    (options.stuck === true && '--stuck') ||
     (options.state !== undefined && '--state') ||
     (options.limit !== undefined && '--limit') ||
     (options.pattern !== undefined && '--pattern');
@@ -80,7 +81,14 @@ function refuseUnfit(options: ListOptions): void {
 }
 
 async function capturedSides(capture: Capture, fits: Filter): Promise<readonly Side[]> {
-  const { targets, takenAt } = capture.header;
+  const { targets, takenAt, query } = capture.header;
+  if (query.stuck === true) {
+    throw new UsageError('--diff cannot compare a capture that was saved with --stuck', {
+      code: 'unfit-for-diff',
+      hint: 'save a capture without --stuck',
+      definite: true,
+    });
+  }
   const sides = targets.map(({ display, clusterId }): Side => {
     return { target: display, atMs: Date.parse(takenAt), locks: [], clusterId, holes: [] };
   });

@@ -16,6 +16,8 @@ import { containing } from './names.ts';
 import { openListing, serverWarner } from './output.ts';
 import type { ListOptions } from './options.ts';
 import { Totals } from './totals.ts';
+import { diagnose } from '../../../domain/lock/diagnosis.ts';
+import { StuckListing } from './stuck.ts';
 
 /**
  * Lists the locks of the capture `file` that fit.
@@ -41,15 +43,31 @@ export async function listCapture(
   const totals = new Totals(options);
   const warn = serverWarner(io, progress);
   const fits = lockFilter(pattern, options);
-  try {
-    for await (const { target, lock } of capture.locks) {
+  const stuck =
+    options.stuck &&
+    new StuckListing(
+      targets.map(({ display }) => ({ display })),
+      options,
+      io,
+    );
+  const printLocks = async (): Promise<void> => {
+    for await (const { target, lock: saved } of capture.locks) {
       if (io.signal.aborted) throw new Interrupted();
-      if (!fits(lock)) continue;
+      if (!fits(saved)) continue;
+      const lock = diagnose(saved);
       warn(lock);
+      if (stuck !== undefined) {
+        stuck.add(lock, targets.indexOf(target));
+        continue;
+      }
       if (totals.full()) break;
       totals.count(lock);
       await sink.lock({ target: target.display, context: undefined, lock });
     }
+    await stuck?.print({ sink, totals });
+  };
+  try {
+    await printLocks();
     for (const tally of capture.end()?.tallies ?? []) totals.add(tally);
     totals.suggest(widerSearch(file, pattern, options));
     await sink.end(totals.summary());
@@ -91,6 +109,7 @@ const liveOnly = {
   askPassword: '--ask-password',
   pattern: '--pattern',
   rate: '--rate',
+  observe: '--observe',
   save: '--save',
 } as const;
 

@@ -6,6 +6,9 @@ export interface ListOptions extends TargetOptions {
   readonly pattern?: readonly string[];
   readonly convention?: readonly string[];
   readonly state?: readonly string[];
+  readonly stuck?: true;
+  /** Milliseconds, or a word. */
+  readonly observe?: number | 'auto' | 'off';
   readonly rate?: number;
   readonly limit?: number;
   readonly headers: boolean;

@@ -15,6 +15,8 @@ import { openListing, serverWarner, type ListingSink } from './output.ts';
 import type { ListOptions } from './options.ts';
 import type { SavedListing, SavedQuery } from './save.ts';
 import { Totals } from './totals.ts';
+import { diagnose } from '../../../domain/lock/diagnosis.ts';
+import type { StuckListing } from './stuck.ts';
 
 /**
  * Lists the locks of every target, or those of a capture. A target that fails is told on stderr and
@@ -43,6 +45,13 @@ export async function listLocks(
       definite: true,
     });
   }
+  if (options.observe !== undefined && options.stuck !== true) {
+    throw new UsageError('--observe requires --stuck', {
+      code: 'observe-without-stuck',
+      hint: 'add --stuck, or remove --observe',
+      definite: true,
+    });
+  }
   if (options.diff !== undefined) {
     const { diffLocks } = await import('./diff.ts');
     return diffLocks(options.diff, pattern, options, io);
@@ -60,11 +69,13 @@ async function listTargets(
   const targets = await openEach(options, io);
   const backends = targets.flatMap((one) => ('failure' in one ? [] : [one.backend]));
   try {
-    if (options.save === undefined) return await listAll(targets, { pattern, options, io });
+    const stuck =
+      options.stuck && new (await import('./stuck.ts')).StuckListing(targets, options, io);
+    if (options.save === undefined) return await listAll(targets, { pattern, options, io, stuck });
     const { saving } = await import('./save.ts');
     const query = savedQuery(pattern, targets, options);
     return await saving(options.save, { options, query, backends, io }, (save) =>
-      listAll(targets, { pattern, options, io, save }),
+      listAll(targets, { pattern, options, io, save, stuck }),
     );
   } finally {
     await Promise.allSettled(backends.map((backend) => backend.close()));
@@ -101,6 +112,7 @@ interface Listing {
   readonly options: ListOptions;
   readonly io: Io;
   readonly save?: SavedListing;
+  readonly stuck: StuckListing | undefined;
 }
 
 async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise<ExitCode> {
@@ -125,13 +137,14 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
         save?.miss(index);
       }
     }
+    await listing.stuck?.print({ sink, totals, save });
     await sink.end(totals.summary());
   } finally {
     await sink.flush();
     progress.clear();
     await writer.end();
   }
-  for (const line of summaryLines(totals.summary())) io.err(`${line}\n`);
+  io.err(`${summaryLines(totals.summary()).join('\n')}\n`);
   return code;
 }
 
@@ -163,7 +176,8 @@ function queryOf(
     all: options.all ?? false,
     conventions: options.convention,
     ratePerSecond: options.rate,
-    withoutLeases: options.output === 'name' && options.save === undefined,
+    withoutLeases: options.output === 'name' && (options.save ?? options.stuck) === undefined,
+    withWaiterSessions: options.stuck === true,
   };
 }
 
@@ -204,15 +218,20 @@ async function listMatching(
   { backend, context }: OpenedTarget,
   index: number,
   pattern: string | undefined,
-  { options, io, sink, totals, progress, save }: ListContext,
+  { options, io, sink, totals, progress, save, stuck }: ListContext,
 ): Promise<number> {
   let found = 0;
   const listing = backend.list(queryOf(pattern, options, context), io.signal);
   const warn = serverWarner(io, progress);
   const take = async (): Promise<void> => {
-    for await (const lock of listing.locks) {
+    for await (const listed of listing.locks) {
+      const lock = diagnose(listed);
       warn(lock);
       found += 1;
+      if (stuck !== undefined) {
+        stuck.add(lock, index);
+        continue;
+      }
       if (save !== undefined) await save.lock(lock, index);
       if (options.state?.includes(lock.state) === false) continue;
       if (totals.full()) break;

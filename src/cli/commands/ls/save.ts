@@ -43,6 +43,7 @@ export async function saving(
         ...(pattern === undefined ? {} : { pattern }),
         lockPatterns,
         all,
+        ...(options.stuck === true ? { stuck: true } : {}),
         ...(conventions === undefined ? {} : { conventions }),
       },
       targets: await Promise.all(backends.map((backend) => capturedTarget(backend, io))),

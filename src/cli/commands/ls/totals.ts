@@ -1,8 +1,9 @@
 /** Counters of one listing over all its targets, and the summary made of them. */
 import type { ListTally, Perhaps } from '../../../locks/backend.ts';
-import { isOtherRecord, type LockSnapshot, type LockState } from '../../../domain/lock/lock.ts';
+import { isOtherRecord, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ListSummary } from '../../../reports/locks/list.ts';
-import { needsAttention } from '../../../reports/locks/words.ts';
+import { needsAttention } from '../../../domain/lock/diagnosis.ts';
+import type { StuckSummary } from '../../../reports/locks/stuck.ts';
 
 export class Totals {
   readonly #startedMs = performance.now();
@@ -11,7 +12,7 @@ export class Totals {
   readonly #targets: number;
   readonly #holes: string[] = [];
   readonly #hints = new Set<string>();
-  readonly #alone = new Map<LockState, number>();
+  #stuck: Pick<ListSummary, 'stuck' | 'cures'> = {};
   #listed = 0;
   #locks = 0;
   #needAttention = 0;
@@ -45,10 +46,11 @@ export class Totals {
       return;
     }
     this.#locks += 1;
-    if (!needsAttention(lock)) return;
-    this.#needAttention += 1;
-    if (lock.state === 'held' || lock.state === 'free') return;
-    this.#alone.set(lock.state, (this.#alone.get(lock.state) ?? 0) + 1);
+    if (needsAttention(lock)) this.#needAttention += 1;
+  }
+
+  setStuck(stuck: StuckSummary, cures: readonly string[]): void {
+    this.#stuck = { stuck, cures };
   }
 
   add(tally: Readonly<Omit<ListTally, 'holes'>> & { readonly holes: readonly string[] }): void {
@@ -97,7 +99,7 @@ export class Totals {
       below: this.#locks > 0 ? this.#below : undefined,
       wider: this.#listed === 0 ? this.#wider : undefined,
       all: this.#all,
-      alone: this.#alone,
+      ...this.#stuck,
     };
   }
 }

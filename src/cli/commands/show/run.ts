@@ -29,6 +29,7 @@ import { cleanCommand, planReleaseCommand, releaseCommand } from '../../next-com
 import { paintFor, telling } from '../../output.ts';
 import { withTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedSentences } from '../history/recorded.ts';
+import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
 
 export interface ShowOptions extends TargetOptions, LockRefOptions {
   /** Milliseconds, or a word. */
@@ -63,7 +64,8 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const now = lockNow(lock, sample, readAtMs, performance.now());
-    const shown = { lock: withHeldFor(now, recorded), sample, history, recorded, links };
+    const diagnosed = diagnoseHolder(diagnose(withHeldFor(now, recorded)), lock.evidence, sample);
+    const shown = { lock: diagnosed, sample, history, recorded, links };
     const other = context?.release === undefined ? {} : ({ passwordIsReadOnly: true } as const);
     await render(shown, backend, { ...options, ...other }, io);
     return exitCodes.ok;

@@ -105,10 +105,10 @@ async function* listRanges(
     for await (const page of ahead(pages)) {
       tally.read += page.keys.length;
       const records = page.keys.flatMap((key: EtcdKey) => grouper.add(key));
-      yield* described(leases, view, choose(records.filter(isWhole)));
+      yield* described(leases, view, choose(records.filter(isWhole)), query);
     }
   }
-  yield* described(leases, view, choose(grouper.end().filter(isWhole)));
+  yield* described(leases, view, choose(grouper.end().filter(isWhole)), query);
 }
 
 /** These locks as they are now; one that is gone, or is no lock of the query, is left out. */
@@ -128,7 +128,7 @@ export async function rereadLocks(
   const chosen = choose([...records.values()]);
   const locks: LockSnapshot[] = [];
   const leases = new LeaseMemory(connection, signal);
-  for await (const page of described(leases, view, chosen)) locks.push(...page);
+  for await (const page of described(leases, view, chosen, query)) locks.push(...page);
   return locks;
 }
 
@@ -233,11 +233,14 @@ async function* described(
   leases: LeaseMemory | undefined,
   view: SnapshotContext,
   candidates: readonly Candidate[],
+  { withWaiterSessions = false }: LockQuery,
 ): AsyncGenerator<readonly LockSnapshot[]> {
   for (let at = 0; at < candidates.length; at += batchSize) {
     const batch = candidates.slice(at, at + batchSize);
-    const holders = batch.flatMap(({ record }) => holderOf(record)?.lease ?? []);
-    const states = (await leases?.read(holders)) ?? noStates;
+    const ids = batch.flatMap(({ record }) =>
+      withWaiterSessions ? record.keys.map(({ lease }) => lease) : (holderOf(record)?.lease ?? []),
+    );
+    const states = (await leases?.read(ids)) ?? noStates;
     yield batch.map(({ record, recognised, maybeData }) => {
       const lock = toSnapshot(view, record, recognised, states);
       return maybeData === true ? markMaybeData(lock) : lock;

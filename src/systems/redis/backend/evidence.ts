@@ -88,11 +88,35 @@ async function connectionEvidence(
   const named = owners.some((owner) => addressIn.test(owner));
   return {
     ...base,
+    ...renewalSuspects(rows, snapshot),
     points: 'none',
     finding: named
       ? known(`none of the ${rows.length} connections comes from the address in the owner value`)
       : unknown('the owner value names no connection, so none of the clients can be matched'),
   };
+}
+
+const renewalCommand = /^(?:eval(?:sha)?|fcall|p?expire(?:at)?|set|p?setex|getex|zadd|exec|wait)$/;
+const maxSuspects = 10;
+
+/** Recently active clients whose last command can extend a lease, most recent first. */
+function renewalSuspects(
+  rows: readonly ClientRow[],
+  { lease }: LockSnapshot,
+): Pick<OwnerEvidence, 'suspects'> {
+  if (lease.kind !== 'ttl') return {};
+  const idleMs = ({ row }: ClientRow): number => Number(row.get('idle') ?? 0) * 1000;
+  const command = ({ row }: ClientRow): string => row.get('cmd') ?? '';
+  // Some libraries renew only when a fifth of the lease is left.
+  const maxIdleMs = Math.max(60_000, 4 * lease.ttlMs);
+  const active = rows
+    .filter((one) => renewalCommand.test(command(one)) && idleMs(one) <= maxIdleMs)
+    .sort((a, b) => idleMs(a) - idleMs(b));
+  const suspects = active
+    .slice(0, maxSuspects)
+    .map((one) => `${describeClient(one)}, last command ${command(one)}`);
+  if (active.length > maxSuspects) suspects.push(`and ${active.length - maxSuspects} more`);
+  return suspects.length === 0 ? {} : { suspects };
 }
 
 const addressIn = /(?:\d{1,3}\.){3}\d{1,3}/;

@@ -147,7 +147,7 @@ function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly Lo
   if (table.description.migration === true) {
     notes.push({
       code: 'migration-lock',
-      severity: 'info',
+      severity: 'warn',
       text: 'a migration is running, or one was killed and left this row set; no other can start',
     });
   }

@@ -72,7 +72,7 @@ export function sessionSnapshot(
 
 const migrationNote: LockNote = {
   code: 'migration-lock',
-  severity: 'info',
+  severity: 'warn',
   text: 'no other migration can start until the holder finishes or its session ends',
 };
 

@@ -16,13 +16,14 @@ import {
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { Session } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import { isGate, withGateNames } from './gate.ts';
+import { isGate, withGate, withGateNames } from './gate.ts';
 import { recognise, unclaimed, type ZooKeeperConventions } from './recognise.ts';
 import {
   bareRecord,
+  childPath,
   nodeName,
   rawPath,
-  readChild,
+  readChildren,
   readRecord,
   toChild,
   type ReadChild,
@@ -32,6 +33,7 @@ import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
 import { isLockChild, lockChildren } from '../conventions/lock-children.ts';
+import { scopeOf } from './scope.ts';
 
 export interface ListContext {
   readonly session: Session;
@@ -53,12 +55,15 @@ export async function* listLocks(
   signal: AbortSignal,
 ): AsyncGenerator<LockSnapshot> {
   const isContender = contenderTest(context.conventions);
+  const scope = await scopeOf(context, query.pattern);
   const nodes = walk(
     context.session,
     {
-      root: rootOf(query.pattern),
+      root: scope.root,
       descend: (parent, child) =>
-        !isContender(child, parent) && !(parent.path === '/' && child === 'zookeeper'),
+        scope.includes(childPath(parent.path, child)) &&
+        !isContender(child, parent) &&
+        !(parent.path === '/' && child === 'zookeeper'),
       onHidden: (path) => {
         tally.hidden += 1;
         tally.outOfReach ??= [];
@@ -87,14 +92,6 @@ export async function* listLocks(
     const lock = await one;
     if (lock !== undefined) yield lock;
   }
-}
-
-/** The deepest node that every match lies below: nothing outside it is walked. */
-function rootOf(pattern: Text | undefined): string {
-  if (pattern?.startsWith('/') !== true) return '/';
-  const fixed = pattern.slice(0, pattern.search(/[*?[]|$/));
-  const end = fixed.lastIndexOf('/');
-  return end <= 0 ? '/' : fixed.slice(0, end);
 }
 
 /** Conventions sure enough by the name alone; "any sequential node" is decided by the parent. */
@@ -168,12 +165,10 @@ export async function snapshotOf(
     return query.all ? plainNode(context, seen.record) : undefined;
   }
   if (await isGate(session, seen.record.path, conventions)) return undefined;
-  const { record, hidden } = seen.complete
-    ? seen
-    : await readHolders(session, seen.record, recognized);
+  const { record, hidden } = await readContenders(session, seen, recognized, query);
   tally.hidden += hidden;
   const lock = toSnapshot({
-    record: await withGateNames(session, record, recognized.convention),
+    record,
     recognized,
     connections: noConnections,
     server: context.server,
@@ -182,12 +177,34 @@ export async function snapshotOf(
   });
   const maybeData =
     query.all && claim(conventions, seen.record, { ...query, all: false }) === undefined;
-  return withWaiterCount(maybeData ? markMaybeData(lock) : lock);
+  return withWaiterCount(maybeData ? markMaybeData(lock) : lock, query);
 }
 
-function withWaiterCount(snapshot: LockSnapshot): LockSnapshot {
+async function readContenders(
+  session: Session,
+  seen: Seen,
+  recognized: Recognized,
+  { withWaiterSessions = false }: LockQuery,
+): Promise<Omit<Seen, 'complete'>> {
+  const read = withWaiterSessions && seen.record.children.length > 1 ? readQueue : readHolders;
+  const { record, hidden } = seen.complete ? seen : await read(session, seen.record, recognized);
+  const addGate = withWaiterSessions ? withGate : withGateNames;
+  return { record: await addGate(session, record, recognized.convention), hidden };
+}
+
+async function readQueue(session: Session, bare: ZooKeeperRecord): Promise<Omit<Seen, 'complete'>> {
+  const names = bare.children.map(({ name }) => rawPath(name));
+  const read = await readChildren(session, rawPath(bare.path), names);
+  const present = read.filter((one) => one !== 'gone');
+  return {
+    record: { ...bare, children: present.map(({ child }) => child) },
+    hidden: present.filter(({ hidden }) => hidden).length,
+  };
+}
+
+function withWaiterCount(snapshot: LockSnapshot, query: LockQuery): LockSnapshot {
   const { waiters } = snapshot;
-  if (waiters.kind !== 'exact') return snapshot;
+  if (waiters.kind !== 'exact' || query.withWaiterSessions === true) return snapshot;
   return {
     ...snapshot,
     waiters: { kind: 'count', count: waiters.list.length, source: 'names of the children' },
@@ -267,9 +284,8 @@ async function readHolders(
       const hidden = [...read.values()].filter((one) => one !== 'gone' && one.hidden).length;
       return { record, hidden };
     }
-    await Promise.all(
-      unread.map(async (name) => read.set(name, await readChild(session, parent, rawPath(name)))),
-    );
+    const children = await readChildren(session, parent, unread.map(rawPath));
+    for (const [index, name] of unread.entries()) read.set(name, children[index] ?? 'gone');
     record = { ...bare, children: bare.children.flatMap((child) => fresh(child, read)) };
   }
 }

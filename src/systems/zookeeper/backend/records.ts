@@ -1,4 +1,5 @@
 /** Reads one parent with its children into the record that conventions decode. */
+import pLimit, { type LimitFunction } from 'p-limit';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import type { NodeStat, Session } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
@@ -54,7 +55,7 @@ export async function readRecord(session: Session, path: string): Promise<ReadRe
   try {
     const { children, stat } = await session.getChildren(path);
     const { data } = await session.getData(path);
-    const read = await Promise.all(children.map((name) => readChild(session, path, name)));
+    const read = await readChildren(session, path, children);
     const present = read.filter((one) => one !== 'gone');
     return {
       record: {
@@ -98,8 +99,30 @@ export interface ReadChild {
   readonly hidden: boolean;
 }
 
+const readsInFlight = 64;
+/** Bounds the number of pending promises. */
+const batchSize = 1024;
+/** One limit per session, because a listing reads many queues at once. */
+const limits = new WeakMap<Session, LimitFunction>();
+
+/** The results are in the order of `names`. */
+export async function readChildren(
+  session: Session,
+  parent: string,
+  names: readonly string[],
+): Promise<readonly (ReadChild | 'gone')[]> {
+  const limit = limits.get(session) ?? pLimit(readsInFlight);
+  limits.set(session, limit);
+  const read: (ReadChild | 'gone')[] = [];
+  for (let at = 0; at < names.length; at += batchSize) {
+    const batch = names.slice(at, at + batchSize);
+    read.push(...(await limit.map(batch, (name) => readChild(session, parent, name))));
+  }
+  return read;
+}
+
 /** One child, or `gone`: it vanished between list and read. */
-export async function readChild(
+async function readChild(
   session: Session,
   parent: string,
   name: string,

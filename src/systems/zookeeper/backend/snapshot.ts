@@ -17,6 +17,7 @@ import { createIdentity, holdsGuid } from './identity.ts';
 import type { MemberConnection } from '../client/member-connection.ts';
 import { childPath, rawPath, unreadSession } from './records.ts';
 import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
+import { childNamed } from '../conventions/children.ts';
 
 export interface Recognized {
   readonly convention: ZooKeeperConvention;
@@ -148,8 +149,8 @@ export function nodeOf(
 ): ZooKeeperChild | undefined {
   if (name === undefined) return undefined;
   return (
-    record.children.find((child) => child.name === name) ??
-    record.gate?.children.find((child) => child.name === name) ??
+    childNamed(record.children, name) ??
+    childNamed(record.gate?.children ?? [], name) ??
     (record.node.name === name ? record.node : undefined)
   );
 }
@@ -243,15 +244,15 @@ function backendNotes(
   return [...notes, ...sharedSessionNotes(input.record)];
 }
 
-/** Two contenders of one session usually are one client waiting for itself. */
+/** Two contenders of one session usually are one client waiting for itself. One note per session. */
 function sharedSessionNotes(record: ZooKeeperRecord): readonly LockNote[] {
   const seen = new Map<bigint, Text>();
-  const notes: LockNote[] = [];
+  const notes = new Map<bigint, LockNote>();
   for (const child of record.children) {
     if (child.ephemeralOwner === 0n || child.ephemeralOwner === unreadSession) continue;
     const other = seen.get(child.ephemeralOwner);
-    if (other !== undefined) {
-      notes.push({
+    if (other !== undefined && !notes.has(child.ephemeralOwner)) {
+      notes.set(child.ephemeralOwner, {
         code: 'same-session',
         severity: 'warn',
         text: `${other} and ${child.name} belong to one session, ${sessionText(child.ephemeralOwner)}`,
@@ -259,5 +260,5 @@ function sharedSessionNotes(record: ZooKeeperRecord): readonly LockNote[] {
     }
     seen.set(child.ephemeralOwner, child.name);
   }
-  return notes;
+  return [...notes.values()];
 }

@@ -1,12 +1,13 @@
 /** Who watches whom in a queue: a waiter without a watch on what it waits for is stranded. */
-import { orderContenders, predecessorOf } from '../conventions/queue.ts';
+import { orderContenders, predecessorsOf } from '../conventions/queue.ts';
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
 import type { Watches } from '../client/members.ts';
 import { childPath, rawPath } from './records.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
+import { childNamed } from '../conventions/children.ts';
 
 export interface WatchedQueue {
   readonly record: ZooKeeperRecord;
@@ -21,12 +22,12 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
   if (snapshot.waiters.kind !== 'exact') return snapshot;
   const { watches } = queue;
   const { children, read } = contendersOf(queue);
-  const ordered = orderContenders({ children }, read);
+  const predecessors = predecessorsOf(orderContenders({ children }, read));
+  const watchOf = watchFinder(queue);
   const stranded: LockNote[] = [];
   const list = snapshot.waiters.list.map((waiter): Waiter => {
-    const position = ordered.findIndex((one) => one.node.name === waiter.record);
-    const before = predecessorOf(ordered, position)?.node.name;
-    const seen = watchOf(ordered[position]?.node.ephemeralOwner, before, queue);
+    const before = predecessors.get(waiter.record);
+    const seen = watchOf(childNamed(children, waiter.record)?.ephemeralOwner, before);
     const forAnyPermit = before === undefined || queue.record.gate === undefined;
     if (seen === 'nothing' && snapshot.mode === 'semaphore' && forAnyPermit) {
       return { ...waiter, watches: childrenWatched };
@@ -75,21 +76,26 @@ function gapOf(watches: Known<Watches>): Known<never> {
  * What the session watches: its predecessor, another contender, the parent, or nothing. Where not
  * every member reported, a watch that is not seen may still be there: undefined.
  */
-function watchOf(
-  session: bigint | undefined,
-  before: Text | undefined,
+function watchFinder(
   queue: WatchedQueue,
-): Text | 'nothing' | undefined {
+): (session: bigint | undefined, before: Text | undefined) => Text | 'nothing' | undefined {
   const { watches, chroot } = queue;
-  const reported = valueOf(watches);
-  if (reported === undefined || session === undefined || session === 0n) return undefined;
-  const paths = reported.get(session) ?? new Set<string>();
-  const at = contendersOf(queue);
-  const parent = rawPath(at.parent);
-  const watched = (path: string): boolean => paths.has(chroot + path);
-  if (before !== undefined && watched(childPath(parent, rawPath(before)))) return before;
-  const other = at.children.find((child) => watched(childPath(parent, rawPath(child.name))));
-  if (other !== undefined) return other.name;
-  if (watched(parent)) return at.parent;
-  return watches.kind === 'known' ? 'nothing' : undefined;
+  const { parent, children } = contendersOf(queue);
+  const parentPath = chroot + rawPath(parent);
+  const prefix = chroot + childPath(rawPath(parent), '');
+  const bySession = new Map<bigint, ReadonlySet<Text>>();
+  for (const [session, paths] of valueOf(watches) ?? []) {
+    const names = [...paths]
+      .filter((path) => path.startsWith(prefix))
+      .map((path) => stringToText(path.slice(prefix.length)))
+      .filter((name) => childNamed(children, name) !== undefined);
+    bySession.set(session, new Set(paths.has(parentPath) ? [...names, parent] : names));
+  }
+  return (session, before) => {
+    if (session === undefined || session === 0n) return undefined;
+    const watched = bySession.get(session);
+    if (before !== undefined && watched?.has(before) === true) return before;
+    const [other] = watched ?? [];
+    return other ?? (watches.kind === 'known' ? 'nothing' : undefined);
+  };
 }

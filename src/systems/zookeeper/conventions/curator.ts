@@ -11,6 +11,7 @@ import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';
 import { decodePermits } from './permits.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
+import { childNamed } from './children.ts';
 
 const guid = '_c_[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-';
 
@@ -56,7 +57,7 @@ function withOwnReaders(decoded: Decoded, record: ZooKeeperRecord): Decoded {
     holders.kind === 'known' ? holders.value.find(({ mode }) => mode === 'write') : undefined;
   if (writer === undefined || waiters.kind !== 'exact') return decoded;
   const sessionOf = (name: Text | undefined): bigint | undefined =>
-    record.children.find((child) => child.name === name)?.ephemeralOwner;
+    childNamed(record.children, name)?.ephemeralOwner;
   const session = sessionOf(writer.record);
   const list = waiters.list.map((waiter) =>
     waiter.mode === 'read' && session !== 0n && sessionOf(waiter.record) === session

@@ -13,6 +13,7 @@ import type {
   ZooKeeperRecord,
   CustomZooKeeper,
 } from './types.ts';
+import { childNamed } from './children.ts';
 
 export function customZooKeeper(description: CustomZooKeeper): ZooKeeperConvention {
   const { id, title, confidence, type, warnings, neverRelease } = description;
@@ -82,10 +83,7 @@ function decode(
 }
 
 function nodeCalled(record: ZooKeeperRecord, name: Text): ZooKeeperChild | undefined {
-  return (
-    record.children.find((child) => child.name === name) ??
-    (record.node.name === name ? record.node : undefined)
-  );
+  return childNamed(record.children, name) ?? (record.node.name === name ? record.node : undefined);
 }
 
 /** A persistent node outlives its client. */

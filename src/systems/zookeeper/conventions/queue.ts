@@ -43,15 +43,18 @@ export function splitHolders(ordered: readonly Contender[]): {
   return { holding: ordered.slice(0, readers), waiting: ordered.slice(readers) };
 }
 
-/** What a waiter should watch: its predecessor; a reader, the last writer before it. */
-export function predecessorOf(
+/** The node that each contender should watch: the previous one or, for a reader, the last writer. */
+export function predecessorsOf(
   ordered: readonly Contender[],
-  position: number,
-): Contender | undefined {
-  const self = ordered[position];
-  if (self === undefined) return undefined;
-  const before = ordered.slice(0, position);
-  return self.kind === 'read' ? before.findLast((one) => one.kind !== 'read') : before.at(-1);
+): ReadonlyMap<Text | undefined, Text | undefined> {
+  const predecessors = new Map<Text, Text | undefined>();
+  let previous: Text | undefined, writer: Text | undefined;
+  for (const { kind, node } of ordered) {
+    predecessors.set(node.name, kind === 'read' ? writer : previous);
+    previous = node.name;
+    if (kind !== 'read') writer = node.name;
+  }
+  return predecessors;
 }
 
 /** What Curator's Revoker writes over the data of a holder, and with it over the owner's name. */

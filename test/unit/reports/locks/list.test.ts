@@ -184,14 +184,10 @@ test('among many locks the summary says how to list those that need a person', (
     elapsedMs: 100,
     limited: false,
     all: false,
-    alone: new Map([
-      ['no-ttl', 7],
-      ['partial', 1],
-    ] as const),
   };
   expect(summaryLines(summary)).toEqual([
     '71 locks, 9 need attention · 71 records read in 0.1 s',
-    'to list only those 8: add --state no-ttl --state partial',
+    'to list only the locks that need attention, add --stuck',
   ]);
   expect(summaryLines({ ...summary, locks: 9 })).toHaveLength(1);
 });
@@ -208,7 +204,6 @@ test('the summary names hidden records that may be locks', () => {
     elapsedMs: 100,
     limited: false,
     all: false,
-    alone: new Map<never, number>(),
   };
   expect(summaryLines(summary)).toEqual([
     'no locks found · 9 records read in 0.1 s · 5 other records (--all)',

@@ -1,0 +1,165 @@
+/** Decides whether a lock needs attention, why, and what cures it. Pure; `ls` and `show` share it. */
+import { formatDuration } from '../duration.ts';
+import { valueOf } from '../known.ts';
+import type { RenewalSample } from './lease.ts';
+import { judgeLiveness } from './liveness.ts';
+import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+
+export interface Cause {
+  /** The code of a note, or a lock state. */
+  readonly code: string;
+  readonly cure: 'release' | 'clean' | 'show';
+  readonly advice: string;
+}
+
+const checkHolder = 'If the holder has stopped, release the lock.';
+const findHolder = 'Find the holder, and stop it if its work is stuck.';
+const removeWaiters = 'Remove expired waiters and notify the others.';
+
+/** Worst first. */
+const causes: readonly Cause[] = [
+  {
+    code: 'wait-cycle',
+    cure: 'release',
+    advice: 'Stop one holder in the cycle, or release one of its locks.',
+  },
+  {
+    code: 'migration-lock',
+    cure: 'release',
+    advice: 'If no migration is running, release the lock.',
+  },
+  { code: 'no-ttl', cure: 'release', advice: checkHolder },
+  { code: 'stranded-in-pool', cure: 'release', advice: 'End the pooled session.' },
+  {
+    code: 'implausible-deadline',
+    cure: 'clean',
+    advice:
+      "Check the waiter's clock. If the waiter has stopped, expire its queue entry, then clean the queue.",
+  },
+  { code: 'dead-waiter', cure: 'clean', advice: removeWaiters },
+  { code: 'orphan-waiters', cure: 'clean', advice: removeWaiters },
+  { code: 'implausible-ttl', cure: 'release', advice: checkHolder },
+  { code: 'dead-holder', cure: 'release', advice: 'Wait for the lock to expire, or release it.' },
+  { code: 'split', cure: 'show', advice: 'Select the owner to release.' },
+  { code: 'partial', cure: 'release', advice: checkHolder },
+  { code: 'long-held', cure: 'show', advice: findHolder },
+  { code: 'still-renewed', cure: 'show', advice: findHolder },
+  { code: 'stalled-queue', cure: 'show', advice: findHolder },
+];
+const ranks = new Map(causes.map(({ code }, rank) => [code, rank]));
+
+/** Warnings about a lock's design. They do not indicate that it is stuck. */
+const designNotes: ReadonlySet<string> = new Set(['weak-owner', 'shared-owner', 'split-slots']);
+
+export function warning(code: string, text: string): LockNote {
+  return { code, severity: 'warn', text };
+}
+
+/** Adds the notes whose codes the lock does not have yet. */
+export function withNotes<L extends LockSnapshot>(
+  lock: L,
+  notes: readonly (LockNote | undefined)[],
+): L {
+  const codes = new Set(lock.notes.map(({ code }) => code));
+  const added = notes.flatMap((note) => (note === undefined || codes.has(note.code) ? [] : note));
+  return added.length === 0 ? lock : { ...lock, notes: [...lock.notes, ...added] };
+}
+
+/** Adds what one snapshot shows. It runs for every listed row, so a healthy lock is not copied. */
+export function diagnose<L extends LockSnapshot>(lock: L): L {
+  const lease = leaseNote(lock);
+  const deadline = deadlineNote(lock);
+  if ((lease ?? deadline) === undefined || isOtherRecord(lock)) return lock;
+  return withNotes(lock, [lease, deadline]);
+}
+
+/** Adds what the owner's evidence and an observation of the lease show. */
+export function diagnoseHolder<L extends LockSnapshot>(
+  lock: L,
+  evidence: readonly OwnerEvidence[],
+  sample: RenewalSample | undefined,
+): L {
+  const { verdict } = judgeLiveness(evidence, sample);
+  if (verdict === 'dead' || verdict === 'likely-dead')
+    return withNotes(lock, [warning('dead-holder', 'the holder has probably stopped')]);
+  if (sample?.outcome !== 'renewed' || !blocksForUnknownTime(lock)) return lock;
+  return withNotes(lock, [
+    warning('still-renewed', 'renewed while others wait; its age is unknown'),
+  ]);
+}
+
+const noTtl = warning('no-ttl', 'never expires');
+
+function leaseNote(lock: LockSnapshot): LockNote | undefined {
+  const { state, lease } = lock;
+  if (state === 'no-ttl') return noTtl;
+  if (state !== 'held' || lease.kind !== 'ttl') return undefined;
+  if (lease.ttlMs > dayMs) return warning('implausible-ttl', 'TTL is over a day; check its unit');
+  const heldMs = valueOf(lock.heldForMs) ?? 0;
+  if (heldMs < hourMs || isElection(lock)) return undefined;
+  return heldMs > 10 * (valueOf(lease.grantedMs) ?? lease.ttlMs)
+    ? warning('long-held', `held for ${formatDuration(heldMs)}; it may be renewed without end`)
+    : undefined;
+}
+
+/** In a fair queue, each deadline is a few minutes after the previous one. */
+function deadlineNote({ waiters, lease: held }: LockSnapshot): LockNote | undefined {
+  if (waiters.kind !== 'exact') return undefined;
+  let previousMs = held.kind === 'ttl' ? held.ttlMs : 0;
+  for (const { lease, position } of waiters.list) {
+    // A lease with an ID is the waiter's session, not a deadline.
+    if (lease?.kind !== 'ttl' || lease.id !== undefined) continue;
+    if (lease.ttlMs > previousMs + hourMs) {
+      const text = `waiter ${position} can block the queue for ${formatDuration(lease.ttlMs)}`;
+      return warning('implausible-deadline', text);
+    }
+    previousMs = lease.ttlMs;
+  }
+  return undefined;
+}
+
+/** A leader is meant to keep its lock while the other candidates wait. */
+export function isElection({ recognition, ref }: LockSnapshot): boolean {
+  return /(?<![a-z])(?:leader|election|elector)(?![a-z])/i.test(
+    `${recognition.convention} ${recognition.title} ${ref.name}`,
+  );
+}
+
+export function blocksForUnknownTime(lock: LockSnapshot): boolean {
+  return waiterCount(lock) > 0 && lock.heldForMs.kind !== 'known' && !isElection(lock);
+}
+
+/** The number of known waiters. */
+export function waiterCount({ waiters }: LockSnapshot): number {
+  if (waiters.kind === 'unknown') return 0;
+  return waiters.kind === 'exact' ? waiters.list.length : waiters.count;
+}
+
+function isSymptom({ code, severity }: LockNote): boolean {
+  return severity === 'warn' && !designNotes.has(code);
+}
+
+export function needsAttention({ state, notes }: LockSnapshot): boolean {
+  return !(state === 'held' || state === 'free') || notes.some(isSymptom);
+}
+
+/** Lower is worse. */
+export function rankOf(code: string): number {
+  return ranks.get(code) ?? causes.length;
+}
+
+export function worstFirst(notes: readonly LockNote[]): readonly LockNote[] {
+  const rank = (note: LockNote): number =>
+    isSymptom(note) ? rankOf(note.code) : causes.length + (note.severity === 'warn' ? 1 : 2);
+  return notes.length < 2 ? notes : notes.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** The worst problem of a lock that needs attention. */
+export function causeOf({ state, notes }: LockSnapshot): Cause & { readonly text: string } {
+  const ofState = warning(state, `the state is ${state}`);
+  const [{ code, text } = ofState] = worstFirst([...notes, ofState]);
+  return { code, cure: 'show', advice: 'Inspect the lock.', ...causes[rankOf(code)], text };
+}

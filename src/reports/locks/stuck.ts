@@ -1,0 +1,68 @@
+/** Text about stuck locks: cures, undecided locks, and the clients that may be renewing a lock. */
+import { amount, countWord } from '../../domain/amount.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
+import type { LockDetail } from '../../domain/lock/lock.ts';
+
+export const undecidedReasons = {
+  'not-observed': 'not observed',
+  'long-lease': 'the lease is too long or unknown, so a short observation cannot decide',
+  'no-renewal-seen':
+    'no renewal was seen, but none is known to be overdue; `show` observes for longer',
+  'age-unknown': 'renewed, but the age is unknown; `show` helps to find the client',
+  'open-session': 'held by a session whose progress is not visible',
+  'too-many': 'too many locks to observe at once; use a narrower pattern',
+  failed: 'the observation failed; `show` gives the reason',
+} as const;
+
+export type UndecidedCode = keyof typeof undecidedReasons;
+
+export interface Undecided {
+  readonly code: UndecidedCode;
+  readonly reason: string;
+  count: number;
+  /** The first few. */
+  readonly names: string[];
+}
+
+export interface StuckSummary {
+  readonly checked: number;
+  /** 0 if the observation was skipped. */
+  readonly observedMs: number;
+  readonly undecided: readonly Undecided[];
+}
+
+export interface Diagnosis {
+  readonly cause: string;
+  readonly text: string;
+  readonly advice: string;
+  /** Undefined for a capture, which does not store how to connect. */
+  readonly command: string | undefined;
+}
+
+export function stuckHeadline(found: number, { checked, observedMs }: StuckSummary): string {
+  const observed = observedMs === 0 ? '' : ` · observed for ${formatDuration(observedMs)}`;
+  return `${countWord(found)} of ${amount(checked, 'lock')} found to need attention${observed}`;
+}
+
+export function undecidedLine({ count, names, reason }: Undecided): string {
+  const more = count > names.length ? ', …' : '';
+  return `undecided: ${amount(count, 'lock')} (${names.join(', ')}${more}): ${reason}`;
+}
+
+export function cureLines(name: string, { text, advice, command }: Diagnosis): readonly string[] {
+  return [`${name}: ${text}. ${advice}`, ...(command === undefined ? [] : [`  ${command}`])];
+}
+
+export function suspectLines(
+  { evidence, notes }: LockDetail,
+  sample: RenewalSample | undefined,
+): readonly string[] {
+  const isRenewed = sample?.outcome === 'renewed' || notes.some(({ code }) => code === 'long-held');
+  const suspects = evidence.flatMap((one) => one.suspects ?? []);
+  if (!isRenewed || suspects.length === 0) return [];
+  return [
+    'these connections may be renewing the lock; the server does not report their keys',
+    ...suspects,
+  ];
+}

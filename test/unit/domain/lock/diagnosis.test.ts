@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { known } from '../../../../src/domain/known.ts';
+import { weakNote } from '../../../../src/systems/redis/conventions/string-lock.ts';
+import { lockOf } from '../../../helpers/looks.ts';
+import { causeOf, diagnose, needsAttention } from '../../../../src/domain/lock/diagnosis.ts';
+
+test('a weak owner value needs nobody now, a state or a warning about it does', () => {
+  expect(needsAttention({ ...lockOf({}), notes: [weakNote('is short')] })).toBe(false);
+  expect(needsAttention({ ...lockOf({ state: 'no-ttl' }), notes: [weakNote('is short')] })).toBe(
+    true,
+  );
+  const dead = { code: 'dead-waiter', severity: 'warn', text: 'gave up' } as const;
+  expect(needsAttention({ ...lockOf({}), notes: [weakNote('is short'), dead] })).toBe(true);
+});
+
+test('a long hold of a short lease needs attention, unless it is an election', () => {
+  const held = (name: string, ms: number) =>
+    diagnose({ ...lockOf({ name }), heldForMs: known(ms) });
+  expect(causeOf(held('lock:job', 7_200_000)).code).toBe('long-held');
+  expect(needsAttention(held('lock:job', 60_000))).toBe(false);
+  expect(needsAttention(held('job:leader', 7_200_000))).toBe(false);
+});
+
+test('diagnosing a saved lock again adds nothing', () => {
+  expect(diagnose(diagnose(lockOf({ state: 'no-ttl' }))).notes).toHaveLength(1);
+});
