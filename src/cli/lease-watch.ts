@@ -1,7 +1,7 @@
 /** What somebody hears who waits while a lease is watched. */
 import { formatDuration } from '../domain/duration.ts';
 
-/** Who waits longer than this is told so beforehand, on a terminal or not. */
+/** An observation of at least this length is announced, on a terminal or not. */
 const timeoutMs = 5_000;
 
 /**
@@ -15,7 +15,7 @@ export function leaseWatch(
 ): (elapsedMs: number, totalMs: number) => void {
   let reported = observe !== 'auto';
   return (elapsedMs, totalMs) => {
-    if (!reported && totalMs > timeoutMs) {
+    if (!reported && totalMs >= timeoutMs) {
       tell(
         `fencepost: watching the lease for a renewal, up to ${formatDuration(totalMs)}; --observe off skips it`,
       );

@@ -11,6 +11,16 @@ import { ObservationFailed } from '../domain/lock/liveness.ts';
 /** The longest window that `auto` chooses. */
 export const autoLimitMs = 20_000;
 
+/** The window for a long lease. It can detect frequent renewals, but never a dead holder. */
+const briefWindowMs = 5_000;
+
+/** Most clients renew after a third of the lease. If that is out of reach, a long window is wasted. */
+export function usefulWindowMs(ttlMs: number | undefined): number {
+  return ttlMs === undefined || ttlMs / 3 > autoLimitMs
+    ? briefWindowMs
+    : Math.min(autoLimitMs, Math.max(0, ttlMs) + expiryMarginMs);
+}
+
 /** Covers a TTL that is rounded down and a server that removes expired leases periodically. */
 const expiryMarginMs = 2000;
 
@@ -59,7 +69,7 @@ export async function sampleTtl(
   const startMs = performance.now();
   const ttlMs = first.observation.ttlMs ?? 0;
   const neededMs = source.neededMs(ttlMs);
-  const autoMs = Math.min(autoLimitMs, valueOf(neededMs) ?? unscheduledWindowMs(source, ttlMs));
+  const autoMs = autoWindowMs(source, first.observation.ttlMs, valueOf(neededMs));
   const totalMs = Math.max(source.minWindowMs, forMs === 'auto' ? autoMs : forMs);
   const intervalMs = Math.min(1000, Math.max(source.minIntervalMs, totalMs / 40));
   let windowMs = 0;
@@ -85,8 +95,15 @@ export async function sampleTtl(
  * With an unknown schedule, a renewal can come at any time, so the window includes the expiry.
  * On a replica it ends earlier, because an expiry there does not show that the lock is free.
  */
-function unscheduledWindowMs({ isReplica }: LeaseSource, ttlMs: number): number {
-  return isReplica === true ? Math.max(ttlMs / 2, ttlMs - 1000) : ttlMs + expiryMarginMs;
+function autoWindowMs(
+  { isReplica }: LeaseSource,
+  ttlMs: number | undefined,
+  neededMs = Infinity,
+): number {
+  if (neededMs <= autoLimitMs) return neededMs;
+  const windowMs = usefulWindowMs(ttlMs);
+  if (isReplica !== true || ttlMs === undefined) return windowMs;
+  return Math.min(windowMs, Math.max(ttlMs / 2, ttlMs - 1000));
 }
 
 class Readings {

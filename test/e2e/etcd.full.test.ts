@@ -148,7 +148,7 @@ describe('release', () => {
       .map((one) => line.parse(JSON.parse(one)));
   }
 
-  test('a plan says what would go, on which condition, who is next and that the owner is not told', async () => {
+  test('a plan says what would go, on which condition, who is next and that the holder is not notified', async () => {
     const [a] = await queue();
     const { stdout } = await run('release', name, ...unwatched);
     expect(stdout).toMatch(
@@ -157,11 +157,11 @@ describe('release', () => {
         'm',
       ),
     );
-    expect(stdout).toContain('worker-b gets it at once (2 waiting)');
-    expect(stdout).toMatch(/warning +the owner is not told: lease [0-9a-f]+ lives on/);
+    expect(stdout).toContain('worker-b acquires it next (2 waiting)');
+    expect(stdout).toMatch(/warning +the holder is not notified: lease [0-9a-f]+ lives on/);
     const held = await run('release', name, ...unwatched, '--hold', '10m');
     expect(held.stdout).toContain(`Would replace ${a.key}`);
-    expect(held.stdout).toContain('your hold keeps the queue out (2 waiting)');
+    expect(held.stdout).toContain('your hold blocks the waiters (2 waiting)');
     expect(held.stdout).toMatch(/warning +the fence stays \d+ under the hold/);
   });
 
@@ -170,7 +170,9 @@ describe('release', () => {
     for (const more of [[], ['--hold', '10m']]) {
       const { stdout } = await run('release', '/locks/by-hand', ...unwatched, ...more);
       expect(stdout).toContain('on no lease');
-      expect(stdout).toMatch(/warning +the owner is not told, and has no lease whose end could/);
+      expect(stdout).toMatch(
+        /warning +the holder is not notified, and has no lease whose end could/,
+      );
       expect(stdout).not.toContain('lives on');
     }
   });

@@ -94,7 +94,9 @@ test.each(systems)('on %s four commands lead from the name to the proof', async 
   expect(next).toContain('--expect');
 
   const planned = await command(shell, next.replace('"…"', '"the job hangs"'));
-  const [, act = ''] = /If it must go .*\r?\n +(fencepost release .*?)\r?\n/.exec(planned) ?? [];
+  const [, act = ''] =
+    /(?:To proceed anyway|Ready to execute).*\r?\n +(fencepost release .*?)\r?\n/.exec(planned) ??
+    [];
   expect(act).toContain('--execute');
   const released = await command(
     shell,

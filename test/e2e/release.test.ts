@@ -19,7 +19,7 @@ describe('a release plan', () => {
     expect(plan.stdout).toContain('REFUSED by owner-connection.');
     expect(plan.stdout).toContain('--override owner-connection=');
     expect(plan.stdout).toContain(`its value is still ${token}`);
-    expect(plan.stdout).toContain('the owner is not told');
+    expect(plan.stdout).toContain('the holder is not notified');
     expect(await stage.raw.get('lock:job')).toBe(token);
     expect(await stage.auditLines()).toEqual([]);
   });
@@ -29,7 +29,7 @@ describe('a release plan', () => {
     const expected = await stage.expect('lock:job');
     const plan = await stage.release('lock:job', '--expect', expected, ...checked);
     expect(plan.code).toBe(0);
-    expect(plan.stdout).toContain('May be executed.');
+    expect(plan.stdout).toContain('Ready to execute.');
     expect(plan.stdout).toContain(`--expect ${expected}`);
     expect(plan.stdout).toContain('--execute --confirm lock:job');
     expect(await stage.raw.get('lock:job')).toBe(token);
@@ -54,7 +54,7 @@ describe('a release plan', () => {
     const plan = await stage.release('lock:job', '--observe', '1500ms');
     clearInterval(renewal);
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toMatch(/REFUSED +no-renewal +its owner is alive: renewed/);
+    expect(plan.stdout).toMatch(/REFUSED +no-renewal +the holder is alive: renewed/);
     // Who overrides what the watch has shown need not wait for it again.
     expect(plan.stdout).toContain('--override no-renewal="…"');
     expect(plan.stdout).not.toContain('--observe');
@@ -272,7 +272,7 @@ describe('a Redisson lock that its holder took twice', () => {
     const ready = [...consent, ...checked, ...unwatched, ...briefly];
     const refused = await stage.release('invoice:close', ...ready);
     expect(refused.code).toBe(5);
-    expect(refused.stdout).toMatch(/REFUSED +single-hold +its holder took it 2 times/);
+    expect(refused.stdout).toMatch(/REFUSED +single-hold +the holder acquired it 2 times/);
     expect(await stage.raw.hget('invoice:close', '7d1b-uuid:31')).toBe('2');
     expect(heard).toEqual([]);
     const done = await stage.release('invoice:close', ...ready, '--override', 'single-hold=dead');

@@ -53,7 +53,7 @@ describe('the live screen', () => {
   });
 
   test('opens a lock, and releases it by the plan and its name typed', async () => {
-    await redisDo(redis, ['SET', 'lock:s2:job', '9f31c0a7d2e84b5fa1c6']);
+    await redisDo(redis, ['SET', 'lock:s2:job', 'worker']);
     const session = watch('lock:s2:*', 18);
     await session.shows('1 lock');
     session.type('\r');
@@ -72,7 +72,7 @@ describe('the live screen', () => {
     );
     session.type('OPS-1\r');
     await session.shows('Overrule a guard');
-    session.type('owner-connection=the pod list was checked\r');
+    session.type('owner-distinct=the pod list was checked\r');
     await session.shows("Type the lock's name to release it");
     expect(await redisDo(redis, ['EXISTS', 'lock:s2:job'])).toEqual([':1']);
     session.type('lock:s2:job\r');

@@ -161,9 +161,9 @@ describe('release', () => {
     const { code, stdout } = await run('release', name, '--observe', 'off');
     expect(code).toBe(5);
     expect(stdout).toContain(`Would delete ${a} if its czxid is still ${czxid}, its parent’s is`);
-    expect(stdout).toContain('worker-b gets it at once (1 waiting)');
+    expect(stdout).toContain('worker-b acquires it next (1 waiting)');
     expect(stdout).toMatch(/REFUSED +owner-connection +connected from 127\.0\.0\.1:/);
-    expect(stdout).toMatch(/warning +the owner is not told: its session lives on/);
+    expect(stdout).toMatch(/warning +the holder is not notified: its session lives on/);
     expect(await first.read(a)).toBeDefined();
   });
 
@@ -171,7 +171,7 @@ describe('release', () => {
     await first.makePath('/shedlock');
     await first.create('/shedlock/nightly', '2999-01-01T00:00:00.000Z');
     const { stdout } = await run('release', '/shedlock/nightly', '--observe', 'off');
-    expect(stdout).toMatch(/warning +the owner is not told, and its node has no session/);
+    expect(stdout).toMatch(/warning +the holder is not notified, and its node has no session/);
     expect(stdout).not.toContain('lives on');
   });
 
@@ -185,7 +185,7 @@ describe('release', () => {
     const { code, stdout } = await run('release', name, ...all, ...(await consent()));
     expect(code).toBe(5);
     expect(stdout).toContain(reason);
-    expect(stdout).toContain('No override helps');
+    expect(stdout).toContain('Cannot be overridden');
     expect(await first.read(a)).toBeDefined();
   });
 

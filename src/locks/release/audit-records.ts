@@ -22,29 +22,28 @@ const intentShape = z.object({
 /** All releases that were begun, oldest first: each at the line that `release` named. */
 export function auditRecords(lines: readonly AuditLine[]): readonly AuditRecord[] {
   const records: AuditRecord[] = [];
+  const indexByIntent = new Map<string, number>();
   for (const line of lines) {
-    if (line.kind === 'intent') records.push(toRecord(line));
-    else {
-      const at = records.findLastIndex(
-        (record) => record.outcome === undefined && answers(line, record),
-      );
-      const record = records[at];
-      if (record === undefined) continue;
-      const outcome = parseText(line.outcome ?? 'unknown');
-      records[at] = { ...record, place: line.place, outcome };
+    if (line.kind === 'intent') {
+      indexByIntent.set(line.place, records.length);
+      records.push(toRecord(line));
+      continue;
     }
+    // The verification of a bulk release can add a second outcome, which replaces the first.
+    const at =
+      line.intent === undefined ? lastOpen(records, line) : (indexByIntent.get(line.intent) ?? -1);
+    const record = records[at];
+    if (record === undefined) continue;
+    records[at] = { ...record, place: line.place, outcome: parseText(line.outcome ?? 'unknown') };
   }
   return records;
 }
 
-/**
- * A record without an outcome has the place of its intent. Older logs name the lock only: the last
- * release of it that has no outcome yet is meant.
- */
-function answers(outcome: AuditLine, record: AuditRecord): boolean {
-  return outcome.intent === undefined
-    ? parseText(outcome.lock) === record.lock
-    : outcome.intent === record.place;
+/** In older logs, an outcome names only its lock. */
+function lastOpen(records: readonly AuditRecord[], line: AuditLine): number {
+  return records.findLastIndex(
+    ({ outcome, lock }) => outcome === undefined && lock === parseText(line.lock),
+  );
 }
 
 function toRecord(line: AuditLine): AuditRecord {

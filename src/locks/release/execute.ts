@@ -5,6 +5,7 @@
  */
 import type { Backend } from '../backend.ts';
 import { exitCodes, FencepostError, type ExitCode } from '../../domain/errors.ts';
+import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { ReleaseOutcome, ReleaseResult } from '../../domain/lock/release.ts';
 import {
   actFacts,
@@ -21,6 +22,7 @@ import {
   type Operator,
 } from './act.ts';
 import { placeWord, type AuditLog } from './audit-log.ts';
+import { outlivesDeadline } from './deadline.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
 import { verifyRelease, type OnPoll, type Verification } from './verify.ts';
@@ -44,10 +46,12 @@ export interface ReleaseReport {
   /** Undefined when nothing was sent, or nothing deleted. */
   readonly verification: Verification | undefined;
   readonly log: LogResult;
+  /** The log line of the intent, if one was written. */
+  readonly intent?: string;
   readonly exitCode: ExitCode;
 }
 
-const exitOf: Readonly<Record<ReleaseOutcome, ExitCode>> = {
+export const exitOf: Readonly<Record<ReleaseOutcome, ExitCode>> = {
   ...exitOfResult,
   'taken-over-by': exitCodes.ok,
   'came-back': exitCodes.inconclusive,
@@ -94,7 +98,7 @@ export async function executeRelease(
   const outcome = joinOutcome(result, verification);
   const logged = await record(outcome, { ...result, outcome, notified, verification });
   const exitCode = exitCodeOf(outcome, signal);
-  return { outcome, result, notified, verification, log: logged, exitCode };
+  return { outcome, result, notified, verification, log: logged, intent, exitCode };
 }
 
 const notReportedRemedy =
@@ -134,15 +138,31 @@ async function pollAgain(
 ): Promise<ReleaseResult | undefined> {
   const otherServer = await changedServer(backend, plan.probe, signal);
   if (otherServer !== undefined) return otherServer;
+  const sentAtMs = performance.now();
   const now = await inspectAgain(backend, plan.detail, signal);
   if (now === undefined || isAbsent(now, plan.detail.ref.holder))
     return { ...nothingSent, outcome: 'already-gone' };
   if (now.identity === undefined && now.holders.kind === 'partial') {
     return refusal(`the grant cannot be compared: ${now.holders.reason}`, 'plan again');
   }
-  if (now.identity?.expect === plan.detail.identity?.expect) return undefined;
+  if (now.identity?.expect === plan.detail.identity?.expect)
+    return lateRenewal(plan, now, sentAtMs);
   const what = changeWords(plan.detail, now);
   return { ...nothingSent, outcome: 'changed-hands', now: what };
+}
+
+/** The time spent on the confirmation extends the observation. */
+function lateRenewal(
+  { sample, request, deadlineMs }: ReleasePlan,
+  now: LockDetail,
+  sentAtMs: number,
+): ReleaseResult | undefined {
+  if (sample?.outcome !== 'not-renewed' || request.overrides.has('no-renewal')) return undefined;
+  if (!outlivesDeadline(now, sentAtMs, deadlineMs)) return undefined;
+  return refusal(
+    'the lease was extended after the plan was made, so the holder may be alive',
+    'let it finish, or stop its process and plan again',
+  );
 }
 
 /**
@@ -184,7 +204,7 @@ async function verify(
   }
 }
 
-function joinOutcome(result: ReleaseResult, seen: Verification | undefined): ReleaseOutcome {
+export function joinOutcome(result: ReleaseResult, seen: Verification | undefined): ReleaseOutcome {
   if (result.outcome !== 'released') return result.outcome;
   if (seen?.outcome === 'came-back') return 'came-back';
   return seen?.outcome === 'taken-over' ? 'taken-over-by' : 'released';
@@ -197,6 +217,7 @@ function auditFacts(plan: ReleasePlan, operator: Operator) {
     expect: detail.identity?.expect,
     holder: detail.ref.holder,
     holders: detail.holders,
+    unverified: plan.unverified.map(({ name }) => name),
     hold: request.holdMs,
     endSession: request.endSession,
     fenceFloor: request.fenceFloor,

@@ -25,6 +25,8 @@ export interface Guard {
   readonly remedy?: string;
   /** Hard, but all that is missing is the operator's own word: the remedy completes the command. */
   readonly consent?: true;
+  /** Soft, and this kind of lock cannot provide the evidence. A dialogue's confirmation covers it. */
+  readonly unverifiable?: true;
 }
 
 /** What the caller asked for, as far as guards look at it. */

@@ -10,6 +10,7 @@ import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type { ReleaseOptions, ReleasePreview, Preflight } from '../../domain/lock/release.ts';
 import { stringToText } from '../../domain/text.ts';
+import { latestDeadlineMs } from './deadline.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
 import { quietMs } from './guards/operator.ts';
@@ -25,6 +26,8 @@ export interface PlanRequest extends ReleaseRequest {
   /** How long to watch the lease, or `off`. `auto` does not where overrides leave nothing to find out. */
   readonly observe: number | 'auto' | 'off';
   readonly overrides: Overrides;
+  /** A person will read the plan, give a reason and confirm. That covers unverifiable guards. */
+  readonly dialogue?: boolean;
   /** Owner token of the operator's own record, with `holdMs`. */
   readonly holdOwner: OwnerToken;
   /** A lease with less than this left is better waited for. */
@@ -52,6 +55,19 @@ export interface ReleasePlan {
   readonly guards: readonly Guard[];
   /** Guards that refuse after the overrides; empty: it may be executed. */
   readonly refusedBy: readonly Guard[];
+  /** Guards that the dialogue's reason and confirmation cover. */
+  readonly unverified: readonly Guard[];
+  /** A lease that ends later than this monotonic time was renewed after it was read. */
+  readonly deadlineMs: number;
+}
+
+/** A grant as it was read before the observation. */
+export interface GrantReading extends Pick<ReleasePlan, 'request' | 'probe' | 'preview'> {
+  readonly read: LockDetail;
+  readonly readAtMs: number;
+  readonly preflight: Preflight;
+  /** False if the release would be refused whatever an observation shows. */
+  readonly possible: boolean;
 }
 
 /**
@@ -67,21 +83,55 @@ export async function planRelease(
   signal: AbortSignal,
   onProgress?: (elapsedMs: number, totalMs: number) => void,
 ): Promise<ReleasePlan> {
-  const probe = await backend.probe(signal);
+  const grant = await readGrant(backend, request, await backend.probe(signal), signal);
+  const sample = needsObservation(grant, memory)
+    ? await observe(backend, grant, signal, onProgress)
+    : undefined;
+  return evaluatePlan(backend, grant, sample, memory);
+}
+
+/** @throws {LockChanged} `already-gone` or `changed-hands` */
+export async function readGrant(
+  backend: Backend,
+  request: PlanRequest,
+  probe: ServerInfo,
+  signal: AbortSignal,
+): Promise<GrantReading> {
   const read = await inspectGrant(backend, request, probe.server, signal);
   const readAtMs = performance.now();
-  const preview = backend.preview(read, releaseOptions(request, 0));
+  const requested = releaseOptions(request, 0);
+  // Plan the only release that exists. The `end-session` guard still requires the flag.
+  const { endsSession = request.endSession } = backend.preview(read, requested);
+  const options = { ...requested, endSession: endsSession };
+  const preview = backend.preview(read, options);
+  const supported = probe.writable.can && preview.possible.can;
+  const preflight: Preflight = supported
+    ? await backend.preflight(read, options, signal)
+    : { result: 'ok' };
+  const possible = supported && preflight.result !== 'denied';
+  return { request, probe, read, readAtMs, preview, preflight, possible };
+}
+
+export function needsObservation(
+  { request, read, possible }: GrantReading,
+  { problem }: ReleaseMemory,
+): boolean {
+  const { observe: forMs, overrides, soonMs } = request;
+  if (!possible || problem !== undefined || forMs === 'off') return false;
+  return forMs !== 'auto' || watchingHelps({ detail: read, soonMs }, overrides);
+}
+
+/** @throws {UsageError} an override of a guard that is hard for this lock */
+export function evaluatePlan(
+  backend: Backend,
+  { request, probe, read, readAtMs, preview, preflight }: GrantReading,
+  sample: RenewalSample | undefined,
+  memory: ReleaseMemory,
+): ReleasePlan {
   const held = backend.preview(read, {
     ...releaseOptions(request, 0),
     hold: { owner: request.holdOwner, ttlMs: 1 },
   });
-  const possible = probe.writable.can && preview.possible.can;
-  const preflight: Preflight = possible
-    ? await backend.preflight(read, releaseOptions(request, 0), signal)
-    : { result: 'ok' };
-  // What is out of the question anyway is told at once, not after a long look.
-  const hopeless = !possible || preflight.result === 'denied' || memory.problem !== undefined;
-  const sample = hopeless ? undefined : await observe(backend, read, request, signal, onProgress);
   const detail = lockNow(read, sample, readAtMs, performance.now());
   const liveness = judgeLiveness(detail.evidence, sample);
   const judged = judgeGuards({
@@ -99,6 +149,8 @@ export async function planRelease(
   });
   const guards = withPreflight(judged, preflight);
   checkOverrides(request.overrides, guards);
+  const blocking = standing(guards, request.overrides);
+  const unverified = request.dialogue === true ? blocking.filter((one) => one.unverifiable) : [];
   return {
     request,
     display: backend.display,
@@ -108,11 +160,14 @@ export async function planRelease(
     liveness,
     preview: { ...preview, atomicity: preflight.atomicity ?? preview.atomicity },
     guards,
-    refusedBy: standing(guards, request.overrides),
+    refusedBy: blocking.filter((guard) => !unverified.includes(guard)),
+    unverified,
+    deadlineMs: latestDeadlineMs(read, readAtMs),
   };
 }
 
-async function inspectGrant(
+/** @throws {LockChanged} `already-gone` or `changed-hands` */
+export async function inspectGrant(
   backend: Backend,
   request: PlanRequest,
   server: ServerView,
@@ -137,17 +192,14 @@ export function requireExpected(request: PlanRequest, detail: LockDetail): void 
   }
 }
 
-/** A grant that ends while it is watched is another's matter from then on. */
-async function observe(
+/** @throws {LockChanged} the grant ended during the observation */
+export async function observe(
   backend: Backend,
-  detail: LockDetail,
-  request: PlanRequest,
+  { read: detail, request }: GrantReading,
   signal: AbortSignal,
   onProgress?: (elapsedMs: number, totalMs: number) => void,
-): Promise<RenewalSample | undefined> {
-  const { observe: forMs, overrides, soonMs } = request;
-  if (forMs === 'off') return undefined;
-  if (forMs === 'auto' && !watchingHelps({ detail, soonMs }, overrides)) return undefined;
+): Promise<RenewalSample> {
+  const forMs = request.observe === 'off' ? 0 : request.observe;
   const sample = await backend.sample(detail, forMs, signal, onProgress);
   if (sample.outcome === 'gone') throw gone(backend, request, detail, detail.server);
   if (sample.outcome === 'changed-hands') {

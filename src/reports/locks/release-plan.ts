@@ -1,6 +1,6 @@
 /** A release plan for people: which server, what would be deleted, every guard, and what to do next. */
 import type { Paint } from '../../platform/terminal/paint.ts';
-import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
+import { hang, padCells } from '../../platform/terminal/width.ts';
 
 /** One guard as shown. */
 export interface ShownGuard {
@@ -27,6 +27,12 @@ export interface ShownPlan {
     readonly writes?: string;
   }[];
   readonly replaces: boolean;
+  /** `deletes` names a session. */
+  readonly endsSession?: boolean;
+  /** What is known about the lock and its holder. */
+  readonly evidence?: string;
+  /** Guards that the operator's confirmation covers. */
+  readonly unverified?: readonly ShownGuard[];
   /** What a second step would do. */
   readonly afterwards: string | undefined;
   readonly wakes: readonly string[];
@@ -42,6 +48,9 @@ export interface ShownPlan {
   readonly next: string;
 }
 
+export const unverifiedHeading =
+  'Cannot be verified for this kind of lock (your confirmation covers this):';
+
 const stateWords = { ok: 'ok', warn: 'warn', refused: 'REFUSED', unknown: 'UNKNOWN' } as const;
 
 const paints = { ok: 'good', warn: 'warn', refused: 'bad', unknown: 'warn' } as const;
@@ -50,60 +59,44 @@ const paints = { ok: 'good', warn: 'warn', refused: 'bad', unknown: 'warn' } as 
 export function planLines(plan: ShownPlan, paint: Paint): readonly string[] {
   const only = plan.executing ? '' : ' Nothing is changed without --execute.';
   const acts = plan.deletes.map(({ record, condition, writes }) => {
-    const verb = plan.replaces ? 'replace' : 'delete';
+    const removal = plan.endsSession === true ? 'end' : 'delete';
+    const verb = plan.replaces ? 'replace' : removal;
     const act = writes === undefined ? `${verb} ${record}` : `write ${writes} to ${record}`;
     return `Would ${act} if ${condition}.`;
   });
-  const reported =
-    plan.wakes.length === 0
-      ? 'Would send no message: waiters poll or watch by themselves, or none are known.'
-      : `Would then send: ${plan.wakes.join('; ')}.`;
-  const { afterwards } = plan;
+  const reported = plan.wakes.length === 0 ? [] : [`Would then send: ${plan.wakes.join('; ')}.`];
+  const { afterwards, evidence = '', unverified = [] } = plan;
   const broken = (line: string): readonly string[] => hang(line, 2, plan.columns);
   const { holders: who, server } = plan;
   return [
     ...broken(`Plan for ${paint.heading(plan.lock)}, holder ${who}, on ${server}.${only}`),
+    ...(evidence === '' ? [] : broken(`Evidence: ${evidence}.`)),
     ...guardLines(plan, paint),
-    ...[...acts, reported, `Atomic: ${plan.atomicity}`].flatMap(broken),
+    ...[...acts, ...reported, `Atomic: ${plan.atomicity}`].flatMap(broken),
     ...(afterwards === undefined ? [] : broken(paint.warn(`Then would ${afterwards}.`))),
     ...plan.warnings.flatMap((text) => hang(paint.warn(`warning  ${text}`), 9, plan.columns)),
+    ...(unverified.length === 0 ? [] : broken(paint.warn(unverifiedHeading))),
+    ...unverified.flatMap(({ text }) => hang(`  - ${text}`, 4, plan.columns)),
     ...verdict(plan, paint),
   ];
 }
 
 const wordCells = 8;
 
-/** What is in order takes little room, two in a line; what is not has a line with its name. */
+/** Passed guards are counted. An informational guard without a finding appears only in JSON. */
 function guardLines(plan: ShownPlan, paint: Paint): readonly string[] {
-  const fine = plan.guards.filter((guard) => guard.state === 'ok');
-  const others = plan.guards.filter((guard) => guard.state !== 'ok');
+  const { guards, unverified = [] } = plan;
+  const passed = guards.filter(({ state }) => state === 'ok');
+  const others = guards
+    .filter((guard) => guard.state !== 'ok' && !unverified.includes(guard))
+    .filter(({ level, state }) => level !== 'info' || state !== 'unknown');
   const width = Math.max(0, ...others.map((guard) => guard.name.length));
   return [
-    ...pairs(
-      fine.map((guard) => guard.text),
-      Math.floor((plan.columns ?? 100) / 2) - wordCells - 4,
-    ).flatMap((texts) =>
-      hang(
-        `  ${texts.map((text) => `${paint.good(padCells('ok', wordCells))}  ${text}`).join('')}`.trimEnd(),
-        wordCells + 4,
-        plan.columns,
-      ),
-    ),
+    `  ${paint.good(padCells('ok', wordCells))}  ${passed.length} guards passed (-o json lists them)`,
     ...others.flatMap((guard) =>
       hang(guardLine(guard, plan, width, paint), wordCells + width + 6, plan.columns),
     ),
   ];
-}
-
-/** Texts that are too long for `cells` have a row of their own; the others two in a row, padded. */
-function pairs(texts: readonly string[], cells: number): readonly (readonly string[])[] {
-  const rows = texts.filter((text) => displayWidth(text) > cells).map((text) => [text]);
-  const short = texts.filter((text) => displayWidth(text) <= cells);
-  for (let at = 0; at < short.length; at += 2) {
-    const [left = '', ...right] = short.slice(at, at + 2);
-    rows.push([padCells(left, cells + 2), ...right]);
-  }
-  return rows;
 }
 
 function guardLine(guard: ShownGuard, plan: ShownPlan, width: number, paint: Paint): string {
@@ -117,8 +110,8 @@ function verdict(plan: ShownPlan, paint: Paint): readonly string[] {
   const { refusedBy, columns } = plan;
   if (refusedBy.length === 0) {
     // The first line of a plan may have left the screen: the question below says where it acts.
-    if (plan.executing) return hang(paint.good(`May be executed on ${plan.server}.`), 2, columns);
-    return [`${paint.good('May be executed.')} Next:`, `  ${plan.next}`];
+    if (plan.executing) return hang(paint.good(`Ready to execute on ${plan.server}.`), 2, columns);
+    return [`${paint.good('Ready to execute.')} Next:`, `  ${plan.next}`];
   }
   const names = refusedBy.map(({ name }) => name).join(', ');
   const refused = hang(paint.bad(`REFUSED by ${names}.`), 2, columns);
@@ -127,12 +120,12 @@ function verdict(plan: ShownPlan, paint: Paint): readonly string[] {
     return [
       ...refused,
       ...refusedBy.flatMap((guard) => remedyLines(guard, columns)),
-      'If it must go all the same, say why in place of each "…":',
+      'To proceed anyway, replace each "…" with a reason:',
       `  ${plan.next}`,
     ];
   }
   // While one refuses that nothing overrides, what would help against the others is beside the point.
-  const hard = `No override helps against ${final.map(({ name }) => name).join(', ')}.`;
+  const hard = `Cannot be overridden: ${final.map(({ name }) => name).join(', ')}.`;
   return [
     ...refused,
     ...hang(hard, 2, columns),

@@ -4,81 +4,83 @@ import type { RegisterCommand } from '../command.ts';
 import { commandValue, durationValue, listValue, observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
-import { defaultVerifyMs, type ReleaseCommandOptions } from './options.ts';
+import type { ReleaseCommandOptions } from './options.ts';
 
 const details = `
-Without --execute this is a plan: everything is read, nothing is changed, and
-the exit code says whether executing it now would be refused (5) or not (0).
+Without --execute, only the plan is printed. A release does not stop the holder.
 
 Examples:
-  fencepost release report:eod --target redis://10.0.0.4:6379
-  fencepost release report:eod --expect r1.5be2c07d --reason INC-4711 \\
-    --override owner-connection="pod list checked, batch-7 is gone" --execute
+  fencepost release report:eod --target redis://10.0.0.4:6379 --execute
+  fencepost release --from stuck.jsonl --execute
+  fencepost release report:eod --expect r1.5be2c07d --confirm report:eod \\
+    --override owner-connection="pod batch-7 is gone" --execute
 
-On a terminal the lock's name is typed to confirm. Without one, --expect (from
-\`fencepost show\`) and --confirm NAME are needed; piped input is never consent.
-Deleting a record does not stop its owner.
-The lease is watched first, as \`show\` does; not where --override no-renewal
-leaves nothing to learn from it.
---notify gives the command {lock, owners, oldToken, floor, …} as JSON; unless
-it exits with 0, nothing is deleted.
-Exit codes: 0 released or taken over by the next in line; 3 unknown, or the old
-owner came back; 5 a guard refused; 6 it changed hands or was gone: nothing was
-deleted.`;
+On a terminal, you give a reason and type the lock's name. That covers checks
+that are impossible for this kind of lock. Evidence against the release, such as
+a renewal, requires --override. Scripts and production contexts require --expect
+and an override for every guard that blocks. Scripts also require --confirm.
+
+Exit codes: 0 released, or the plan can be executed; 3 outcome unknown, or the
+old holder came back; 5 refused; 6 the lock changed hands or was already gone.`;
+
+const singleLockOptions = ['expect', 'holder', 'hold', 'fenceFloor', 'waitExpiry'];
 
 export const registerRelease: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('release')
-    .summary('break one stuck lock under guards; plans unless --execute is given')
-    .description('Delete exactly the grant that you saw, under guards, and prove what happened.')
-    .argument('<name>', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns')
-    .option('--execute', 'do it; without this the plan is shown and nothing is changed')
+    .summary('release stuck locks safely; prints a plan unless --execute is given')
+    .description('Release exactly the grant that you inspected, and verify the result.')
+    .argument('[name]', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns')
+    .addOption(
+      new Option('--from <file>', 'release the locks saved by `ls --save`').conflicts(
+        singleLockOptions,
+      ),
+    )
+    .option('--execute', 'carry out the plan')
     .option('--expect <token>', 'the grant to release, as `show` prints it')
-    .option('--confirm <name>', "the lock's name again, where there is no terminal to type it")
-    .option('--override <guard=reason>', 'overrule a soft guard; recorded', listValue)
-    .option('--reason <text>', 'why, or the ticket; recorded')
-    .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)
-    .option('--convention <id>', 'read the record in this layout, whatever it looks like')
-    .option('--holder <owner>', 'of several holders the one to release, as `show` prints it')
-    .option(
-      '--observe <duration>',
-      'watch the lease: auto, off, or for so long',
-      observeValue,
-      'auto',
-    )
-    .option(
-      '--hold <duration>',
-      'replace the record by yours for so long, to keep the queue out',
-      durationValue,
-    )
-    .option('--end-session', "also end the owner's lease: separate, not atomic")
-    .option(
-      '--fence-floor <key>',
-      'raise the number at this key above the fence of the lock, in the same step (etcd)',
-    )
+    .option('--confirm <name>', "the lock's name, for scripts; with --from, the number of locks")
+    .option('--override <guard=reason>', 'override a guard and log the reason', listValue)
+    .option('--reason <text>', 'reason or ticket for the release log')
+    .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
+    .option('--convention <id>', 'use this convention instead of detecting one')
+    .option('--holder <owner>', 'the holder to release, if there are several')
+    .option('--observe <duration>', 'time to wait for a renewal, auto or off', observeValue, 'auto')
+    .option('--hold <duration>', 'take the lock yourself for this long', durationValue)
+    .option('--end-session', "end the holder's SQL session or etcd lease (not atomic)")
+    .option('--fence-floor <key>', 'atomically raise this key above the fencing token (etcd)')
     .option(
       '--notify <command>',
-      'tell your resource of the fence floor (JSON on stdin) before anything is deleted',
+      'send the fence floor to this command as JSON; release only if it exits with 0',
       commandValue,
     )
-    .addOption(
-      new Option('--verify <duration>', 'look for so long afterwards')
-        .argParser(durationValue)
-        .default(defaultVerifyMs, '10s'),
+    .option(
+      '--verify <duration>',
+      'verification period (default: 3s; 10s in scripts and production)',
+      durationValue,
     )
-    .option('--wait-expiry', 'wait until the lease ends by itself instead of deleting')
-    .option('--audit-log <file>', 'where releases are recorded')
+    .option('--wait-expiry', 'wait for the lease to expire instead of releasing')
+    .option('--audit-log <file>', 'path of the release log')
     .option(
       '--audit-copy <command>',
-      'gets each line of that record, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
+      'send each log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
     );
   addOutputOption(command, ['text', 'json']);
   addConventionsOption(command);
   addTargetOptions(command)
     .addHelpText('after', details)
-    .action(async (name: string, options: ReleaseCommandOptions) => {
-      const { runRelease } = await import('./run.ts');
-      setExit(await runRelease(name, options, io));
+    .action(async (name: string | undefined, options: ReleaseCommandOptions) => {
+      if (options.from !== undefined) {
+        if (name !== undefined) command.error('error: specify a lock name or --from, not both');
+        const { runBulkRelease } = await import('./bulk.ts');
+        setExit(await runBulkRelease(options.from, options, io));
+      } else if (name === undefined) {
+        command.error("error: missing required argument 'name'", {
+          code: 'commander.missingArgument',
+        });
+      } else {
+        const { runRelease } = await import('./run.ts');
+        setExit(await runRelease(name, options, io));
+      }
     });
 };

@@ -16,7 +16,7 @@ import type { Io } from '../../io.ts';
 import { releaseCommand } from '../../next-command.ts';
 import { paintFor } from '../../output.ts';
 import type { ActOptions } from '../../release-consent.ts';
-import { defaultVerifyMs, type ReleaseCommandOptions } from './options.ts';
+import type { ReleaseCommandOptions } from './options.ts';
 
 export async function showPlan(
   plan: ReleasePlan,
@@ -31,6 +31,9 @@ export async function showPlan(
       holders: releasedOwner(plan),
       deletes: plan.preview.deletes,
       replaces: plan.request.holdMs !== undefined,
+      endsSession: plan.preview.endsSession === true,
+      evidence: evidenceLine(plan),
+      unverified: plan.unverified,
       afterwards: plan.preview.afterwards,
       wakes: plan.preview.wakes,
       atomicity: plan.preview.atomicity,
@@ -46,8 +49,24 @@ export async function showPlan(
   await io.out(lines.map((line) => `${line}\n`).join(''));
 }
 
+/** The passed guards that describe the lock and its holder. */
+function evidenceLine({ guards }: ReleasePlan): string {
+  const names = [
+    'format-recognised',
+    'expires-soon',
+    'no-renewal',
+    'owner-connection',
+    'fence',
+    'notify',
+  ];
+  return guards
+    .filter(({ name, state }) => state === 'ok' && names.includes(name))
+    .map(({ text }) => text)
+    .join('; ');
+}
+
 /** Of several holders only the one that is meant. */
-function releasedOwner({ detail }: ReleasePlan): string {
+export function releasedOwner({ detail }: ReleasePlan): string {
   return detail.ref.holder ?? ownerWord(detail, false);
 }
 
@@ -94,11 +113,11 @@ function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string 
     ...reasonFlags(plan),
     ...observeFlag(options, plan),
     ...(request.holdMs === undefined ? [] : ['--hold', exactDuration(request.holdMs)]),
-    ...(request.endSession ? ['--end-session'] : []),
+    ...((plan.preview.endsSession ?? request.endSession) ? ['--end-session'] : []),
     ...(request.fenceFloor === undefined ? [] : ['--fence-floor', shellQuote(request.fenceFloor)]),
     ...(request.notify === undefined ? [] : ['--notify', shellQuote(request.notify)]),
     ...auditFlags(options),
-    ...(options.verify === defaultVerifyMs ? [] : ['--verify', exactDuration(options.verify)]),
+    ...(options.verify === undefined ? [] : ['--verify', exactDuration(options.verify)]),
     '--execute',
     ...(request.interactive ? [] : ['--confirm', name]),
   ]);

@@ -1,42 +1,30 @@
 /** The work of `release`: plan, show, confirm, execute, tell. */
-import { hostname } from 'node:os';
-import { randomBytes } from 'node:crypto';
 import type { Backend } from '../../../locks/backend.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, LockChanged, type ExitCode } from '../../../domain/errors.ts';
-import type { FenceKey } from '../../config/contexts-schema.ts';
-import { globMatcher } from '../../../domain/glob.ts';
-import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { AuditLog } from '../../../locks/release/audit-log.ts';
 import { executeRelease } from '../../../locks/release/execute.ts';
-import { soonMs } from '../../../locks/release/guards/owner.ts';
 import { planRelease, type PlanRequest, type ReleasePlan } from '../../../locks/release/plan.ts';
 import { waitForExpiry } from '../../../locks/release/wait-expiry.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import type { Io } from '../../io.ts';
-import type { ChosenTarget } from '../../chosen-targets.ts';
 import { leaseWatch } from '../../lease-watch.ts';
 import { namedLock } from '../../lock-name.ts';
 import { telling } from '../../output.ts';
 import {
-  requestedAction,
   contextRules,
   givenReason,
   mustType,
   openAuditLog,
-  operator,
   refusePattern,
   refuseTwoLocks,
   typeName,
-  userName,
 } from '../../release-consent.ts';
 import { withTarget } from '../../target-options.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { planJson, showOutcome, showPlan } from './output.ts';
-
-/** A command that tells a resource has this long: it may have to reach several of them. */
-const notifyMs = 30_000;
+import { askMissingReason, withReason } from './reason.ts';
+import { executeOptions, toRequest, underContext } from './request.ts';
 
 /**
  * Plans a release and, with `--execute`, carries it out.
@@ -54,7 +42,12 @@ export async function runRelease(
   const requested = toRequest(name, options, io);
   return withTarget(options, io, async (backend, chosen) => {
     await refuseTwoLocks(backend, name, options, io);
-    const request = await underContext(requested, chosen, options, io);
+    const request = underContext(
+      requested,
+      chosen,
+      await contextRules(chosen, options, io),
+      options,
+    );
     if (options.waitExpiry === true) return wait(backend, request, options, io);
     const log = await openAuditLog(options, io);
     const plan = await makePlan(backend, request, log, io).catch(async (error: unknown) => {
@@ -66,45 +59,6 @@ export async function runRelease(
     }
     return execute(backend, plan, log, options, io);
   });
-}
-
-/** What the command line alone asks for. */
-type RequestedRelease = Omit<PlanRequest, 'context' | 'production'>;
-
-/** With what the context of the target adds: its rules, and the key of a fence floor. */
-async function underContext(
-  requested: RequestedRelease,
-  chosen: ChosenTarget,
-  options: ReleaseCommandOptions,
-  io: Io,
-): Promise<PlanRequest> {
-  const keys = chosen.context?.fenceKeys ?? [];
-  return {
-    ...requested,
-    ...(await contextRules(chosen, options, io)),
-    fenceFloor: requested.fenceFloor ?? fenceKeyOf(requested.ref.name, keys),
-  };
-}
-
-/** The key that the context names for locks of such a name. */
-function fenceKeyOf(name: Text, keys: readonly FenceKey[]): Text | undefined {
-  const found = keys.find(({ locks }) => globMatcher([locks], 'exact')(name));
-  return found === undefined ? undefined : parseText(found.key.replaceAll('{name}', () => name));
-}
-
-function toRequest(name: string, options: ReleaseCommandOptions, io: Io): RequestedRelease {
-  return {
-    ...requestedAction(name, options, io),
-    holdMs: options.hold,
-    endSession: options.endSession === true,
-    fenceFloor: options.fenceFloor === undefined ? undefined : parseText(options.fenceFloor),
-    notify: options.notify,
-    observe: options.observe,
-    holdOwner: stringToText(
-      `${operatorHoldPrefix}${userName()}@${hostname()}:${randomBytes(8).toString('hex')}`,
-    ),
-    soonMs,
-  };
 }
 
 function makePlan(
@@ -158,15 +112,10 @@ async function execute(
   const plan = mustType(planned.request, options, io)
     ? await confirmTyped(planned, options, io)
     : planned;
-  const how = {
-    operator: operator(),
-    timeoutMs: options.timeout,
-    verifyMs: options.verify,
-    notifyMs,
-  };
+  const how = executeOptions(plan.request, options);
   const report = await telling('releasing', io, (say) => {
     const onPoll = (seen: string, elapsedMs: number, totalMs: number): void => {
-      say(`now ${seen}; looking on, ${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}…`);
+      say(`now ${seen}; verifying, ${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}…`);
     };
     return executeRelease(backend, plan, log, { ...how, onPoll }, io.signal);
   });
@@ -181,15 +130,14 @@ async function confirmTyped(
   io: Io,
 ): Promise<ReleasePlan> {
   if (options.output !== 'json') await showPlan(plan, options, io);
-  const reason = givenReason(await options.askReason?.());
+  const reason = givenReason(await options.askReason?.()) ?? (await askMissingReason([plan], io));
   await typeName(
     plan.detail.ref.name,
     { act: 'release', undone: 'nothing was deleted' },
     options,
     io,
   );
-  if (reason === undefined) return plan;
-  return { ...plan, request: { ...plan.request, reason } };
+  return withReason(plan, reason);
 }
 
 async function wait(

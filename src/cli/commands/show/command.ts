@@ -12,9 +12,9 @@ Examples:
   fencepost show sku:12 --target redis://10.0.0.4 --convention redisson
   fencepost show report:eod --target redis://10.0.0.4 --observe off -o json
 
-By default the lease is observed for up to 20 s. A renewal shows that the
-holder is alive. The absence of one counts only if the library's renewal
-schedule is known and a renewal is overdue.
+By default the lease is observed for up to 20 s, or 5 s if its TTL is long.
+A renewal shows that the holder is alive. The absence of one counts only if the
+library's renewal schedule is known and a renewal is overdue.
 Exit code 6 when there is no such lock, 2 when the record cannot be in the
 layout that was forced.`;
 

@@ -15,7 +15,6 @@ import type { ViewPlace } from './view.ts';
 
 /** The screen has watched the lease already: long enough for what changes from now on. */
 const observeMs = 2000;
-const verifyMs = 10_000;
 
 const goesBack = 'Enter or Esc goes back to the watch: ';
 
@@ -75,7 +74,6 @@ export async function releaseOne(
           override,
           execute: true,
           observe: 'auto',
-          verify: verifyMs,
           output: 'text',
         },
         io,

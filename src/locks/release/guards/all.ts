@@ -17,6 +17,7 @@ import {
   ownerRequested,
   reasonGiven,
   resourceReported,
+  sessionConsent,
   sessionEnds,
 } from './operator.ts';
 import { expiresSoon, noRenewal, ownerGone, stuckThread } from './owner.ts';
@@ -42,6 +43,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   ownerGone,
   stuckThread,
   blastRadius,
+  sessionConsent,
   sessionEnds,
   singleHold,
   nextInLine,

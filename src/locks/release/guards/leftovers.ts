@@ -16,8 +16,8 @@ export function sameLeftovers({ identity }: Leftovers, { request }: GuardInput):
 export function timesPassed({ removes }: Leftovers): Guard {
   const base = { name: 'times-passed', level: 'hard', state: 'ok' } as const;
   return removes.length === 0
-    ? { ...base, text: 'nothing is removed: who sleeps is woken' }
-    : { ...base, text: `all of ${removes.length} gave up or ran out, by the server's clock` };
+    ? { ...base, text: 'nothing is removed; blocked waiters are notified' }
+    : { ...base, text: `all ${removes.length} entries have expired by the server's clock` };
 }
 
 /** What is cleaned is beside the lock: a holder keeps it. */
@@ -25,5 +25,5 @@ export function holderKept({ detail }: GuardInput): Guard {
   const base = { name: 'holder-kept', level: 'info', state: 'ok' } as const;
   return (valueOf(detail.holders) ?? []).length === 0
     ? { ...base, text: 'nobody holds the lock' }
-    : { ...base, text: 'its holder is not touched' };
+    : { ...base, text: 'the holder keeps the lock' };
 }

@@ -16,7 +16,7 @@ export function formatRecognised({
     return remedy === undefined ? base : { ...base, remedy };
   }
   if (recognition.forced) {
-    return { name, level: 'hard', state: 'ok', text: `${recognition.title}, as told` };
+    return { name, level: 'hard', state: 'ok', text: `${recognition.title}, as specified` };
   }
   if (recognition.confidence === 'low') {
     const others = recognition.candidates.join(', ');
@@ -41,7 +41,7 @@ export function sameGrant({ detail, request }: GuardInput): Guard {
   const base = { name: 'same-grant', level: 'hard' } as const;
   const seen = detail.identity?.expect;
   if (seen === undefined) {
-    return { ...base, state: 'refused', text: 'the record shows no grant that could be compared' };
+    return { ...base, state: 'refused', text: 'the record has no grant to compare' };
   }
   if (request.expect === undefined) {
     return namedBefore(base.name, { what: 'the grant', it: 'it', token: seen }, request);
@@ -56,12 +56,12 @@ export function ownerDistinct({ detail }: GuardInput): Guard {
   const base = { name: 'owner-distinct', level: 'soft' } as const;
   const weak = detail.notes.find((note) => note.code === 'weak-owner');
   return weak === undefined
-    ? { ...base, state: 'ok', text: 'the owner value tells holders apart' }
+    ? { ...base, state: 'ok', text: 'the owner value is unique to this holder' }
     : {
         ...base,
         state: 'refused',
         text: weak.text,
-        remedy: 'make sure that the holder you mean is the one that holds it now',
+        remedy: 'confirm that no other process has acquired the lock',
       };
 }
 
@@ -70,15 +70,19 @@ export function blastRadius({ preview }: GuardInput): Guard {
   const base = { name: 'blast-radius', level: 'soft' } as const;
   const falls = preview.alsoFalls;
   if (falls.kind === 'unknown') {
-    return { ...base, state: 'unknown', text: `what else falls is unknown: ${falls.reason}` };
+    return {
+      ...base,
+      state: 'unknown',
+      text: `the effect on other locks is unknown: ${falls.reason}`,
+    };
   }
   return falls.value.length === 0
-    ? { ...base, state: 'ok', text: 'nothing else falls with it' }
+    ? { ...base, state: 'ok', text: 'no other locks are affected' }
     : {
         ...base,
         state: 'refused',
-        text: `with it ${falls.value.length === 1 ? 'falls another record' : `fall ${falls.value.length} others`}: ${falls.value.slice(0, 3).join(', ')}`,
-        remedy: 'make sure that nobody needs what falls',
+        text: `also removes ${falls.value.length === 1 ? 'another record' : `${falls.value.length} other records`}: ${falls.value.slice(0, 3).join(', ')}`,
+        remedy: 'confirm that those records are no longer needed',
       };
 }
 
@@ -101,7 +105,7 @@ export function singleHold({ detail }: GuardInput): Guard {
     ? {
         ...base,
         state: 'refused',
-        text: `its holder took it ${holds} times: all of them go, not one hold`,
+        text: `the holder acquired it ${holds} times: all holds are released`,
         remedy: 'make sure that no outer section still relies on it',
       }
     : { ...base, state: 'ok', text: onceWords(all.length - holders.length) };
@@ -118,15 +122,15 @@ export function nextInLine({ preview, detail, request, holdPossible }: GuardInpu
   const { next } = preview;
   if (request.holdMs !== undefined) {
     const out = detail.waiters.kind === 'exact' ? ` (${detail.waiters.list.length} waiting)` : '';
-    return { ...base, state: 'ok', text: `your hold keeps the queue out${out}` };
+    return { ...base, state: 'ok', text: `your hold blocks the waiters${out}` };
   }
   if (next.kind === 'unknown') return { ...base, state: 'unknown', text: next.reason };
-  if (next.value === 'nobody') return { ...base, state: 'ok', text: 'nobody is known to wait' };
+  if (next.value === 'nobody') return { ...base, state: 'ok', text: 'no known waiters' };
   const who = next.value.owner ?? next.value.record ?? 'the first waiter';
   const count = detail.waiters.kind === 'exact' ? detail.waiters.list.length : 1;
   return {
     ...base,
     state: 'warn',
-    text: `${who} gets it at once (${count} waiting)${holdPossible ? '; --hold 10m keeps the queue out' : ''}`,
+    text: `${who} acquires it next (${count} waiting)${holdPossible ? '; --hold 10m blocks the waiters' : ''}`,
   };
 }

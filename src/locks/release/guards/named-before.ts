@@ -25,6 +25,6 @@ export function namedBefore(
     state: 'refused',
     consent: true,
     text: `${why} ${what} must be named`,
-    remedy: `look at ${it} first, then add --expect ${token}`,
+    remedy: `review ${it}, then add --expect ${token}`,
   };
 }

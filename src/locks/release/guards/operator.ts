@@ -22,7 +22,7 @@ export function fenceRaised({ detail, preview, request }: GuardInput): Guard {
     return {
       ...base,
       state: 'ok',
-      text: `${record} goes from ${from.toString()} to ${to.toString()}; it fences only where the resource refuses smaller tokens`,
+      text: `${record} goes from ${from.toString()} to ${to.toString()}; the resource must reject smaller tokens`,
     };
   }
   return { ...base, state: 'warn', text: nothingRaised(detail, request) };
@@ -30,11 +30,10 @@ export function fenceRaised({ detail, preview, request }: GuardInput): Guard {
 
 function nothingRaised({ fence }: LockDetail, { notify }: ReleaseRequest): string {
   if (fence.kind === 'none') {
-    return 'no fence, nothing will be raised: a paused owner can still write';
+    return 'no fencing token: a paused holder can still write';
   }
-  const until =
-    'nothing is raised now: the next grant has a greater token, but a paused owner can write until the resource hears of it';
-  return notify === undefined ? `${until} (--notify COMMAND tells it)` : until;
+  const until = 'a paused holder can write until the resource sees a higher fencing token';
+  return notify === undefined ? `${until} (send one with --notify COMMAND)` : until;
 }
 
 /** G14, where the resource has an ear of its own. */
@@ -47,22 +46,22 @@ export function resourceReported({ detail, preview, request }: GuardInput): Guar
     return {
       ...base,
       state: 'refused',
-      text: `${why}: there is no floor to tell a resource of`,
-      remedy: 'leave --notify out',
+      text: `${why}: there is no fence floor to send`,
+      remedy: 'remove --notify',
     };
   }
   if (detail.mode !== 'exclusive' && (valueOf(detail.holders) ?? []).length > 1) {
     return {
       ...base,
       state: 'refused',
-      text: 'others hold it, too: a floor would fence them as well',
-      remedy: 'leave --notify out',
+      text: 'a fence floor would also block the other holders',
+      remedy: 'remove --notify',
     };
   }
   return {
     ...base,
     state: 'ok',
-    text: `your command hears of floor ${floor.toString()} first; if it fails, nothing is deleted`,
+    text: `the --notify command receives floor ${floor.toString()} first; if it fails, nothing is deleted`,
   };
 }
 
@@ -73,7 +72,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
     return {
       ...base,
       state: 'refused',
-      text: `a fence floor at ${key} would lie under the lock itself, where its contenders would take it for one of them`,
+      text: `a fence floor at ${key} is under the lock’s own path, so clients would treat it as a waiter`,
       remedy: 'name a key that belongs to the resource',
     };
   }
@@ -83,8 +82,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
       ...base,
       state: 'refused',
       text: `this target cannot write a fence floor (${key})`,
-      remedy:
-        'leave --fence-floor, or the fenceKeys of the context, out and tell the resource yourself',
+      remedy: 'remove --fence-floor or the context’s fenceKeys, and update the resource yourself',
     };
   }
   if (!floor.can) {
@@ -94,33 +92,49 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
   return {
     ...base,
     state: 'ok',
-    text: `floor ${floor.record} will be ${floor.atLeast.toString()} or more; it fences only where the resource reads it`,
+    text: `floor ${floor.record} will be ${floor.atLeast.toString()} or more; the resource must check it`,
   };
 }
 
 /** G15. */
-export function ownerRequested({ request }: GuardInput): Guard {
+export function ownerRequested({ request, preview }: GuardInput): Guard {
   const base = { name: 'owner-asked', level: 'info' } as const;
-  if (request.endSession) {
-    return { ...base, state: 'ok', text: 'the end of its session tells the owner afterwards' };
+  if (request.endSession || preview.endsSession === true) {
+    return { ...base, state: 'ok', text: 'the holder can detect that its session has ended' };
   }
   return {
     ...base,
     state: 'warn',
-    text: 'the owner is not told: ask it to let go first, if it has a way to hear',
+    text: 'the holder is not notified or stopped',
   };
 }
 
-/** Ending a session cannot be made conditional: whatever the owner takes meanwhile falls, too. */
-export function sessionEnds({ request }: GuardInput): Guard | undefined {
-  if (!request.endSession) return undefined;
+/** Ending a session is never implied, even if it is the only way to release the lock. */
+export function sessionConsent({ request, preview }: GuardInput): Guard | undefined {
+  if (request.endSession || preview.endsSession !== true) return undefined;
   return {
+    name: 'end-session',
+    level: 'hard',
+    state: 'refused',
+    consent: true,
+    text: 'this lock can only be released by ending its session, which rolls back its transaction',
+    remedy: 'add --end-session',
+  };
+}
+
+/** Ending a session cannot be conditional, so it also releases a lock acquired in the meantime. */
+export function sessionEnds({ request, preview }: GuardInput): Guard | undefined {
+  const guard = {
     name: 'session-may-hold-newer-grant',
     level: 'soft',
     state: 'refused',
-    text: 'ending the session is not atomic: a lock that the owner takes meanwhile falls with it',
-    remedy: 'leave --end-session out, or make sure that the owner takes nothing new',
-  };
+    text: 'ending the session also releases any lock that it acquires after the last check',
+  } as const;
+  const remedy = 'confirm that the holder is not acquiring other locks';
+  if (preview.endsSession === true) return { ...guard, remedy, unverifiable: true };
+  return request.endSession
+    ? { ...guard, remedy: `remove --end-session, or ${remedy}` }
+    : undefined;
 }
 
 /** G16. */
@@ -130,7 +144,7 @@ export function notAgain({ lastReleaseAgoMs }: GuardInput): Guard {
     ? {
         ...base,
         state: 'refused',
-        text: `this lock was released ${formatDuration(lastReleaseAgoMs)} ago already`,
+        text: `this lock was released ${formatDuration(lastReleaseAgoMs)} ago`,
         remedy: 'find out why it is stuck again before you release it again',
       }
     : { ...base, state: 'ok', text: 'not released in the last 10 minutes' };
@@ -143,10 +157,11 @@ export function notMany({ recentReleases }: GuardInput): Guard {
     ? {
         ...base,
         state: 'refused',
-        text: `${recentReleases} locks were released from here in the last 10 minutes`,
-        remedy: 'find out what they have in common before you break more of them',
+        text: `${recentReleases} locks were released from this machine in the last 10 minutes`,
+        remedy:
+          'look for a common cause; to release many locks, use `ls --save FILE` and `release --from FILE`',
       }
-    : { ...base, state: 'ok', text: 'few releases from here lately' };
+    : { ...base, state: 'ok', text: 'few recent releases from this machine' };
 }
 
 /** G17. Elsewhere a reason is welcome, and recorded. */
@@ -161,7 +176,7 @@ export function reasonGiven({ request }: GuardInput): Guard | undefined {
         state: 'refused',
         consent: true,
         text: `${production} is production: a reason must be given`,
-        remedy: 'add --reason with the ticket, or why',
+        remedy: 'add --reason with a ticket or an explanation',
       };
 }
 
@@ -179,7 +194,8 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
           remedy: 'give the exact name',
         };
   }
-  if (request.interactive) return { ...base, state: 'ok', text: 'its name will be asked for' };
+  if (request.interactive)
+    return { ...base, state: 'ok', text: 'you will be asked to type the name' };
   const remedy = 'add --confirm with the exact name';
   // Consent belongs to the act: a plan without it is still a plan.
   return request.execute
@@ -202,6 +218,6 @@ export function auditWritable({ auditProblem }: GuardInput): Guard {
         ...base,
         state: 'refused',
         text: `the audit log cannot be written: ${auditProblem}`,
-        remedy: 'name another one: --audit-log FILE',
+        remedy: 'choose another file with --audit-log FILE',
       };
 }

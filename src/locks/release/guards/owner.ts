@@ -36,10 +36,7 @@ export function expiresSoon(input: LeaseInput): Guard {
   return {
     ...base,
     state: 'ok',
-    text:
-      lease.kind === 'session'
-        ? 'lives as long as its session'
-        : 'will not expire by itself: it has no lease',
+    text: lease.kind === 'session' ? 'held until its session ends' : 'no TTL, so it never expires',
   };
 }
 
@@ -75,7 +72,7 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
       ...base,
       state: 'unknown',
       text: 'the lease was not watched',
-      remedy: 'leave --observe at auto',
+      remedy: 'use --observe auto',
     };
   }
   const { note } = sample;
@@ -84,7 +81,7 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
       return {
         ...base,
         state: 'refused',
-        text: `its owner is alive: ${note}`,
+        text: `the holder is alive: ${note}`,
         remedy: 'let it finish, or stop its process first',
       };
     case 'not-renewed':
@@ -107,15 +104,17 @@ function silenceGuard(sample: RenewalSample): Guard {
   const base = { name: 'no-renewal', level: 'soft', text } as const;
   if (renewalIsOverdue(sample)) return { ...base, state: 'ok' };
   const neededMs = valueOf(sample.neededMs) ?? Infinity;
-  const remedy =
-    neededMs <= maxAdvisedWindowMs
-      ? `--observe ${Math.ceil(neededMs / 1000)}s`
-      : 'confirm that the holder’s process has stopped, then override this guard';
-  return { ...base, state: 'unknown', remedy };
+  if (neededMs <= maxAdvisedWindowMs) {
+    const remedy = `observe for longer: --observe ${Math.ceil(neededMs / 1000)}s`;
+    return { ...base, state: 'unknown', remedy };
+  }
+  return { ...base, state: 'unknown', remedy: checkProcess, unverifiable: true };
 }
 
+const checkProcess = 'confirm that the holder’s process has stopped, then override this guard';
+
 /** G9. One guard for all that points to a living owner besides renewal. */
-export function ownerGone({ detail, liveness }: GuardInput): Guard {
+export function ownerGone({ detail, liveness, preview }: GuardInput): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
   const relevant = detail.evidence.filter((item) => item.name !== 'idle-time');
   const alive = relevant.find((item) => item.points === 'alive' || item.points === 'likely-alive');
@@ -124,18 +123,28 @@ export function ownerGone({ detail, liveness }: GuardInput): Guard {
       ...base,
       state: 'refused',
       text: `${sentence(alive)} (liveness: ${liveness.verdict})`,
-      remedy: 'a live connection does not prove live work: check the process itself',
+      remedy: 'check the holder’s process: it is connected, but may be stuck',
     };
   }
   const dead = relevant.find((item) => item.points === 'dead' || item.points === 'likely-dead');
   if (dead !== undefined) return { ...base, state: 'ok', text: sentence(dead) };
-  const gap = relevant.find((item) => item.finding.kind === 'unknown');
-  const remedy = gap?.finding.kind === 'unknown' ? gap.finding.remedy : undefined;
+  // A node that held until its session ends has a connection that could have been checked.
+  const observable = detail.lease.kind === 'session' && preview.endsSession !== true;
+  return { ...base, state: 'unknown', ...missingEvidence(relevant, observable) };
+}
+
+/** Evidence that a permission or an option would provide is missing, but not unverifiable. */
+function missingEvidence(
+  evidence: readonly OwnerEvidence[],
+  observable: boolean,
+): Pick<Guard, 'text' | 'remedy' | 'unverifiable'> {
+  const remedy = evidence
+    .map(({ finding }) => (finding.kind === 'unknown' ? finding.remedy : undefined))
+    .find((one) => one !== undefined);
   return {
-    ...base,
-    state: 'unknown',
-    text: gap === undefined ? 'nothing tells whether the owner is connected' : sentence(gap),
-    remedy: remedy ?? 'check the owner by hand, then override with what you saw',
+    text: evidence.map(sentence).join('; ') || 'the server does not report the holder’s connection',
+    remedy: remedy ?? checkProcess,
+    ...(observable || remedy !== undefined ? {} : { unverifiable: true }),
   };
 }
 
@@ -151,8 +160,8 @@ export function stuckThread({ request }: GuardInput): Guard {
     ? {
         ...base,
         state: 'unknown',
-        text: 'whether its work is stuck cannot be seen from here',
-        remedy: 'say why you release: --reason "…"',
+        text: 'the server cannot report whether the holder is making progress',
+        remedy: 'add --reason "…"',
       }
     : { ...base, state: 'ok', text: `reason given: ${request.reason}` };
 }

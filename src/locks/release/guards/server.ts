@@ -15,7 +15,7 @@ export function rightCluster({ probe, detail }: GuardInput): Guard {
       level: 'soft',
       state: 'unknown',
       text: `${endpoint}: its identity is unknown, ${id.reason}`,
-      remedy: id.remedy ?? 'check by hand that this is the server you mean',
+      remedy: id.remedy ?? 'confirm that this is the intended server',
     };
   }
   return { ...base, state: 'ok', text: `${endpoint}, id ${id.value}` };
@@ -45,7 +45,7 @@ export function writableSide({ probe, detail }: GuardInput): Guard {
         text: `role unknown: ${role.reason}`,
         remedy: role.remedy ?? 'make sure that this is the primary',
       }
-    : { ...base, state: 'ok', text: `${role.value}: takes writes` };
+    : { ...base, state: 'ok', text: `${role.value}: accepts writes` };
 }
 
 /** G3. */
@@ -61,7 +61,7 @@ export function clusterHealthy({ probe }: GuardInput): Guard {
     };
   }
   return health.value.can
-    ? { ...base, state: 'ok', text: 'no failover under way' }
+    ? { ...base, state: 'ok', text: 'no failover in progress' }
     : { ...base, state: 'refused', text: health.value.reason, ...remedyOf(health.value) };
 }
 
@@ -87,13 +87,13 @@ export function clockUnused({ probe }: GuardInput): Guard {
   const base = { name: 'clock', level: 'info' } as const;
   const offsetMs = valueOf(probe.clockOffsetMs);
   if (offsetMs === undefined || Math.abs(offsetMs) < clockSlackMs) {
-    return { ...base, state: 'ok', text: "this machine's clock decides nothing" };
+    return { ...base, state: 'ok', text: 'no check depends on the local clock' };
   }
   const side = offsetMs > 0 ? 'behind' : 'ahead of';
   return {
     ...base,
     state: 'warn',
-    text: `the clock of this machine is ${formatDuration(Math.abs(offsetMs))} ${side} the server's: no decision uses it, times in logs will differ`,
+    text: `the clock of this machine is ${formatDuration(Math.abs(offsetMs))} ${side} the server's: this affects only log timestamps`,
   };
 }
 

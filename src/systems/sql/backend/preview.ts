@@ -84,6 +84,7 @@ function sessionPreview(
         condition: 'it is the same session and still holds the lock',
       },
     ],
+    endsSession: true,
     atomicity:
       'no. The session can release the lock, or acquire it again, between the check and its end',
     alsoFalls:

@@ -111,7 +111,7 @@ test.each([redis, etcd])(
       way.shut();
     });
     const { stdout, stderr, code } = await ended;
-    expect(stderr).toContain('watching the lease for a renewal, up to 20s; --observe off skips it');
+    expect(stderr).toContain('watching the lease for a renewal, up to 5s; --observe off skips it');
     expect(code).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
       holders: { value: [{ owner: token }] },

@@ -251,14 +251,14 @@ describe('what only informs', () => {
   /** Each with what makes it otherwise: it refuses nothing either way. */
   const next = { owner: stringToText('pod-2'), position: 1 };
   const cases: readonly (readonly [string, Guard['state'], RegExp, InputChange])[] = [
-    ['stuck-work', 'unknown', /cannot be seen from here/, { request: { reason: undefined } }],
+    ['stuck-work', 'unknown', /making progress/, { request: { reason: undefined } }],
     ['stuck-work', 'ok', /reason given: it hangs/, { request: { reason: 'it hangs' } }],
-    ['next-in-line', 'ok', /nobody is known to wait/, { preview: { next: known('nobody') } }],
+    ['next-in-line', 'ok', /no known waiters/, { preview: { next: known('nobody') } }],
     ['next-in-line', 'unknown', /no queue here/, { preview: { next: unknown('no queue here') } }],
-    ['next-in-line', 'warn', /^pod-2 gets it at once/, { preview: { next: known(next) } }],
-    ['next-in-line', 'ok', /your hold keeps the queue out/, { request: { holdMs: 60_000 } }],
-    ['owner-asked', 'warn', /the owner is not told/, { request: { endSession: false } }],
-    ['owner-asked', 'ok', /tells the owner afterwards/, { request: { endSession: true } }],
+    ['next-in-line', 'warn', /^pod-2 acquires it next/, { preview: { next: known(next) } }],
+    ['next-in-line', 'ok', /your hold blocks the waiters/, { request: { holdMs: 60_000 } }],
+    ['owner-asked', 'warn', /the holder is not notified/, { request: { endSession: false } }],
+    ['owner-asked', 'ok', /session has ended/, { request: { endSession: true } }],
   ];
 
   test.each(cases)('%s is %s: %s', (name, state, text, change) => {

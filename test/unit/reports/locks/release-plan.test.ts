@@ -12,7 +12,7 @@ const soft: ShownGuard = {
   level: 'soft',
   state: 'unknown',
   text: 'the lease was not watched',
-  remedy: 'leave --observe at auto',
+  remedy: 'use --observe auto',
 };
 const hard: ShownGuard = {
   name: 'format-recognised',
@@ -59,7 +59,7 @@ function verdict(...refusedBy: readonly ShownGuard[]): string {
 test('a refusal that nothing overrides offers no override for the others', () => {
   const text = verdict(hard, soft);
   expect(text).toContain('REFUSED by format-recognised, no-renewal.');
-  expect(text).toContain('No override helps against format-recognised.');
+  expect(text).toContain('Cannot be overridden: format-recognised.');
   expect(text).toContain('format-recognised: leave --hold out');
   expect(text).not.toContain('--override');
   expect(text).not.toContain('--observe');
@@ -69,15 +69,15 @@ test('a refusal that nothing overrides offers no override for the others', () =>
 test('a refusal against which nothing helps has no line of help', () => {
   const { name, level, state, text } = hard;
   expect(verdict({ name, level, state, text })).toMatch(
-    /No override helps against format-recognised\.$/,
+    /Cannot be overridden: format-recognised\.$/,
   );
 });
 
 test('where reasons can help, the whole command is told, with room for each', () => {
   const text = verdict(consent, soft);
   expect(text).toContain('same-grant: add --expect z1.5.aaaa');
-  expect(text).toMatch(/say why in place of each "…":\n {2}fencepost release .* --execute$/);
-  expect(text).not.toContain('No override helps');
+  expect(text).toMatch(/replace each "…" with a reason:\n {2}fencepost release .* --execute$/);
+  expect(text).not.toContain('Cannot be overridden');
 });
 
 test.each([60, 80])('sentences are broken at spaces in %i columns, a command never', (columns) => {

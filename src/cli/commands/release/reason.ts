@@ -1,0 +1,28 @@
+/** Asks for the one reason of an interactive release. */
+import { GuardRefused } from '../../../domain/errors.ts';
+import type { ReleasePlan } from '../../../locks/release/plan.ts';
+import type { Io } from '../../io.ts';
+import { askLine } from '../../prompts.ts';
+import { givenReason } from '../../release-consent.ts';
+
+/** Unverified guards require a reason. @throws {GuardRefused} `no-reason` */
+export async function askMissingReason(
+  plans: readonly ReleasePlan[],
+  io: Io,
+): Promise<string | undefined> {
+  const missing = plans.some(
+    ({ request, unverified }) => request.reason === undefined && unverified.length > 0,
+  );
+  if (!missing) return undefined;
+  const reason = givenReason(await askLine('Reason (recorded in the release log): ', io));
+  if (reason !== undefined) return reason;
+  throw new GuardRefused('a reason is required, because the holder may still be running', {
+    code: 'no-reason',
+    hint: 'nothing was deleted; enter a ticket, or what you checked',
+    definite: true,
+  });
+}
+
+export function withReason(plan: ReleasePlan, reason: string | undefined): ReleasePlan {
+  return reason === undefined ? plan : { ...plan, request: { ...plan.request, reason } };
+}

@@ -1,0 +1,68 @@
+/** Turns the options of `release` into a request, for one lock or for each lock of a capture. */
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { globMatcher } from '../../../domain/glob.ts';
+import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
+import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { ExecuteOptions } from '../../../locks/release/execute.ts';
+import { soonMs } from '../../../locks/release/guards/owner.ts';
+import type { PlanRequest } from '../../../locks/release/plan.ts';
+import type { ChosenTarget } from '../../chosen-targets.ts';
+import type { FenceKey } from '../../config/contexts-schema.ts';
+import type { Io } from '../../io.ts';
+import { operator, requestedAction, userName } from '../../release-consent.ts';
+import type { ReleaseCommandOptions } from './options.ts';
+
+/** The `--notify` command may have to reach several resources. */
+const notifyMs = 30_000;
+const defaultVerifyMs = 10_000;
+const dialogueVerifyMs = 3_000;
+
+type ContextRules = Pick<PlanRequest, 'context' | 'production'>;
+type RequestedRelease = Omit<PlanRequest, keyof ContextRules>;
+
+/** Adds the rules and the fence key of the target's context. */
+export function underContext(
+  requested: RequestedRelease,
+  { context }: ChosenTarget,
+  rules: ContextRules,
+  { confirm, output }: ReleaseCommandOptions,
+): PlanRequest {
+  // With --confirm or JSON output, nobody reads the plan before the release.
+  const planIsRead = requested.interactive && confirm === undefined && output === 'text';
+  return {
+    ...requested,
+    ...rules,
+    dialogue: planIsRead && rules.production === undefined,
+    fenceFloor: requested.fenceFloor ?? fenceKeyOf(requested.ref.name, context?.fenceKeys ?? []),
+  };
+}
+
+export function executeOptions(
+  { dialogue }: PlanRequest,
+  { timeout, verify }: ReleaseCommandOptions,
+): ExecuteOptions {
+  const verifyMs = verify ?? (dialogue === true ? dialogueVerifyMs : defaultVerifyMs);
+  return { operator: operator(), timeoutMs: timeout, verifyMs, notifyMs };
+}
+
+/** The key that the context names for locks of such a name. */
+function fenceKeyOf(name: Text, keys: readonly FenceKey[]): Text | undefined {
+  const found = keys.find(({ locks }) => globMatcher([locks], 'exact')(name));
+  return found === undefined ? undefined : parseText(found.key.replaceAll('{name}', () => name));
+}
+
+export function toRequest(name: string, options: ReleaseCommandOptions, io: Io): RequestedRelease {
+  return {
+    ...requestedAction(name, options, io),
+    holdMs: options.hold,
+    endSession: options.endSession === true,
+    fenceFloor: options.fenceFloor === undefined ? undefined : parseText(options.fenceFloor),
+    notify: options.notify,
+    observe: options.observe,
+    holdOwner: stringToText(
+      `${operatorHoldPrefix}${userName()}@${hostname()}:${randomBytes(8).toString('hex')}`,
+    ),
+    soonMs,
+  };
+}

@@ -1,0 +1,162 @@
+import { randomUUID } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { until } from '../helpers/until.ts';
+import { answer, operatorOf } from './release-dialogue.ts';
+import { nextToken, token, useReleaseStage } from './release-stage.ts';
+
+const stage = useReleaseStage();
+const operator = () => operatorOf(stage.lab.target);
+
+describe('one lock', () => {
+  test('a dead lock takes two commands, and the release plans at most 9 s of waiting', async () => {
+    await stage.raw.set('lock:dead', token, 'EX', 86_400);
+    const { terminal, log } = operator();
+    const listing = terminal('ls');
+    await listing.ended();
+    const name = /lock:\w+/.exec(listing.shown())?.[0] ?? '';
+    const session = terminal('release', name, '--execute');
+    await answer(session, name);
+    expect(await session.ended()).toBe(0);
+    const seconds = (pattern: RegExp) => Number(pattern.exec(session.shown())?.[1]);
+    expect(seconds(/up to (\d+)s/) + seconds(/verified +(\d+)s/)).toBeLessThanOrEqual(9);
+    expect(session.shown()).not.toMatch(/REFUSED|--override|--observe \d/);
+    expect(await stage.raw.dbsize()).toBe(0);
+    expect(await log()).toMatchObject([{ outcome: 'released', reason: 'INC-7' }]);
+  });
+
+  test('a lock that is being renewed is refused without a question', async () => {
+    await stage.raw.set('lock:job', token, 'EX', 600);
+    const renewal = setInterval(() => void stage.raw.expire('lock:job', 600), 100);
+    onTestFinished(() => {
+      clearInterval(renewal);
+    });
+    const session = operator().terminal('release', 'lock:job', '--execute');
+    expect(await session.ended()).toBe(5);
+    expect(session.shown()).toContain('REFUSED by no-renewal.');
+  });
+
+  test('a renewal during the dialogue refuses the release', async () => {
+    await stage.raw.set('lock:job', token, 'EX', 600);
+    const session = operator().terminal('release', 'lock:job', '--execute', '--observe', '50ms');
+    await session.shows('Reason (');
+    await stage.raw.expire('lock:job', 900);
+    await answer(session, 'lock:job');
+    expect(await session.ended()).toBe(5);
+    expect(await stage.raw.get('lock:job')).toBe(token);
+  });
+
+  test('an empty reason, --confirm and a production context cover nothing', async () => {
+    await stage.raw.set('lock:job', token);
+    const { terminal, script } = operator();
+    const release = ['release', 'lock:job', '--execute'];
+    const silent = terminal(...release);
+    await silent.shows('Reason (');
+    silent.type('\r');
+    expect(await silent.ended()).toBe(5);
+    expect(await terminal(...release, '--confirm', 'lock:job').ended()).toBe(5);
+    await script('context', 'add', 'prod', stage.lab.target, '--production');
+    const production = terminal(...release);
+    expect(await production.ended()).toBe(5);
+    expect(production.shown()).toContain('REFUSED by same-grant, owner-connection, reason-given.');
+  });
+});
+
+describe('a capture', () => {
+  async function captured(count: number) {
+    const names = Array.from({ length: count }, (_, index) => `lock:job:${index}`);
+    await stage.raw.mset(...names.flatMap((name) => [name, randomUUID()]));
+    const user = operator();
+    await user.save();
+    return { ...user, names };
+  }
+
+  test('200 locks take two commands and one verification, and new owners keep theirs', async () => {
+    const { bulk, log, names } = await captured(200);
+    const taken = names.slice(0, 50);
+    await stage.raw.set('lock:job:0', nextToken);
+    const session = bulk();
+    await session.shows('Reason (');
+    await stage.raw.set('lock:job:1', nextToken);
+    await answer(session, '199');
+    for (const [index, name] of taken.slice(2).entries()) {
+      await until(
+        'the release advances',
+        async () => (await stage.raw.dbsize()) < 200 - index * 2,
+        30_000,
+      );
+      await stage.raw.set(name, nextToken);
+    }
+    expect(await session.ended()).toBe(6);
+    expect(await stage.raw.mget(taken)).toEqual(taken.map(() => nextToken));
+    expect(await stage.raw.dbsize()).toBe(50);
+    expect(session.shown()).toMatch(/changed-hands +lock:job:1 /);
+    expect(session.shown()).not.toContain('observing');
+    expect(session.shown()).toContain('Verified after 3s');
+    const released = (await log()).filter(({ outcome }) => outcome === 'released');
+    expect(released.map(({ lock }) => lock)).toEqual(expect.arrayContaining(names.slice(50)));
+  });
+
+  test('an interrupted release is completed by repeating it', async () => {
+    const { bulk, log, names, capture } = await captured(10);
+    // The copy command blocks from the third outcome until Ctrl-C has been typed.
+    const copy = `cat >> ${capture}.copy; until [ $(wc -l < ${capture}.copy) -lt 6 -o -e ${capture}.go ]; do sleep 0.05; done`;
+    const first = bulk('--audit-copy', copy);
+    await answer(first, '10');
+    await until('three are released', async () => (await stage.raw.dbsize()) === 7);
+    first.type('\u0003');
+    await first.shows('^C');
+    await writeFile(`${capture}.go`, '');
+    expect(await first.ended()).toBe(130);
+    expect(first.shown()).toContain('7 not-attempted');
+    const second = bulk('--verify', '0s');
+    await answer(second, '7');
+    expect(await second.ended()).toBe(0);
+    expect(await stage.raw.dbsize()).toBe(0);
+    expect((await log()).map(({ lock }) => lock).sort()).toEqual(names);
+  });
+
+  test('a holder that comes back during the verification is reported and logged', async () => {
+    const { bulk, log } = await captured(1);
+    const owner = (await stage.raw.get('lock:job:0')) ?? '';
+    const session = bulk();
+    await answer(session, '1');
+    await session.shows('verifying for');
+    await stage.raw.set('lock:job:0', owner);
+    expect(await session.ended()).toBe(3);
+    expect(await log()).toMatchObject([{ outcome: 'came-back' }]);
+  });
+
+  test('a script needs the count, the same database and overrides; renewed locks and data stay', async () => {
+    await stage.raw.mset('lock:dead', token, 'release:current', token);
+    await stage.raw.set('lock:live', nextToken, 'EX', 600);
+    const user = operator();
+    await user.save('--all');
+    await stage.raw.expire('lock:live', 900);
+    const release = (...flags: string[]) =>
+      user.script(
+        'release',
+        '--from',
+        user.capture,
+        '--execute',
+        '--observe',
+        '50ms',
+        '--verify',
+        '0s',
+        ...flags,
+      );
+    const count = ['--confirm', '3'];
+    const override = ['--override', 'owner-connection=checked'];
+    const elsewhere = [...count, ...override, '--target', `${stage.lab.target}/3`];
+    for (const flags of [count, override, elsewhere])
+      expect((await release(...flags)).code).toBe(5);
+    expect(await stage.raw.dbsize()).toBe(3);
+    const { stdout } = await release(...count, ...override, '-o', 'json');
+    expect(JSON.parse(stdout)).toMatchObject({
+      observeMs: 50,
+      summary: { released: 1, refused: 2 },
+    });
+    expect(stdout).toContain('the holder is alive');
+    expect(await stage.raw.exists('lock:live', 'release:current')).toBe(2);
+  });
+});

@@ -1,0 +1,41 @@
+/** An operator at a real terminal, with a private release log and capture file. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished } from 'vitest';
+import { fencepost } from '../helpers/fencepost.ts';
+import { onTerminal, type TerminalSession } from '../helpers/terminal.ts';
+
+export function operatorOf(target: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'fencepost-dialogue-'));
+  onTestFinished(() => {
+    rmSync(folder, { recursive: true, force: true });
+  });
+  const env = { FENCEPOST_TARGET: target, XDG_STATE_HOME: folder, XDG_CONFIG_HOME: folder };
+  const capture = join(folder, 'locks.jsonl');
+  const terminal = (...args: string[]) => onTerminal(args, env);
+  const script = (...args: string[]) => fencepost(args, env);
+  return {
+    capture,
+    terminal,
+    script,
+    bulk: (...flags: string[]) => terminal('release', '--from', capture, '--execute', ...flags),
+    async save(...args: string[]) {
+      expect(await terminal('ls', ...args, '--save', capture).ended()).toBe(0);
+    },
+    async log() {
+      const { stdout } = await script('log', '-o', 'jsonl');
+      return stdout
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line) as { lock: string; outcome: string; reason: string });
+    },
+  };
+}
+
+export async function answer(session: TerminalSession, confirmation: string): Promise<void> {
+  await session.shows('Reason (');
+  session.type('INC-7\r');
+  await session.shows('Type the ');
+  session.type(`${confirmation}\r`);
+}
