@@ -180,7 +180,7 @@ describe('release', () => {
   test('a release hands over to the next in line, with the floor in the output and in the log', async () => {
     const [a, b] = await queue();
     const plan = await run('release', name, ...overrides, '--fence-floor', '/fences/build');
-    expect(plan.stdout).toMatch(/ok +floor \/fences\/build will be \d+ or more/);
+    expect(plan.stdout).toMatch(/Evidence: .*floor \/fences\/build will be \d+ or more/);
     const done = await run(
       'release',
       name,
@@ -207,7 +207,7 @@ describe('release', () => {
       const args = [...overrides, '--fence-floor', floor, ...(await consent())];
       const { code, stdout } = await run('release', name, ...args);
       expect(code).toBe(5);
-      expect(stdout).toMatch(/REFUSED +fence +.*under the lock itself/);
+      expect(stdout).toMatch(/REFUSED +fence +.*under the lock’s own path/);
       expect(await raw.getAll().prefix(`${name}/`).keys()).toHaveLength(3);
     },
   );
@@ -224,7 +224,7 @@ describe('release', () => {
       await raw.kv.put({ key: Buffer.from('/service/a'), value: Buffer.from('x'), lease: a.lease });
       const plan = await run('release', name, ...overrides, '--end-session');
       expect(plan.code).toBe(5);
-      expect(plan.stdout).toMatch(/REFUSED +blast-radius +with it falls another record: \/service/);
+      expect(plan.stdout).toMatch(/REFUSED +blast-radius +also removes another record: \/service/);
       expect(plan.stdout).toMatch(/^Then would revoke lease .* at present \/service\/a\.$/m);
       const all = [...overrides, '--override=blast-radius=test', '--end-session'];
       const done = await run('release', name, ...all, ...(await consent()));

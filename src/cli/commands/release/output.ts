@@ -56,6 +56,7 @@ function evidenceLine({ guards }: ReleasePlan): string {
     'expires-soon',
     'no-renewal',
     'owner-connection',
+    'next-in-line',
     'fence',
     'notify',
   ];

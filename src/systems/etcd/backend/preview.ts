@@ -114,11 +114,12 @@ function warnings(
     `the key keeps its name: the owner's own unlock would end the hold`,
     grant.lease === 0n
       ? unnotifiedWithoutLease
-      : 'the owner is not told: its lease lives on, and it may go on working',
+      : 'the holder is not notified: its lease lives on, and it may go on working',
   ];
 }
 
-const unnotifiedWithoutLease = 'the owner is not told, and has no lease whose end could tell it';
+const unnotifiedWithoutLease =
+  'the holder is not notified, and has no lease whose end could tell it';
 
 /** The one thing that tells an owner has its price. */
 function untoldWarning(seen: LockSnapshot, { lease }: StoredGrant): string {
@@ -126,5 +127,5 @@ function untoldWarning(seen: LockSnapshot, { lease }: StoredGrant): string {
   const falls = fallsWithLease(seen);
   const price =
     falls.kind === 'unknown' || falls.value.length > 0 ? ', and takes all else on it along' : '';
-  return `the owner is not told: lease ${leaseHex(lease)} lives on, and it may go on working; --end-session ends that lease${price}`;
+  return `the holder is not notified: lease ${leaseHex(lease)} lives on, and it may go on working; --end-session ends that lease${price}`;
 }

@@ -144,8 +144,8 @@ function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly
   const found = [
     'the next grant has a larger czxid by itself: a resource must refuse the smaller one',
     grant.ephemeralOwner === 0n
-      ? 'the owner is not told, and its node has no session whose end could tell it'
-      : 'the owner is not told: its session lives on, and it may go on working',
+      ? 'the holder is not notified, and its node has no session whose end could tell it'
+      : 'the holder is not notified: its session lives on, and it may go on working',
   ];
   const others = otherHolders(seen, grant);
   if (others.length > 0) {
