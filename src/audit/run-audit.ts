@@ -131,7 +131,7 @@ export async function sampleLocks(
     ranges: tally.ranges,
     others: tally.others,
     alike: tally.alike ?? [],
-    complete: complete && tally.hidden === 0,
+    complete: complete && isWhole(tally),
   });
 }
 
@@ -145,4 +145,9 @@ function nothingToJudge(target: string, checks: readonly RegisteredCheck[]): Usa
       definite: true,
     },
   );
+}
+
+/** A listing that is limited to key ranges is whole within them, and the report names the ranges. */
+function isWhole({ hidden, outOfReach, ranges }: ListTally): boolean {
+  return hidden === 0 && (outOfReach === undefined || ranges !== undefined);
 }

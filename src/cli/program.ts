@@ -78,6 +78,7 @@ function usageMessage(text: string): string {
     .replace(/^error: /, 'fencepost: ')
     // The value attached to another client's flag may be a password, as in `-pSECRET`.
     .replace(/(unknown option '(?:-[ap]|--[\w-]+=)).+'/s, `$1${blot}'`)
+    .replace(/unknown option '-\d[^']*'/, '$&; if it is a lock name, put it last, after --')
     .replace(/\n\(Did you mean (.*)\?\)/, '; did you mean $1?');
   return redactSecrets(printable(sentence));
 }

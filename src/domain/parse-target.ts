@@ -183,7 +183,7 @@ function optionProblem(name: string, scheme: UrlScheme, schemes: readonly UrlSch
     hint:
       owners.length > 0
         ? `${name}= is for ${owners.map((one) => `${one.name}://`).join(' and ')}`
-        : `remove it; known options: ${[...Object.keys(tlsParams), ...scheme.options].join(', ')}`,
+        : `correct or remove it; known options: ${(scheme.mainOptions ?? [...Object.keys(tlsParams), ...scheme.options]).join(', ')}`,
   };
 }
 

@@ -45,6 +45,8 @@ export interface UrlScheme {
   readonly tlsAliases?: readonly string[];
   /** The query options of client libraries. The first one that matches applies. */
   readonly clientOptions?: readonly ClientOption[];
+  /** The options that hints list, if they are client options. */
+  readonly mainOptions?: readonly string[];
   /** The client option whose value may be written after `#`. */
   readonly fragmentOption?: string;
   /** Some clients write `host:port,option=value`. */

@@ -47,6 +47,8 @@ const clearWord = /mutex|lock(?:file|key|name|id)?s?$/;
 const workWord = wholeWord('job task cron scheduler migration import deploy worker election');
 /** Namespaces whose keys are often about locks: `stats:locks:acquired`. */
 const describingNamespace = wholeWord('stat metric feature flag setting');
+/** Libraries keep their fencing counter in the namespace of their locks. */
+const fenceCounter = /fenc(?:e|ing)[-_:]?(?:token|counter)s?$/i;
 /** `lock_timeout` and `yarn.lock` describe a lock or a file. */
 const attribute = wholeWord(`reason timeout ttl duration count counter attempt version enabled
   disabled state status mode policy threshold retries retry wait total screen icon battery code pin
@@ -57,6 +59,7 @@ const otherSubject = wholeWord(`yarn cargo gemfile composer poetry pipfile pnpm 
 export function hasLockWord(name: Text, supported = false): boolean {
   if (!stem.test(name)) return false;
   if (lockSegment.test(name)) return true;
+  if (!supported && fenceCounter.test(name)) return false;
   const words = wordsOf(name);
   return words.some((word, at) => {
     const rest = word.replace(unrelatedWord, ' ');

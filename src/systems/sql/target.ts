@@ -1,10 +1,5 @@
 /** The URL options that PostgreSQL and MySQL clients share. The path is the database. */
-import {
-  accountOptions,
-  booleanOption,
-  choiceOption,
-  tuningOptions,
-} from '../../domain/client-options.ts';
+import { accountOptions, choiceOption, tuningOptions } from '../../domain/client-options.ts';
 import type { ClientOption, ClientSetting, UrlScheme } from '../../domain/target.ts';
 
 const sslMode = (sslmode: string): ClientSetting => ({ options: { sslmode } });
@@ -13,6 +8,10 @@ const sslMode = (sslmode: string): ClientSetting => ({ options: { sslmode } });
 function renamedOption(names: RegExp, name: string): ClientOption {
   return { names, read: (value) => ({ options: { [name]: value } }) };
 }
+
+/** An explicit `sslmode` takes precedence over these. */
+const verified: ClientSetting = { options: { ssl: 'true' } };
+const clearText: ClientSetting = { options: { ssl: 'false' } };
 
 const modeSpellings: Readonly<Record<string, readonly string[]>> = {
   disable: ['disabled'],
@@ -32,7 +31,16 @@ const commonOptions: readonly ClientOption[] = [
       ),
     ),
   ),
-  booleanOption(/^(?:ssl|tls)$/, { options: { ssl: 'true' } }, { options: { ssl: 'false' } }),
+  choiceOption(/^(?:ssl|tls)$/, {
+    true: verified,
+    1: verified,
+    false: clearText,
+    0: clearText,
+    'skip-verify': sslMode('require'),
+    '{"rejectunauthorized":true}': verified,
+    '{"rejectunauthorized":false}': sslMode('require'),
+  }),
+  choiceOption(/^sslaccept$/, { strict: verified, accept_invalid_certs: sslMode('require') }),
   renamedOption(/^(?:sslrootcert|sslca|ca)$/, 'sslrootcert'),
   renamedOption(/^(?:ssl)?cert$/, 'sslcert'),
   renamedOption(/^(?:ssl)?key$/, 'sslkey'),
@@ -43,6 +51,7 @@ export function sqlScheme(scheme: Omit<UrlScheme, 'options'>): UrlScheme {
   return {
     ...scheme,
     options: [],
+    mainOptions: ['user', 'sslmode', 'sslrootcert', 'sslcert', 'sslkey'],
     clientOptions: [...commonOptions, ...(scheme.clientOptions ?? [])],
     pathPlaceholder: 'DATABASE',
     requiresUser: true,

@@ -39,7 +39,7 @@ export class LeaseStore implements LockStore, LeaseTables {
   readonly #conventions: ConventionSet<SqlConvention>;
   readonly #reader: SqlConnection;
   readonly #writer: SqlConnection;
-  #catalogue: Catalogue = { tables: [], gaps: [], hints: [] };
+  #catalogue: Catalogue = { tables: [], gaps: [] };
 
   constructor(dialect: Dialect, target: Target, conventions: ConventionSet<SqlConvention>) {
     const connection = (requestTimeoutMs: number): SqlConnection =>

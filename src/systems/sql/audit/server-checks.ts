@@ -81,7 +81,7 @@ export const deadSessions: Check<SqlFacts> = {
   reads: ['the timeout settings of this session'],
   thresholds: [maxIdle],
   why: 'if a host dies, its sessions keep their locks until a timeout ends them',
-  fix: 'lower the listed settings for the server or the database',
+  fix: 'set each listed timeout to a value above zero and within the limit',
   judge({ server: { timeoutsMs } }, limits) {
     const maxMs = limit(limits, maxIdle);
     const settings = Object.entries(valueOf(timeoutsMs) ?? {});

@@ -24,7 +24,7 @@ function judgeTables(
 ): Judgement {
   const relevant = (valueOf(tables) ?? []).filter(({ table }) => applies(table));
   if (relevant.length === 0 && tables.kind === 'known')
-    return notApplicable('the database has no such table');
+    return notApplicable('no table has the columns that this check reads');
   const names = relevant.map(({ table }) => table.name).join(', ');
   const findings = relevant.flatMap(inspect);
   const [problem, ...others] = findings.flatMap((finding) => valueOf(finding) ?? []);
@@ -85,9 +85,9 @@ export const boundedLeases: Check<SqlFacts> = {
       (facts) =>
         eachRow(facts, ({ ref, lease }) => {
           if (lease.kind === 'unknown') return lease;
-          if (lease.kind !== 'ttl') return known(`${ref.name} never expires`);
+          if (lease.kind !== 'ttl') return known(`row "${ref.name}" never expires`);
           return lease.ttlMs > limit(limits, maxTtl)
-            ? known(`${ref.name} expires in ${formatDuration(lease.ttlMs)}`)
+            ? known(`row "${ref.name}" expires in ${formatDuration(lease.ttlMs)}`)
             : fine;
         }),
     ),

@@ -109,6 +109,8 @@ export interface SessionLocks {
 export interface Dialect {
   readonly system: string;
   readonly driver: Driver;
+  /** How to let an account read every row of a table. */
+  readonly readRemedy: string;
   readonly syntax: Syntax;
   readonly sessions: SessionLocks;
   describe(connection: SqlConnection, signal: AbortSignal): Promise<Database>;

@@ -29,6 +29,7 @@ export class GrantIdentity implements LockIdentity {
 
   get expect(): string {
     const grant = this.#grant;
+    // The token must not depend on what the account may see of a session.
     const parts =
       'row' in grant
         ? [
@@ -39,7 +40,7 @@ export class GrantIdentity implements LockIdentity {
             grant.row.fence,
             grant.row.version,
           ]
-        : [grant.session.id, grant.session.incarnation, grant.condition];
+        : [grant.session.id, grant.condition];
     return `s1.${createHash('sha256')
       .update(JSON.stringify([this.#clusterId, parts]))
       .digest('hex')

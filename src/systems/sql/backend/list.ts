@@ -40,9 +40,8 @@ function addGap(tally: ListTally, { reason, remedy }: Gap): void {
 }
 
 async function* allPages(context: SqlContext, query: LockQuery, tally: ListTally): Pages {
-  const { tables, gaps, hints } = context.catalogue;
+  const { tables, gaps } = context.catalogue;
   const isWanted = (id: string): boolean => query.conventions?.includes(id) ?? true;
-  tally.hints = [...hints];
   for (const gap of gaps) addGap(tally, gap);
   if (context.readsSessions && isWanted(sessionLockId))
     yield await sessionPage(context, query, tally);
@@ -52,8 +51,7 @@ async function* allPages(context: SqlContext, query: LockQuery, tally: ListTally
     } catch (error) {
       if (!(error instanceof Rejected)) throw error;
       const reason = `table ${table.name} could not be read: ${error.message}`;
-      if (error.kind === 'denied')
-        addGap(tally, { reason, remedy: 'grant SELECT on all of its rows' });
+      if (error.kind === 'denied') addGap(tally, { reason, remedy: context.dialect.readRemedy });
       else tally.holes.push(`${reason}; ${error.remedy ?? ''}`);
     }
   }
@@ -67,7 +65,7 @@ async function sessionPage(
   const name = pattern !== undefined && isWholeName(pattern) ? pattern : undefined;
   const claims = await context.dialect.sessions.read(context, name);
   if (claims.locksGap !== undefined) addGap(tally, claims.locksGap);
-  tally.hints?.push(...(claims.hints ?? []));
+  tally.hints = [...(claims.hints ?? [])];
   return sessionLocks(context, claims).map((lock) => sessionSnapshot(lock, context));
 }
 

@@ -53,7 +53,13 @@ function msFromNow(table: LeaseTable, column: Column | undefined): string {
     : table.syntax.msBetween(now(table, column), sql);
 }
 
-export function isClaimed({ columns: { held, owner, expiry }, syntax }: LeaseTable): string {
+export function isClaimed({
+  columns: { held, owner, expiry },
+  syntax,
+  description: { values },
+}: LeaseTable): string {
+  if (held !== undefined && values !== undefined)
+    return `${syntax.text(held)} = ${syntax.literal(values.held)}`;
   if (held !== undefined) return held.kind === 'boolean' ? held.sql : `${held.sql} <> 0`;
   return owner === undefined
     ? `${expiry?.sql ?? 'NULL'} IS NOT NULL`
@@ -142,9 +148,14 @@ export function assignments(table: LeaseTable): string {
     if (nullable) return 'NULL';
     return kind === 'text' ? "''" : undefined;
   };
+  const freed = ({ kind }: Column): string => {
+    const { values: status } = table.description;
+    if (status !== undefined) return table.syntax.literal(status.free);
+    return kind === 'boolean' ? 'FALSE' : '0';
+  };
   const raised = ({ sql }: Column): string => `COALESCE(${sql}, 0) + 1`;
   const values: readonly (readonly [ColumnRole, (column: Column) => string | undefined])[] = [
-    ['held', ({ kind }) => (kind === 'boolean' ? 'FALSE' : '0')],
+    ['held', freed],
     ['owner', cleared],
     ['acquired', cleared],
     ['heartbeat', cleared],

@@ -29,7 +29,6 @@ export interface LeaseTable {
 export interface Catalogue {
   readonly tables: readonly LeaseTable[];
   readonly gaps: readonly Gap[];
-  readonly hints: readonly string[];
 }
 
 interface CatalogueTable {
@@ -54,14 +53,19 @@ export async function findTables(
     found.kind === 'known' ? [] : [{ reason: found.reason, remedy: found.remedy ?? '' }];
   const candidates = groupByTable(valueOf(found) ?? [], syntax);
   const tables = new Map<CatalogueTable, LeaseTable>();
-  const hints: string[] = [];
   for (const convention of conventions.all) {
     const { description, id } = convention;
     if (description === undefined) continue;
     const isCustom = conventions.custom.includes(convention);
     const named = candidates.filter(nameMatcher(description));
     if (isCustom && named.length === 0)
-      hints.push(`This database has no table for the convention "${id}".`);
+      gaps.push({
+        reason: stringToText(
+          `table ${description.table.join(' or ')} was not found with the columns of "${id}"`,
+        ),
+        remedy:
+          'correct the convention (name a table, not a view), or leave it out for this database',
+      });
     for (const table of named.filter((one) => !tables.has(one))) {
       const problem = misfit(table, convention);
       if (problem === undefined)
@@ -78,7 +82,7 @@ export async function findTables(
         });
     }
   }
-  return { tables: [...tables.values()], gaps, hints };
+  return { tables: [...tables.values()], gaps };
 }
 
 export function columnNames({ description }: SqlConvention): readonly string[] {
@@ -122,12 +126,16 @@ const allowedKinds: Readonly<Partial<Record<ColumnRole, readonly Column['kind'][
 
 /** Why the convention does not fit the table. */
 function misfit({ columns }: CatalogueTable, convention: SqlConvention): string | undefined {
+  const { description } = convention;
+  const find = (name = ''): Column | undefined => columns.get(name.toLowerCase());
   const missing = columnNames(convention).filter((name) => !columns.has(name));
   if (missing.length > 0) return `has no column ${missing.join(', ')}`;
   for (const role of columnRoles) {
-    const column = columns.get(convention.description?.columns[role]?.toLowerCase() ?? '');
-    if (column !== undefined && allowedKinds[role]?.includes(column.kind) === false) {
-      return `has a column ${column.sql} whose type cannot be used as "${role}"`;
+    const column = find(description?.columns[role]);
+    const allowed =
+      role === 'held' && description?.values !== undefined ? undefined : allowedKinds[role];
+    if (column !== undefined && allowed?.includes(column.kind) === false) {
+      return `has a column ${column.sql} whose type cannot be used as "${role}" (docs/sql.md lists the types)`;
     }
   }
   return undefined;

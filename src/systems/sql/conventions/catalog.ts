@@ -9,6 +9,7 @@ const identifiers = z.preprocess(
   (value) => (typeof value === 'string' ? [value] : value),
   z.array(identifier).min(1).max(3),
 );
+const statusValue = z.union([identifier, z.int().transform(String)]);
 const column = identifier.optional();
 
 const entryShape = z
@@ -31,10 +32,18 @@ const entryShape = z
       .toLowerCase()
       .pipe(z.enum(['utc', 'database']))
       .optional(),
+    values: z
+      .strictObject({ held: statusValue, free: statusValue })
+      .refine(({ held, free }) => held !== free, 'held and free must differ')
+      .optional(),
     clock: z.enum(['client', 'database']).optional(),
     release: z.enum(['clear', 'expire', 'delete']).optional(),
     'unique-owner': z.boolean().optional(),
     migration: z.boolean().optional(),
+  })
+  .refine(({ values, columns }) => values === undefined || columns.held !== undefined, {
+    path: ['values'],
+    message: '"values" requires columns.held',
   });
 
 export function sqlCatalog(system: string): ConventionCatalog {

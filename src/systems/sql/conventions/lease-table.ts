@@ -22,6 +22,8 @@ export interface TableDescription {
   readonly columns: { readonly name: readonly string[] } & Readonly<
     Partial<Record<ColumnRole, string | undefined>>
   >;
+  /** For a status column as `held`: its value while the row is held, and after a release. */
+  readonly values?: { readonly held: string; readonly free: string } | undefined;
   /** The zone of the time columns that store none. */
   readonly 'time-zone'?: 'utc' | 'database' | undefined;
   /** Whose clock writes the times. */

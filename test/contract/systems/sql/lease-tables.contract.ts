@@ -141,6 +141,22 @@ export function describeLeaseTables(database: TestDatabase) {
       }
     });
 
+    test('a status column decides whether a row is held', async () => {
+      await query(
+        "CREATE TABLE tasks (id varchar(9) PRIMARY KEY, worker text, status text); INSERT INTO tasks VALUES ('task-1', 'w', 'running'), ('task-2', 'w', 'done')",
+      );
+      const backend = await database.backend({
+        entry:
+          'table: tasks, columns: { name: id, owner: worker, held: status }, values: { held: running, free: queued }',
+      });
+      expect((await listAll(backend, 'task-*')).locks).toMatchObject([{ ref: { name: 'task-1' } }]);
+      await backend.release(await inspect(backend, 'task-1'), how, forever);
+      expect((await query('SELECT worker, status FROM tasks ORDER BY id')).rows).toEqual([
+        [null, 'queued'],
+        ['w', 'done'],
+      ]);
+    });
+
     test('Liquibase keeps its row, with the columns cleared', async () => {
       await query(`CREATE TABLE DATABASECHANGELOGLOCK (ID int PRIMARY KEY, LOCKED ${system === 'mysql' ? 'bit(1)' : 'boolean'} NOT NULL, LOCKGRANTED ${localTime}, LOCKEDBY varchar(255));
         INSERT INTO DATABASECHANGELOGLOCK VALUES (1, TRUE, ${inSeconds(0)}, 'deploy (192.0.2.1)')`);
@@ -193,6 +209,7 @@ export function describeLeaseTables(database: TestDatabase) {
       await query(`INSERT INTO job_lease VALUES ('private', 'pod-1', 1, ${inSeconds(600)})`);
       for (const options of [
         { user: 'stranger' },
+        { entry: 'table: job_leases, columns: { name: name, owner: owner }' },
         { entry: 'table: job_lease, columns: { name: name, owner: ownr }' },
       ]) {
         const backend = await database.backend(options);

@@ -34,7 +34,7 @@ function testTableChecks({ query, url, system }: TestDatabase) {
     await query(`INSERT INTO job_lease VALUES ('a', 'w', 1, ${inSeconds(600)});
       CREATE TABLE databasechangeloglock (id int PRIMARY KEY, locked boolean, lockgranted timestamp NULL, lockedby text)`);
     await expectAudit(url('reader'), 'pass', 'Q01 Q02 Q03 Q04 Q06 X03');
-    await expectAudit(url('stranger'), 'unknown', 'Q01 Q02 Q06');
+    await expectAudit(url('stranger'), 'unknown', 'Q01 Q02 Q06 X02');
     await expectAudit(url(), 'not-applicable', 'Q08');
     await query(`UPDATE job_lease SET lease_until = NULL; INSERT INTO databasechangeloglock VALUES (1, TRUE, '2020-01-01', 'deploy');
       CREATE TABLE cache_locks (${quoted('key')} text, owner text, expiration int); CREATE TABLE knex_migrations_lock (${quoted('index')} int, is_locked int)`);

@@ -92,6 +92,14 @@ export function describeSessionLocks(database: TestDatabase) {
       });
     });
 
+    test('the token of a hold is the same for every account', async () => {
+      await (await database.session()).query(lock(302));
+      const restricted = await inspect(await database.backend({ user: 'stranger' }), '302');
+      expect(restricted.identity?.expect).toBe(
+        (await inspect(await database.backend(), '302')).identity?.expect,
+      );
+    });
+
     test('a name that is both a row and a session lock is ambiguous', async () => {
       await (
         await database.session()

@@ -6,7 +6,7 @@ import { ConventionSet } from '../../../../src/locks/conventions/convention-set.
 import { etcdConventions } from '../../../../src/systems/etcd/conventions/built-in.ts';
 import { redisConventions } from '../../../../src/systems/redis/conventions/built-in.ts';
 import { unknown } from '../../../../src/domain/known.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText, stringToText } from '../../../../src/domain/text.ts';
 
 const isLockName = (): boolean => true;
 const uuid1 = '5f1d3a2ab0c211eea1b20242ac120002';
@@ -45,4 +45,10 @@ test('what must never be released does not pass for a layout that may be', () =>
     new ConventionSet([], etcdConventions, ['plain']),
   );
   expect(found?.convention.id).toBe('patroni');
+});
+
+test('a fencing counter beside the locks has no lock name', () => {
+  const { isLockName } = new ConventionSet([], redisConventions);
+  expect(isLockName(stringToText('@simple-redis-mutex:lock-invoice'))).toBe(true);
+  expect(isLockName(stringToText('@simple-redis-mutex:fencing-tokens'))).toBe(false);
 });

@@ -10,6 +10,7 @@ import { syntax } from './syntax.ts';
 
 export const dialect: Dialect = {
   system: 'mysql',
+  readRemedy: 'grant SELECT on it',
   driver,
   syntax,
   sessions: namedLocks,

@@ -8,8 +8,9 @@ const kinds: readonly (readonly [RegExp, Column['kind']])[] = [
   [/char$|text$/, 'text'],
 ];
 
-/** Hexadecimal, because the meaning of a backslash depends on the server's sql_mode. */
+/** Any but plain words are hexadecimal, because the meaning of a backslash depends on the server's sql_mode. */
 function literal(value: string): string {
+  if (/^[\w-]+$/.test(value)) return `_utf8mb4'${value}'`;
   return `_utf8mb4 X'${Buffer.from(value).toString('hex')}'`;
 }
 

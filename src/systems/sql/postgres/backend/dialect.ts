@@ -36,6 +36,8 @@ const syntax: Syntax = {
 
 export const dialect: Dialect = {
   system: 'postgres',
+  readRemedy:
+    'grant USAGE on its schema and SELECT on it; with row-level security, the account also needs BYPASSRLS',
   driver,
   syntax,
   sessions: advisoryLocks,
