@@ -12,7 +12,8 @@ export const sampleReads = 'the locks, as `fencepost ls` lists them; at most 1,0
 export const partOnly = {
   state: 'unknown',
   reason: 'not all keys could be read',
-  remedy: '`fencepost ls` reads all keys that this account may read',
+  remedy:
+    'if the sample timed out, raise --sample-time; `fencepost ls` reads all keys that this account may read',
   evidence: [],
 } as const;
 

@@ -21,7 +21,7 @@ import type { AuditSuite } from './suite.ts';
 
 /** Limits on the size and duration of the lock sample, which keep an audit cheap. */
 const sampledLocks = 1000;
-const sampleMs = 5000;
+const defaultSampleMs = 5000;
 
 export interface AuditPlan {
   readonly checks: readonly RegisteredCheck[];
@@ -29,6 +29,8 @@ export interface AuditPlan {
   readonly failOn: Severity;
   /** Ids whose unknown is no reason for exit 3. */
   readonly allowUnknown: ReadonlySet<string>;
+  /** Time limit of the lock sample. */
+  readonly sampleMs?: number | undefined;
   readonly waivers?: readonly Waiver[];
   /** Account of an application whose rights are judged. */
   readonly application?: Text;
@@ -54,7 +56,7 @@ export async function auditTarget(
   signal: AbortSignal,
   progress: AuditProgress = {},
 ): Promise<AuditReport> {
-  const locks = await sampleLocks(backend, signal, progress);
+  const locks = await sampleLocks(backend, signal, progress, plan.sampleMs);
   const sampled = valueOf(locks)?.locks ?? [];
   const found = await suite.read(backend, { locks: sampled, signal, user: plan.application });
   suite.validate?.(found, backend.display);
@@ -96,6 +98,7 @@ export async function sampleLocks(
   backend: Backend,
   signal: AbortSignal,
   progress: AuditProgress = {},
+  sampleMs = defaultSampleMs,
 ): Promise<Known<LockSample>> {
   const query = {
     pattern: undefined,
@@ -104,7 +107,7 @@ export async function sampleLocks(
     conventions: undefined,
     ratePerSecond: undefined,
   };
-  const within = AbortSignal.any([signal, AbortSignal.timeout(sampleMs)]);
+  const within = AbortSignal.any([signal, AbortSignal.timeout(Math.ceil(sampleMs))]);
   // Every request in flight listens to this signal.
   setMaxListeners(0, within);
   const { locks: stream, tally } = backend.list(query, within);

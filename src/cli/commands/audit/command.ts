@@ -52,6 +52,11 @@ export const registerAudit: RegisterCommand = (program, io, setExit) => {
         .choices(severities)
         .default('med'),
     )
+    .option(
+      '--sample-time <duration>',
+      'time limit for sampling locks (default: 5s)',
+      durationValue,
+    )
     .option('--allow-unknown <ids>', 'their being unknown is no reason for exit 3', wordsValue)
     .addOption(
       new Option(

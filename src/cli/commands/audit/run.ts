@@ -34,6 +34,7 @@ export interface AuditOptions extends TargetOptions {
   readonly failOn: Severity;
   readonly allowUnknown?: readonly string[];
   readonly lease?: number;
+  readonly sampleTime?: number;
   readonly verbose?: true;
   readonly output: string;
 }
@@ -71,6 +72,7 @@ export async function audit(options: AuditOptions, io: Io): Promise<ExitCode> {
       ...(profile === undefined ? {} : { overrides: profile.overrides, groups: profile.groups }),
     },
     failOn: options.failOn,
+    sampleMs: options.sampleTime,
     waivers: await loadWaivers(options.waivers, io.env, allChecks),
     allowUnknown: new Set((options.allowUnknown ?? []).map((id) => findCheck(allChecks, id).id)),
   };
