@@ -1,7 +1,9 @@
 #!/usr/bin/env node
-import { existsSync, readFileSync } from 'node:fs';
 import * as nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
+
+// Importing node:fs would also load its streams and its promise API.
+const { existsSync, readFileSync } = nodeModule.createRequire(import.meta.url)('node:fs');
 
 // The build keeps the answer to `--help` as a file: it needs neither the parser nor our modules.
 const help = fileURLToPath(import.meta.resolve('../dist/help.txt'));

@@ -4,7 +4,8 @@
  * are the same bytes, so they have the same identity: conventions warn of such owners.
  */
 import { createHash } from 'node:crypto';
-import { z } from 'zod';
+import type { z } from 'zod';
+import { lazySchema } from '../../../../platform/lazy-schema.ts';
 import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, LockIdentity } from '../../../../domain/lock/lock.ts';
 import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
@@ -13,22 +14,24 @@ import { grantBytes } from './grant.ts';
 import type { RedisConventions } from '../recognise.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
 
-const text = z.string().transform(parseText);
-const type = z.enum(['string', 'hash', 'list', 'set', 'zset', 'stream', 'other', 'none']);
-const sibling = z.object({
-  key: text,
-  type,
-  ttlMs: z.number().optional(),
-  value: text.optional(),
-  fields: z.array(z.tuple([text, text])).optional(),
-  members: z.array(z.object({ member: text, score: z.number().optional() })).optional(),
-});
-const stored = sibling.extend({
-  database: z.number(),
-  runId: z.string().optional(),
-  convention: z.string(),
-  holder: text.optional(),
-  siblings: z.array(sibling),
+const stored = lazySchema((z) => {
+  const text = z.string().transform(parseText);
+  const type = z.enum(['string', 'hash', 'list', 'set', 'zset', 'stream', 'other', 'none']);
+  const sibling = z.object({
+    key: text,
+    type,
+    ttlMs: z.number().optional(),
+    value: text.optional(),
+    fields: z.array(z.tuple([text, text])).optional(),
+    members: z.array(z.object({ member: text, score: z.number().optional() })).optional(),
+  });
+  return sibling.extend({
+    database: z.number(),
+    runId: z.string().optional(),
+    convention: z.string(),
+    holder: text.optional(),
+    siblings: z.array(sibling),
+  });
 });
 
 /** A record with what its convention was, as kept in an identity. */
@@ -116,11 +119,11 @@ function brand(json: string): IdentityRecord {
   return json as IdentityRecord;
 }
 
-const withKey = z.object({ key: text });
+const withKey = lazySchema((z) => z.object({ key: z.string().transform(parseText) }));
 
 /** The key that the grant was read from; undefined when it is not one of ours. */
 export function storedKey(identity: IdentityRecord): Buffer | undefined {
-  const parsed = withKey.safeParse(parseJson(identity));
+  const parsed = withKey().safeParse(parseJson(identity));
   return parsed.success ? Buffer.from(textToBytes(parsed.data.key)) : undefined;
 }
 
@@ -129,7 +132,7 @@ export function readIdentity(
   identity: IdentityRecord,
   conventions: RedisConventions,
 ): StoredRecord {
-  const parsed = stored.safeParse(parseJson(identity));
+  const parsed = stored().safeParse(parseJson(identity));
   if (!parsed.success) {
     throw new InternalError('a lock identity of another backend was passed to Redis', {
       code: 'foreign-identity',
@@ -161,7 +164,7 @@ function parseJson(json: string): unknown {
   }
 }
 
-function revive(one: z.output<typeof sibling>): RedisSibling {
+function revive(one: z.output<ReturnType<typeof stored>>['siblings'][number]): RedisSibling {
   const { key, type: kind, ttlMs, value, members, fields } = one;
   return {
     key,

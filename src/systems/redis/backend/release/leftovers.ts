@@ -1,6 +1,7 @@
 /** What is left of a lock on Redis, as a plan shows it, and as the cleaning compares it again. */
 import { createHash } from 'node:crypto';
-import { z } from 'zod';
+import type { z } from 'zod';
+import { lazySchema } from '../../../../platform/lazy-schema.ts';
 import { InternalError } from '../../../../domain/errors.ts';
 import type { IdentityRecord, Leftovers, LockDetail } from '../../../../domain/lock/lock.ts';
 import type { ReleasedRecord } from '../../../../domain/lock/release.ts';
@@ -16,25 +17,27 @@ import type {
 /** Bounds the time for which one script blocks the server. */
 const maxEntries = 5_000;
 
-const text = z.string().transform(parseText);
-const stored = z.object({
-  database: z.number(),
-  runId: z.string().optional(),
-  lock: text,
-  entries: z.array(
-    z.object({
-      times: text,
-      member: text,
-      dueMs: z.number(),
-      queue: z.object({ list: text, place: z.enum(['head', 'absent']) }).optional(),
-    }),
-  ),
-  counter: text.optional(),
-  wake: z.object({ channel: text, message: z.string(), list: text.optional() }).optional(),
+const stored = lazySchema((z) => {
+  const text = z.string().transform(parseText);
+  return z.object({
+    database: z.number(),
+    runId: z.string().optional(),
+    lock: text,
+    entries: z.array(
+      z.object({
+        times: text,
+        member: text,
+        dueMs: z.number(),
+        queue: z.object({ list: text, place: z.enum(['head', 'absent']) }).optional(),
+      }),
+    ),
+    counter: text.optional(),
+    wake: z.object({ channel: text, message: z.string(), list: text.optional() }).optional(),
+  });
 });
 
 /** What a cleaning compares and takes away. */
-export type StoredLeftovers = z.output<typeof stored>;
+export type StoredLeftovers = z.output<ReturnType<typeof stored>>;
 
 /** `{ leftovers }` where something is left, else nothing. */
 export function leftoversIn(
@@ -87,7 +90,7 @@ function wakes({ counter, entries, wake }: RedisLeftovers): readonly string[] {
 
 /** @throws {InternalError} when there are none, or they are not ours */
 export function readLeftovers({ leftovers }: LockDetail): StoredLeftovers {
-  const parsed = stored.safeParse(
+  const parsed = stored().safeParse(
     leftovers === undefined ? undefined : (JSON.parse(leftovers.identity.record) as unknown),
   );
   if (parsed.success) return parsed.data;
