@@ -19,7 +19,9 @@ export function lockNameTest(patterns: readonly string[]): LockNameTest {
 const anyOf = (words: string): string => `(?:${words.trim().split(/\s+/).join('|')})`;
 const wholeWord = (words: string): RegExp => new RegExp(`^${anyOf(words)}s?$`);
 
-const stem = /lock|mutex|lease|leader/i;
+/** Every default lock name contains one of these. */
+export const lockStems: readonly string[] = ['lock', 'mutex', 'lease', 'leader'];
+const stem = new RegExp(lockStems.join('|'), 'i');
 /** The usual spellings, settled without splitting the name: a listing may test a million. */
 const lockSegment = /^(?:locks?|mutex)[:/]|[:/](?:lock|mutex)$/;
 

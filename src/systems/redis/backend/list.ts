@@ -11,18 +11,20 @@ import {
   type LockNote,
   type LockSnapshot,
 } from '../../../domain/lock/lock.ts';
-import { globMatcher } from '../../../domain/glob.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import type { Text } from '../../../domain/text.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import type { Sender } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import { absentRecord, type Page } from './page.ts';
-import { sleep } from '../../../domain/waiting.ts';
+import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
+import { keyFilter } from './scan/key-filter.ts';
+import { scanPages, type Scan } from './scan/pages.ts';
 import { isLock, ownerOfHelper, recognise, type RedisConventions } from './recognise.ts';
 import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
+import { redisConventions } from '../conventions/built-in.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
 
@@ -37,6 +39,9 @@ export interface ListContext {
 /** Names remembered against repetition, and owners against sharing: this many, to twice as many. */
 const memory = 4096;
 
+/** Locks whose auxiliary keys are read by one script, however large the page is. */
+const locksPerRead = 200;
+
 /** Streams the locks of one database, a page at a time. Counters in `tally` are live. */
 export async function* listLocks(
   backendContext: ListContext,
@@ -48,13 +53,7 @@ export async function* listLocks(
   tally.server = context.server;
   const chooser = new Chooser(backendContext.conventions, query, tally);
   const owners = new Recent<string>();
-  const pace = pacer(query.ratePerSecond, signal);
-  const chosen = chosenPages(backendContext, chooser, {
-    walks: walksFor(query, backendContext.conventions),
-    pace,
-    signal,
-    all: query.all,
-  });
+  const chosen = chosenPages(backendContext, chooser, query, signal);
   for await (const { locks } of ahead(chosen)) {
     const complete = await locks;
     if (complete.length > 0) yield describe(context, complete, owners);
@@ -104,7 +103,7 @@ export async function rereadLocks(
       { record, recognised: { convention, confidence: 'high', candidates: [], forced: false } },
     ];
   });
-  const chosen = [...chooser.choose(page, { done: () => false }), ...left];
+  const chosen = [...chooser.choose(page), ...left];
   return describe(
     context,
     await completed(backendContext, chosen, {
@@ -125,32 +124,22 @@ interface ChosenPage {
 async function* chosenPages(
   backendContext: ListContext,
   chooser: Chooser,
-  {
-    walks,
-    pace,
-    signal,
-    all,
-  }: { all: boolean; walks: readonly Walk[]; pace: Pace; signal: AbortSignal },
+  query: LockQuery,
+  signal: AbortSignal,
 ): AsyncGenerator<ChosenPage> {
-  for (const walk of walks) {
-    for await (const page of pagesOf(backendContext, walk, pace, signal)) {
-      const locks = completed(backendContext, chooser.choose(page, walk), {
-        signal,
-        all,
-        classify: (one) => chooser.classify(one),
-      });
+  const { reader, conventions } = backendContext;
+  const how = { signal, all: query.all, classify: (one: RedisRecord) => chooser.classify(one) };
+  for await (const page of scanPages(reader, scanFor(query, conventions), signal)) {
+    const chosen = chooser.choose(page);
+    const reads: Promise<readonly Candidate[]>[] = [];
+    for (let at = 0; at < chosen.length; at += locksPerRead) {
+      const locks = completed(backendContext, chosen.slice(at, at + locksPerRead), how);
       // Awaited a little later: a failure must not count as unhandled until then.
       locks.catch(() => undefined);
-      yield { locks };
+      reads.push(locks);
     }
+    for (const locks of reads) yield { locks };
   }
-}
-
-/** One walk through the keyspace; `done` are the keys that an earlier walk has shown. */
-interface Walk {
-  readonly match: Text | undefined;
-  readonly count: number | undefined;
-  readonly done: (key: Text) => boolean;
 }
 
 /** The pattern itself, then the keys of layouts whose locks are called otherwise than their keys. */
@@ -159,43 +148,18 @@ export function keysFor(pattern: Text, conventions: RedisConventions): readonly 
   return [pattern, ...others];
 }
 
-function walksFor(
-  { pattern, ratePerSecond: count }: LockQuery,
-  conventions: RedisConventions,
-): Walk[] {
-  if (pattern === undefined || pattern === '*') {
-    return [{ match: undefined, count, done: () => false }];
-  }
-  const matches = keysFor(pattern, conventions);
-  return matches.map((match, index) => ({
-    match,
-    count,
-    done: globMatcher(matches.slice(0, index), 'exact'),
-  }));
-}
-
-/** The pages of one walk; while one is worked on, the next is on its way. */
-async function* pagesOf(
-  backendContext: ListContext,
-  walk: Walk,
-  pace: Pace,
-  signal: AbortSignal,
-): AsyncGenerator<Page> {
-  const match = walk.match === undefined ? undefined : Buffer.from(textToBytes(walk.match));
-  const request = (cursor: string): Promise<Page> =>
-    backendContext.reader.page({ cursor, match, count: walk.count }, { signal });
-  let next: Promise<Page> | undefined = request('0');
-  try {
-    while (next !== undefined) {
-      const page: Page = await next;
-      await pace(match === undefined ? page.records.length : page.scanned);
-      next = page.cursor === '0' ? undefined : request(page.cursor);
-      yield page;
-    }
-  } finally {
-    // The caller stopped early, or failed: the answer still on its way is not needed.
-    next?.catch(() => undefined);
-  }
+function scanFor(query: LockQuery, conventions: RedisConventions): Scan {
+  const { pattern, ratePerSecond, all, lockPatterns } = query;
+  const hasCustom = conventions.every.some((one) => !redisConventions.includes(one));
+  return {
+    filter:
+      pattern === undefined || pattern === '*'
+        ? undefined
+        : keyFilter(keysFor(pattern, conventions)),
+    // The script knows only the built-in conventions and the default lock names.
+    discardData: !all && !hasCustom && conventions.lockNames(lockPatterns) === hasLockWord,
+    ratePerSecond,
+  };
 }
 
 /** Decides which records of a page are listed, and counts the others. */
@@ -215,11 +179,12 @@ class Chooser {
     this.#isLockName = conventions.lockNames(query.lockPatterns);
   }
 
-  choose(page: Page, { done }: Pick<Walk, 'done'>): Candidate[] {
+  choose(page: Page): Candidate[] {
     this.#tally.hidden += page.hidden;
+    this.#tally.read += page.discarded ?? 0;
+    this.#tally.others += page.discarded ?? 0;
     const chosen: Candidate[] = [];
     for (const one of page.records) {
-      if (done(one.key)) continue;
       this.#tally.read += 1;
       const candidate = this.classify(one);
       if (candidate === undefined) continue;
@@ -344,18 +309,4 @@ class Recent<T> {
     }
     return true;
   }
-}
-
-type Pace = (read: number) => Promise<void>;
-
-/** Waits so that no more than `perSecond` are read on average since the start. */
-function pacer(perSecond: number | undefined, signal: AbortSignal): Pace {
-  if (perSecond === undefined) return () => Promise.resolve();
-  const start = performance.now();
-  let total = 0;
-  return async (read) => {
-    total += read;
-    const waitMs = start + (total / perSecond) * 1000 - performance.now();
-    if (waitMs > 0) await sleep(waitMs, signal);
-  };
 }

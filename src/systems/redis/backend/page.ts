@@ -14,6 +14,10 @@ export interface Page {
   readonly scanned: number;
   /** Keys that the account may not read. */
   readonly hidden: number;
+  /** Strings that the script recognized as plain data and did not return. */
+  readonly discarded?: number;
+  /** How long the script ran, if that was measured. */
+  readonly serverMs?: number | undefined;
   /** Server wall clock in epoch ms. */
   readonly serverTimeMs: Known<number>;
   readonly records: readonly RedisRecord[];
@@ -36,8 +40,11 @@ export function absentRecord(key: Text, serverTimeMs: Known<number>): RedisRecor
 }
 
 /** The answer of a page script or a keys script; packed strings come first. */
-export function parsePage(reply: unknown): Page {
-  const [cursor, scanned, hidden, time, flat, heads, bodies] = asArray(reply, 'a page script');
+export function parsePage(reply: unknown, timeAfter?: unknown): Page {
+  const [cursor, scanned, hidden, time, flat, heads, bodies, discarded = 0] = asArray(
+    reply,
+    'a page script',
+  );
   const slots = asArray(flat, 'a page script');
   const serverTimeMs = parseTime(time);
   const records = unpackStrings(
@@ -55,9 +62,22 @@ export function parsePage(reply: unknown): Page {
     cursor: asBuffer(cursor, 'SCAN').toString(),
     scanned: asNumber(scanned, 'SCAN'),
     hidden: asNumber(hidden, 'SCAN'),
+    discarded: asNumber(discarded, 'SCAN'),
+    serverMs: elapsedMs(time, timeAfter),
     serverTimeMs,
     records,
   };
+}
+
+/** Undefined if TIME was refused or the clock did not advance. */
+function elapsedMs(before: unknown, after: unknown): number | undefined {
+  if (!Array.isArray(before) || !Array.isArray(after)) return undefined;
+  const ms = epochMs(after) - epochMs(before);
+  return ms > 0 ? ms : undefined;
+}
+
+function epochMs([seconds, microseconds]: readonly unknown[]): number {
+  return asNumber(seconds, 'TIME') * 1000 + asNumber(microseconds, 'TIME') / 1000;
 }
 
 /** Merges the pages of several nodes, using the clock of the first. */
@@ -116,7 +136,7 @@ export function typeNamed(name: string): RedisType {
 export function parseTime(reply: unknown): Known<number> {
   if (isUnknownCommand(reply)) return unknown('the server has no TIME command');
   if (!Array.isArray(reply)) return unknown('the server’s clock was refused', 'needs +time');
-  return known(Math.floor(asNumber(reply[0], 'TIME') * 1000 + asNumber(reply[1], 'TIME') / 1000));
+  return known(Math.floor(epochMs(reply)));
 }
 
 /** The siblings of a record that was read alone. */

@@ -9,20 +9,30 @@ import { isRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime, toRecord, typeNamed, type Page } from './page.ts';
 import { asArray, asBuffer, asNumber } from '../client/replies.ts';
 import { contentLimits, hashSample } from './scripts/read.ts';
+import type { KeyFilter } from './scan/key-filter.ts';
 import type { RedisRecord, RedisType } from '../conventions/types.ts';
 import { sendWithEquivalents } from '../client/equivalents.ts';
 
 /** One SCAN and everything about its keys. */
 export async function pipelinedPage(
   sender: Sender,
-  request: { readonly cursor: string; readonly match: Buffer | undefined; readonly count: number },
+  request: {
+    readonly cursor: string;
+    readonly filter: KeyFilter | undefined;
+    readonly count: number;
+  },
   how: RequestOptions,
 ): Promise<Page> {
-  const { cursor, match, count } = request;
+  const { cursor, filter, count } = request;
   const scan: Command = ['SCAN', cursor, 'COUNT', count];
-  const reply = await sender.send(match === undefined ? scan : [...scan, 'MATCH', match], how);
+  const reply = await sender.send(
+    filter === undefined ? scan : [...scan, 'MATCH', filter.match],
+    how,
+  );
   const [next, keys] = asArray(reply, 'SCAN');
-  const found = asArray(keys, 'SCAN').map((key) => asBuffer(key, 'SCAN'));
+  const found = asArray(keys, 'SCAN')
+    .map((key) => asBuffer(key, 'SCAN'))
+    .filter((key) => filter?.accepts(key) ?? true);
   const page = await pipelinedKeys(sender, found, how, false);
   return { ...page, cursor: asBuffer(next, 'SCAN').toString(), scanned: count };
 }

@@ -14,16 +14,18 @@ import {
 } from '../client/errors.ts';
 import { joined, parsePage, type Page } from './page.ts';
 import { pipelinedKeys, pipelinedPage } from './pipelined-reader.ts';
-import { keysScript, pageScript, pageSize } from './scripts/read.ts';
+import { keysScript, pageScript } from './scripts/read.ts';
+import type { KeyFilter } from './scan/key-filter.ts';
 import { slotOf } from '../client/hash-slot.ts';
 import type { FencepostError } from '../../../domain/errors.ts';
 
 export interface PageRequest {
   readonly cursor: string;
-  /** Raw glob of the server's MATCH, or undefined. */
-  readonly match: Buffer | undefined;
-  /** Fewer slots per page than usual, for a slow walk. */
-  readonly count: number | undefined;
+  readonly filter: KeyFilter | undefined;
+  /** Keys to scan. */
+  readonly count: number;
+  /** Lets a script count plain data instead of returning it; see scripts/plain-data.ts. */
+  readonly discardData: boolean;
 }
 
 export interface PartialPage extends Page {
@@ -63,13 +65,12 @@ export class RecordReader {
   }
 
   async page(request: PageRequest, how: RequestOptions): Promise<Page> {
-    const { cursor, match } = request;
-    const count = Math.max(1, Math.min(pageSize.count, request.count ?? pageSize.count));
-    const { enough, scans } = pageSize;
+    const { cursor, count, filter, discardData } = request;
+    const matching = filter === undefined ? ['*'] : [filter.match, ...filter.luaParts];
     return this.#read(
       'page',
-      [pageScript, 0, cursor, count, match ?? '', enough, scans],
-      () => pipelinedPage(this.#sender, { cursor, match, count }, how),
+      [pageScript, 0, cursor, count, Number(discardData), ...matching],
+      () => pipelinedPage(this.#sender, request, how),
       how,
     );
   }
@@ -150,7 +151,11 @@ export class RecordReader {
       if (method === 'pipeline') return byPipeline();
       try {
         const command: Command = [method, ...script];
-        return parsePage(await this.#sender.send(command, how));
+        if (kind === 'keys') return parsePage(await this.#sender.send(command, how));
+        // A script cannot time itself: on newer servers, TIME is constant while it runs.
+        const [reply, timeAfter] = await this.#sender.sendAll([command, ['TIME']], how);
+        if (reply instanceof Error) throw reply;
+        return parsePage(reply, timeAfter);
       } catch (error) {
         const next = nextMethod[method];
         if (next === undefined || !isScriptRejected(error)) throw error;

@@ -2,6 +2,7 @@
  * Read-only scripts: one page of the keyspace, or named keys, each key with its type, time to live
  * and content in one atomic read. Large collections are only sampled; see ../large-records.ts.
  */
+import { definePlainData } from './plain-data.ts';
 
 /** Longest string and most fields, members or bytes of a hash that are fetched. */
 export const contentLimits = { stringBytes: 4096, hashFields: 64, hashBytes: 65_536, members: 100 };
@@ -9,8 +10,9 @@ export const contentLimits = { stringBytes: 4096, hashFields: 64, hashBytes: 65_
 /** Sample of a large hash: this many fields, and the field that marks a read/write lock. */
 export const hashSample = { fields: 16, marker: 'mode' };
 
-/** Slots per SCAN and keys per page: about 1.5 ms of server time. SCANs per page bound a rare MATCH. */
-export const pageSize = { count: 200, enough: 200, scans: 20 };
+/** A page ends early once it holds this many records, which bounds the reply. */
+const maxPageRecords = 1500;
+const maxScanCount = 500;
 
 /**
  * Defines `add(key, members)`. Nearly every key of a long listing is a string: those go packed into
@@ -101,22 +103,47 @@ if time.err then time = 0 end
 
 /**
  * KEYS: none; SCAN chooses the keys.
- * ARGV: 1 cursor; 2 COUNT of one SCAN; 3 MATCH, or ''; 4 enough keys for a page; 5 SCANs at most.
- * Returns {cursor, slots scanned, keys hidden by the ACL, TIME or 0, out, heads, bodies}.
+ * ARGV: 1 cursor; 2 keys to scan; 3 '1' to discard plain data; 4 MATCH; 5… `KeyFilter.luaParts`.
+ * Returns {cursor, keys scanned, keys hidden by the ACL, TIME or 0, out, heads, bodies, discarded}.
  */
-export const pageScript = `${describe}
-local cursor, scans = ARGV[1], 0
-local found = 0
+export const pageScript = `${describe}${definePlainData(contentLimits.stringBytes)}
+local globs = {}
+for i = 5, #ARGV do
+  if string.sub(ARGV[i], 1, 1) == '^' then globs[#globs + 1] = {} end
+  table.insert(globs[#globs], ARGV[i])
+end
+local function accepts(key)
+  for i = 1, #globs do
+    local parts, last, first = globs[i], 0, nil
+    for j = 1, #parts do
+      first, last = find(key, parts[j], last + 1)
+      if not first then break end
+    end
+    if first then return true end
+  end
+  return false
+end
+local function accepted(keys)
+  if #globs == 0 then return keys end
+  local kept = {}
+  for i = 1, #keys do
+    if accepts(keys[i]) then kept[#kept + 1] = keys[i] end
+  end
+  return kept
+end
+local cursor, wanted, scanned, discarded = ARGV[1], tonumber(ARGV[2]), 0, 0
 repeat
-  local page
-  if ARGV[3] == '' then page = call('SCAN', cursor, 'COUNT', ARGV[2])
-  else page = call('SCAN', cursor, 'COUNT', ARGV[2], 'MATCH', ARGV[3]) end
-  cursor = page[1]
-  scans = scans + 1
-  found = found + #page[2]
-  for _, key in ipairs(page[2]) do add(key, false) end
-until cursor == '0' or found >= tonumber(ARGV[4]) or scans >= tonumber(ARGV[5])
-return {cursor, scans * tonumber(ARGV[2]), hidden, time, out, table.concat(heads), table.concat(bodies)}
+  local count = math.min(wanted - scanned, ${maxScanCount})
+  local page = call('SCAN', cursor, 'COUNT', count, 'MATCH', ARGV[4])
+  local keys = accepted(page[2])
+  if ARGV[3] == '1' then
+    local kept = withoutData(keys)
+    keys, discarded = kept, discarded + #keys - #kept
+  end
+  for i = 1, #keys do add(keys[i], false) end
+  cursor, scanned = page[1], scanned + count
+until cursor == '0' or scanned >= wanted or strings + n / 4 >= ${maxPageRecords}
+return {cursor, scanned, hidden, time, out, table.concat(heads), table.concat(bodies), discarded}
 `;
 
 /**

@@ -1,0 +1,59 @@
+/** One scan of the keyspace. The next page is requested while the caller works on this one. */
+import { sleep } from '../../../../domain/waiting.ts';
+import type { Page } from '../page.ts';
+import type { PageRequest, RecordReader } from '../reader.ts';
+import { nextPageKeys, pageKeys } from './page-size.ts';
+
+export interface Scan extends Pick<PageRequest, 'filter' | 'discardData'> {
+  readonly ratePerSecond: number | undefined;
+}
+
+export async function* scanPages(
+  reader: RecordReader,
+  { filter, discardData: mayDiscard, ratePerSecond = Infinity }: Scan,
+  signal: AbortSignal,
+): AsyncGenerator<Page> {
+  const pace = pacer(ratePerSecond, signal);
+  // A rate limit is spread over each second.
+  const maxKeys = Math.ceil(Math.min(ratePerSecond, Math.max(pageKeys.first, ratePerSecond / 10)));
+  let discardData = mayDiscard;
+  let keys = pageKeys.first;
+  let roundTripMs = Infinity;
+  const request = async (cursor: string): Promise<Page> => {
+    const sentMs = performance.now();
+    const count = Math.min(keys, maxKeys);
+    const page = await reader.page({ cursor, filter, discardData, count }, { signal });
+    const { scanned, serverMs } = page;
+    roundTripMs = Math.min(roundTripMs, performance.now() - sentMs - (serverMs ?? 0));
+    keys = nextPageKeys({ scanned, serverMs, roundTripMs });
+    // Few keys of a sparse page are read, so it is cheap even if it cannot be timed.
+    if (serverMs === undefined && keysRead(page) < scanned / 10) keys = pageKeys.untimed;
+    // Keys come in hash order, so one page shows whether discarding is worth its cost.
+    if (page.records.length + page.hidden > (page.discarded ?? 0)) discardData = false;
+    return page;
+  };
+  let next: Promise<Page> | undefined = request('0');
+  while (next !== undefined) {
+    const page: Page = await next;
+    await pace(filter === undefined ? keysRead(page) : page.scanned);
+    next = page.cursor === '0' ? undefined : request(page.cursor);
+    // It is awaited later, or never if the caller stops.
+    next?.catch(() => undefined);
+    yield page;
+  }
+}
+
+function keysRead({ records, discarded = 0 }: Page): number {
+  return records.length + discarded;
+}
+
+/** Waits so that no more than `perSecond` keys are read on average since the start. */
+function pacer(perSecond: number, signal: AbortSignal): (keys: number) => Promise<void> {
+  const startMs = performance.now();
+  let total = 0;
+  return async (keys) => {
+    total += keys;
+    const waitMs = startMs + (total / perSecond) * 1000 - performance.now();
+    if (waitMs > 0) await sleep(waitMs, signal);
+  };
+}
