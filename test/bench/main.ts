@@ -9,6 +9,7 @@ import type { Bench, BenchOptions, Row, Sizes } from './bench.ts';
 import { checkHistories } from './check-histories.ts';
 import { etcdListing } from './etcd-listing.ts';
 import { proxies } from './proxies.ts';
+import { redisCache, redisDistant } from './redis-cache.ts';
 import { redisListing } from './redis-listing.ts';
 import { toJson, toTable } from './report.ts';
 import { sqlListing } from './sql-listing.ts';
@@ -18,6 +19,8 @@ import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 const benches: readonly Bench[] = [
   startUp,
   redisListing,
+  redisCache,
+  redisDistant,
   etcdListing,
   zooKeeperListing,
   zooKeeperQueue,

@@ -1,27 +1,28 @@
-/** How long the program takes before it does anything, beside a Node that does nothing. */
+/** The shortest real command, beside the shortest script that uses the same client library. */
 import { compare, type Bench } from './bench.ts';
-import { fencepost, measure, node } from './child.ts';
+import { fencepost, floor, measure } from './child.ts';
 import { withLab } from './lab.ts';
+import { command, fill, hex } from './redis-fill.ts';
 
 /** One run takes a tenth of a second: many are needed for a steady median. */
 const repeat = 7;
 
 export const startUp: Bench = {
   name: 'start-up',
-  about: '--help, --version and ls on an empty Redis, beside node -e 0',
+  about: 'ls of one Redis lock, beside a script that sends PING with ioredis',
   run: ({ runs, tell }) =>
-    withLab('redis', ({ target }) => {
+    withLab('redis', async ({ target }, port) => {
       tell('start-up');
-      const subject = (args: readonly string[]): (() => ReturnType<typeof measure>) => {
-        return () => measure(fencepost(args));
-      };
+      await fill(port, 1, () => command('SET', 'lock:order', hex(1) + hex(2), 'EX', '86400'));
       return compare(
         'start-up',
-        { name: 'node -e 0', measure: () => measure(node(['-e', '0'])) },
+        { name: 'ioredis PING', measure: () => measure(floor('redis-ping', [String(port)], 1)) },
         [
-          { name: '--help', goal: { ratio: 1.3 }, measure: subject(['--help']) },
-          { name: '--version', measure: subject(['--version']) },
-          { name: 'ls, empty Redis', measure: subject(['ls', '--target', target]) },
+          {
+            name: 'ls, one lock',
+            goal: { ratio: 1.5 },
+            measure: () => measure(fencepost(['ls', '--target', target], 2)),
+          },
         ],
         { runs: runs * repeat, tell: () => undefined },
       );
