@@ -23,7 +23,7 @@ export function operatorOf(target: string) {
     async save(...args: string[]) {
       expect(await terminal('ls', ...args, '--save', capture).ended()).toBe(0);
     },
-    async log() {
+    log: async () => {
       const { stdout } = await script('log', '-o', 'jsonl');
       return stdout
         .trim()
