@@ -129,3 +129,14 @@ ${readKeys}
 ${serverNow}
 return {tostring(now), owner, fence, redis.call('PTTL', KEYS[1]),
   redis.call('HGET', KEYS[1], '${field.leaseMs}')}`;
+
+/** The scripts that act on an existing grant. */
+export const grantScripts = {
+  confirm,
+  renew,
+  renewAnyone,
+  renewDroppingTtl,
+  renewReCreating,
+  release,
+  releaseAnyone,
+};

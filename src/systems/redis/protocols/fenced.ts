@@ -40,7 +40,7 @@ export const redisFenced: LockProtocol = {
 };
 
 export class FencedClient extends ScriptClient {
-  protected readonly layout: LockScripts = { scripts: { ...scripts }, keysOf, grantArgs };
+  protected readonly layout: LockScripts = { scripts: scripts.grantScripts, keysOf, grantArgs };
 
   async acquire(request: AcquireRequest): Promise<GrantReply> {
     const { owner, leaseMs } = request;

@@ -238,7 +238,7 @@ class RedlockClient implements LockClient {
     grant: Grant,
     leaseMs: number,
   ): Promise<Reply<{ grantedTtlMs: number }>> {
-    const script = renewScript(record, this.#mutation);
+    const script = renewScript(record.grantScripts, this.#mutation);
     const args = [textToBytes(grant.owner), leaseMs];
     const count = countOf(await this.#nodes.script(script, [lock], args));
     if (count.ok >= this.#nodes.majority) {

@@ -46,7 +46,7 @@ export const redisSetNx: LockProtocol = {
 
 export class SetNxClient extends ScriptClient {
   protected readonly layout: LockScripts = {
-    scripts: { ...scripts },
+    scripts: scripts.grantScripts,
     keysOf: (lock) => [lock],
     grantArgs: ({ owner }) => [textToBytes(owner)],
   };

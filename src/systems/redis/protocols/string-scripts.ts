@@ -47,3 +47,14 @@ export const observe = `-- fencepost:observe
 local owner = redis.call('GET', KEYS[1])
 local t = redis.call('TIME')
 return {tostring(t[1] * 1000 + math.floor(t[2] / 1000)), owner, redis.call('PTTL', KEYS[1])}`;
+
+/** The scripts that act on an existing grant. */
+export const grantScripts = {
+  confirm,
+  renew,
+  renewAnyone,
+  renewDroppingTtl,
+  renewReCreating,
+  release,
+  releaseAnyone,
+};

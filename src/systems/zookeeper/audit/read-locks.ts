@@ -1,7 +1,7 @@
 /** What an audit reads of the tree beside the sampled locks: ACLs, folders, sessions, stranded waiters. */
 import { readWatches } from '../client/members.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { AclEntry, NodeStat, Session } from '../client/session.ts';
+import type { AclEntry, Session } from '../client/session.ts';
 import { known, mapKnown, partial, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
@@ -14,6 +14,7 @@ import { sleep } from '../../../domain/waiting.ts';
 import { childPath, parentOf, rawPath } from '../backend/records.ts';
 import { toSnapshot, type Connections } from '../backend/snapshot.ts';
 import { withWatches } from '../backend/watching.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 /** ACLs are similar in most trees, so a sample is enough. */
 const maxParents = 100;

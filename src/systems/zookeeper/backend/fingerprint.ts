@@ -5,8 +5,9 @@
 import { createHash } from 'node:crypto';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { NodeStat, Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import { childPath } from './records.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 export interface EnsembleConfig {
   /** Lines `server.N=…` of the dynamic configuration; empty for a standalone server. */

@@ -3,10 +3,11 @@ import { valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { NodeStat, Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import type { NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognise.ts';
 import { parentOf, readRecord } from './records.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 /** What stands at the path of a grant. */
 export type GrantState =

@@ -6,10 +6,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import { isNodeError, isRefused, NodeError, zooKeeperCodes } from '../client/errors.ts';
-import type { NodeStat, Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import type { Operation } from '../client/transaction.ts';
 import type { NodeIdentity } from './identity.ts';
 import { parentOf } from './records.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 export interface Writes {
   readonly data: Buffer;

@@ -1,9 +1,10 @@
 /** Reads one parent with its children into the record that conventions decode. */
 import pLimit, { type LimitFunction } from 'p-limit';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
-import type { NodeStat, Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 /** Node data is a hint, not a payload: more than this is cut before it is kept. */
 const maxDataBytes = 1024;

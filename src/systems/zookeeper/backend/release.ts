@@ -11,13 +11,14 @@ import { FencepostError, Interrupted } from '../../../domain/errors.ts';
 import { unknown } from '../../../domain/known.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
-import type { NodeStat, Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import { guardedWrite } from './guarded-write.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import { readGrantState, namesBefore, type GrantState } from './grant-state.ts';
 import { changed, gone, lost, nothingSent, refusal, type Refusal } from './outcomes.ts';
 import { impossible, noFloor } from './preview.ts';
 import type { ZooKeeperConventions } from './recognise.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 export interface ReleaseContext {
   /** Gives the session in use, or a new one after that was lost. */

@@ -3,9 +3,10 @@
  * children look like contenders. Contenders themselves are not descended into.
  */
 import { Interrupted } from '../../../domain/errors.ts';
-import type { NodeStat, Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { childPath } from './records.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 /** Requests in flight while walking: more gained nothing when measured, fewer was slower. */
 export const walkConcurrency = 64;

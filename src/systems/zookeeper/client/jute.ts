@@ -3,7 +3,7 @@
  * the records that `LeanConnection` exchanges.
  * @see apache/zookeeper zookeeper-jute/src/main/resources/zookeeper.jute
  */
-import type { NodeStat } from './session.ts';
+import type { NodeStat } from './node-stat.ts';
 
 /** Builds one frame: a length, then what is written. */
 export class JuteWriter {

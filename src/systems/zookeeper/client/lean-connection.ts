@@ -11,7 +11,7 @@ import { answerError } from './answers.ts';
 import { isNodeError, toFencepostError, zooKeeperCodes } from './errors.ts';
 import { JuteReader, JuteWriter } from './jute.ts';
 import { saslLogin } from './sasl.ts';
-import type { NodeStat } from './session.ts';
+import type { NodeStat } from './node-stat.ts';
 
 /** Who knows both can take the session over. */
 export interface SessionIdentity {

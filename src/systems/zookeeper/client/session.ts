@@ -13,20 +13,7 @@ import { reachableEndpoints } from './reachable.ts';
 import { dropConnection, replaceTransport, type ConnectionManager } from './library-transport.ts';
 import { saslLogin } from './sasl.ts';
 import { noSessionHint, notServing, tlsFailure } from './socket.ts';
-
-/** Node metadata, 64-bit fields as bigint. */
-export interface NodeStat {
-  readonly czxid: bigint;
-  readonly mzxid: bigint;
-  readonly pzxid: bigint;
-  readonly ctimeMs: number;
-  readonly version: number;
-  readonly cversion: number;
-  /** 0n for persistent nodes. */
-  readonly ephemeralOwner: bigint;
-  readonly dataLength: number;
-  readonly numChildren: number;
-}
+import type { NodeStat } from './node-stat.ts';
 
 interface RawStat {
   readonly czxid: Buffer;

@@ -4,7 +4,6 @@
  * parent's own counter tells how much that was.
  */
 import type { WatchEvent } from '../client/lean-connection.ts';
-import type { NodeStat } from '../client/session.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
@@ -13,6 +12,7 @@ import { isNoNode, lockPath } from './client.ts';
 import { contendersOf, marksItsRelease } from './contenders.ts';
 import type { LeaseSession } from './lease.ts';
 import type { SessionTrack } from './sessions.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 const timeoutMs = 5000;
 /** A release deletes its node at once after it wrote to it. */

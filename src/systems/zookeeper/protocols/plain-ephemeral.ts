@@ -29,7 +29,7 @@ import { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
 import { busy, isOwnedBy, ZooKeeperLockClient, type GrantReply } from './skeleton.ts';
-import type { NodeStat } from '../client/session.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 export const zooKeeperPlainEphemeral: LockProtocol = {
   id: 'zookeeper-plain-ephemeral',

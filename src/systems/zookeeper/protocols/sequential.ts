@@ -30,7 +30,7 @@ import type { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
 import { busy, ZooKeeperLockClient, type GrantReply } from './skeleton.ts';
-import type { NodeStat } from '../client/session.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 const ownNode = 'a contender deletes the node it made itself, whose name nobody else can have';
 

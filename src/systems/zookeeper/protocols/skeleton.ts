@@ -9,9 +9,9 @@ import type {
 } from '../../../chaos/protocol/protocol.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
-import type { NodeStat } from '../client/session.ts';
 import { failure, isOver, Leases, lockPath, type LostListener } from './client.ts';
 import type { LeaseSession } from './lease.ts';
+import type { NodeStat } from '../client/node-stat.ts';
 
 export type GrantReply = Reply<{ grant: Grant }>;
 
