@@ -177,9 +177,10 @@ function completedResult(
     return { state: 'unknown', text: 'the test violated another invariant' };
   const gap = count('passed') === 0 ? 'no trial passed' : rule.gap(trials, test);
   if (gap !== undefined) return { state: 'unknown', text: gap };
+  const limits = test.notCovered.filter((note) => note.includes(`${fault} pair`));
   return {
     state: 'ok',
-    text: `${count('passed')} of ${trials.length} trials passed in run ${test.runId}`,
+    text: `${count('passed')} of ${trials.length} trials passed in run ${test.runId}${limits.length === 0 ? '' : `. ${limits.join(' ')}`}`,
   };
 }
 

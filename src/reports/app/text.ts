@@ -128,7 +128,7 @@ export function expiryNote({ expiry }: Finding): string {
   return {
     natural: 'Confirmed with natural expiry.',
     shortened: 'Seen only with a shortened lease, so it is inconclusive.',
-    none: 'No lease was ended.',
+    none: 'Confirmed: it does not depend on a shortened lease.',
   }[expiry];
 }
 
