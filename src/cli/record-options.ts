@@ -5,7 +5,7 @@ import { listValue, wordsValue } from './option-values.ts';
 /** Adds `--all`, `--pattern` and `--convention`. */
 export function addRecordOptions(command: Command): Command {
   return command
-    .option('--all', 'also records that nothing takes for a lock')
+    .option('--all', 'include records that are not recognized as locks')
     .addOption(
       new Option('--pattern <glob>', 'names that make a plain string a lock (repeatable)')
         .argParser(listValue)

@@ -12,7 +12,7 @@ describe('one lock', () => {
   test('a dead lock takes two commands, and the release plans at most 9 s of waiting', async () => {
     await stage.raw.set('lock:dead', token, 'EX', 86_400);
     const { terminal, log } = operator();
-    const listing = terminal('ls');
+    const listing = terminal('ls', '--stuck');
     await listing.ended();
     const name = /lock:\w+/.exec(listing.shown())?.[0] ?? '';
     const session = terminal('release', name, '--execute');
@@ -23,6 +23,20 @@ describe('one lock', () => {
     expect(session.shown()).not.toMatch(/REFUSED|--override|--observe \d/);
     expect(await stage.raw.dbsize()).toBe(0);
     expect(await log()).toMatchObject([{ outcome: 'released', reason: 'INC-7' }]);
+  });
+
+  test('the dialogue names the observation that would decide a lease of a few minutes', async () => {
+    await stage.raw.set('lock:job', token, 'EX', 290);
+    const session = operator().terminal('release', 'lock:job', '--execute', '--observe', '50ms');
+    await session.shows('Reason (');
+    expect(session.shown()).toMatch(/--observe\s+\d{3}s/);
+    session.type('\r');
+    expect(await session.ended()).toBe(5);
+  });
+
+  test('an empty listing names a lock in an unknown format', async () => {
+    await stage.raw.hset('lock:job', 'index', 1);
+    expect((await operator().script('ls')).stderr).toContain('lock:job');
   });
 
   test('a lock that is being renewed is refused without a question', async () => {

@@ -19,7 +19,13 @@ import { shellQuote } from '../../platform/terminal/escape.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 import { worstFirst } from '../../domain/lock/diagnosis.ts';
-import { stuckHeadline, undecidedLine, type Diagnosis, type StuckSummary } from './stuck.ts';
+import {
+  stuckHeadline,
+  undecidedLine,
+  type Diagnosis,
+  type StuckSummary,
+  undecidedAdvice,
+} from './stuck.ts';
 
 /** A lock, and where it was found. */
 export interface ListedLock {
@@ -223,6 +229,7 @@ export function tailLines({ limited, holes, stuck, cures = [] }: ListSummary): r
     ...(limited ? ['stopped at --limit: there may be more'] : []),
     ...holes.map((gap) => `incomplete: ${gap}`),
     ...(stuck?.undecided ?? []).map(undecidedLine),
+    ...undecidedAdvice(stuck?.undecided ?? []),
     ...cures,
   ];
 }

@@ -222,9 +222,9 @@ function leaseLine(lock: LockDetail): string {
   if (shared === undefined) return leaseSentence(lease);
   const others =
     shared.kind === 'unknown'
-      ? `what else hangs on it is ${unknownSentence(shared)}`
+      ? `its other locks are ${unknownSentence(shared)}`
       : shared.value.length === 0
-        ? 'nothing else hangs on it'
+        ? 'no other lock depends on it'
         : `with it end: ${shared.value.join(', ')}`;
   return `${leaseSentence(lease)}; ${others}`;
 }

@@ -66,3 +66,10 @@ export function suspectLines(
     ...suspects,
   ];
 }
+
+/** Only the operator can know that the holder of such a lock has stopped. */
+export function undecidedAdvice(undecided: readonly Undecided[]): readonly string[] {
+  return undecided.some(({ code }) => code === 'long-lease' || code === 'open-session')
+    ? ['if you know that a holder has stopped: fencepost release NAME --execute']
+    : [];
+}

@@ -65,6 +65,12 @@ export class Totals {
     this.#hidden += tally.hidden;
     this.#holes.push(...tally.holes, ...(tally.outOfReach ?? []));
     for (const hint of tally.hints ?? []) this.#hints.add(hint);
+    const [alike] = tally.alike ?? [];
+    if (alike !== undefined && !this.#all) {
+      this.#hints.add(
+        `${alike} is named like a lock, but its format is not recognized; describe it with --conventions FILE (docs/lock-layouts.md)`,
+      );
+    }
   }
 
   /** The name that was typed is no lock's: what follows matches this pattern. */

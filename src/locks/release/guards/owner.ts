@@ -108,7 +108,18 @@ function silenceGuard(sample: RenewalSample): Guard {
     const remedy = `observe for longer: --observe ${Math.ceil(neededMs / 1000)}s`;
     return { ...base, state: 'unknown', remedy };
   }
-  return { ...base, state: 'unknown', remedy: checkProcess, unverifiable: true };
+  const ttlMs = sample.observations.at(-1)?.ttlMs ?? Infinity;
+  const advice =
+    ttlMs <= maxAdvisedWindowMs
+      ? `; to be sure, observe the whole lease with --observe ${Math.ceil(ttlMs / 1000) + 1}s`
+      : '';
+  return {
+    ...base,
+    text: text + advice,
+    state: 'unknown',
+    remedy: checkProcess,
+    unverifiable: true,
+  };
 }
 
 const checkProcess = 'confirm that the holder’s process has stopped, then override this guard';

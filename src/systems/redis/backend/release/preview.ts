@@ -178,7 +178,7 @@ const nothing = {
   deletes: [],
   wakes: [],
   raisesFence: undefined,
-  atomicity: 'one script: compared, fenced, deleted and announced in one step of the server',
+  atomicity: 'one script compares the grant and makes these changes',
   alsoFalls: known([]),
   warnings: [],
 };
