@@ -61,7 +61,11 @@ describe('help', () => {
     const url = `data:text/javascript,${encodeURIComponent(hook)}`;
     writeFileSync(
       trace,
-      `import { register } from 'node:module'; register(${JSON.stringify(url)});`,
+      `import { appendFileSync } from 'node:fs';
+      import { createRequire, register } from 'node:module';
+      register(${JSON.stringify(url)});
+      const { cache } = createRequire(import.meta.url);
+      process.on('exit', () => appendFileSync(${JSON.stringify(loaded)}, Object.keys(cache).join('\\n')));`,
     );
     await fencepost(['ls', '--help'], { NODE_OPTIONS: `--import ${trace}` });
     const files = readFileSync(loaded, 'utf8');

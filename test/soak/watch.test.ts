@@ -63,7 +63,7 @@ const systems: Readonly<Record<string, (target: string) => Promise<Load>>> = {
 };
 
 describe.each(Object.keys(systems))('500 changing locks on %s', (system) => {
-  const lab = useLab({ system: system as 'redis' });
+  const lab = useLab({ system });
 
   test('cost less than 30 % of one core, and no more memory after ten minutes', async () => {
     const load = await systems[system]?.(lab.target);

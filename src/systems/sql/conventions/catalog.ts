@@ -43,7 +43,7 @@ const entryShape = z
   })
   .refine(({ values, columns }) => values === undefined || columns.held !== undefined, {
     path: ['values'],
-    message: '"values" requires columns.held',
+    error: '"values" requires columns.held',
   });
 
 export function sqlCatalog(system: string): ConventionCatalog {

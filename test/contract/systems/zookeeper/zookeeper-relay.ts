@@ -98,7 +98,7 @@ export async function zooKeeperRelay(upstreamUrl: string): Promise<ZooKeeperRela
   const { port } = server.address() as AddressInfo;
   return {
     url: (credentials) =>
-      `zk://${credentials === undefined ? '' : `${credentials}@`}127.0.0.1:${port}?admin=${target.options['admin'] ?? 'off'}`,
+      `zk://${credentials === undefined ? '' : `${credentials}@`}127.0.0.1:${port}?admin=${target.options.admin ?? 'off'}`,
     count: (request) => counts.get(opcodes[request]) ?? 0,
     next(request, path, act) {
       waiting.push({ request, path, act });
