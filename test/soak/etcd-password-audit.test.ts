@@ -21,5 +21,7 @@ test.each([
   const { stdout } = await fencepost(['audit', '--target', target, '-o', 'json']);
   const { checks } = JSON.parse(stdout) as { checks: { id: string; state: string }[] };
   expect(checks.find(({ id }) => id === 'E12')).toMatchObject({ state: 'pass' });
-  expect(JSON.stringify(checks.filter(({ state }) => state === 'unknown'))).not.toMatch(/role root|refused to this account/);
+  expect(JSON.stringify(checks.filter(({ state }) => state === 'unknown'))).not.toMatch(
+    /role root|refused to this account/,
+  );
 });
