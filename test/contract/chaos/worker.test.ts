@@ -123,14 +123,15 @@ describe('the default worker', () => {
     await until('all of it is stopped', async () =>
       (await reader.readGroup(a.worker.group.pid)).every(({ state }) => state === 'T'),
     );
-    const silentSince = a.worker.lastHeartbeat?.message.seq;
+    const stoppedNs = process.hrtime.bigint();
     await until('its lease ends', async () => (await observer.state(lock)).kind === 'absent');
     expect(
       await observer.end(lock, (await observer.grants(lock))[0]?.owner ?? fail()),
     ).toMatchObject({ cause: 'expired' });
     expect(await b.worker.send(acquire('owner-b'))).toMatchObject({ outcome: 'ok', fence: '2' });
     expect(await b.worker.send(close())).toMatchObject({ outcome: 'ok', accepted: true });
-    expect(a.worker.lastHeartbeat?.message.seq).toBe(silentSince);
+    // A heartbeat that was written before the stop may be read after it.
+    expect(BigInt(a.worker.lastHeartbeat?.message.atNs ?? 0)).toBeLessThan(stoppedNs);
 
     expect(await a.worker.signal('SIGCONT')).toBe(true);
     a.worker.go(write.id);
