@@ -1,4 +1,4 @@
-/** What an execution has set up, undone in reverse order; what cannot be undone is told, never thrown. */
+/** Undoes the setup of an execution in reverse order. Failures are reported, not thrown. */
 import type { Undo, UndoJournal } from './undo-journal.ts';
 
 export class Undoing {

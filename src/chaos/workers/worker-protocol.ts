@@ -163,7 +163,7 @@ const setClockMessage = z.object({ type: z.literal('set-clock'), byMs: z.int() }
 
 /**
  * Behave as if all connections to the lock service were in use, or free again: what the worker wants of
- * it waits in the process meanwhile, `invoked` is sent all the same. Only to one that supports `exhaust-pool`.
+ * it waits in the process meanwhile, `invoked` is still sent. Requires a worker that supports `exhaust-pool`.
  */
 const exhaustPoolMessage = z.object({ type: z.literal('exhaust-pool'), exhausted: z.boolean() });
 

@@ -10,7 +10,7 @@ import { endStopped, healJournal, secretsFrom } from '../../chaos/recovery/heal.
 import { ownerOf, readJournal } from '../../chaos/recovery/undo-journal.ts';
 import { chaosSystems } from '../../systems/registry.ts';
 
-/** The pipe tells of the run's end; a stop is seen by polling. */
+/** The pipe closes when the run ends. A stopped run is detected by polling. */
 const pollIntervalMs = 500;
 /** Once the pipe is closed the run is about to be gone: its files close before it ends. */
 const pollSoonMs = 50;

@@ -28,7 +28,7 @@ interface Fallen {
   readonly newer: boolean | undefined;
 }
 
-/** Made anew for each request: a shared signal would hold the listeners of all that are in flight. */
+/** One signal per request: a shared signal would hold the listeners of all that are in flight. */
 function unabortable(): AbortSignal {
   return new AbortController().signal;
 }

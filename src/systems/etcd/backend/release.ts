@@ -22,7 +22,7 @@ import type { EtcdKey } from '../conventions/types.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
- * Made anew for each request: a shared signal would hold the listeners of all releases in flight.
+ * One signal per request: a shared signal would hold the listeners of all releases in flight.
  */
 function unabortable(): AbortSignal {
   return new AbortController().signal;

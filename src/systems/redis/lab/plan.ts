@@ -51,7 +51,7 @@ export async function planReplicated(
   return { port, servers, isTogether: () => confirm(deployment, port, replicas) };
 }
 
-/** Longest that replicas may take to confirm, before they are asked anew. */
+/** How long to wait for the replicas to confirm before the next attempt. */
 const confirmWithinMs = 500;
 
 /**

@@ -105,7 +105,7 @@ export class LockFollower {
       if (noted.path === path && type === 'changed') noted.markedMs ??= performance.now();
     }
     this.read().catch((error: unknown) => {
-      // The next reading that somebody requested meets the same failure and tells it.
+      // The next requested read reports the same failure.
       if (!(error instanceof FencepostError)) throw error;
     });
   }

@@ -27,7 +27,7 @@ import { releaseWithoutScript } from '../scriptless/release.ts';
 
 /**
  * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
- * Made anew for each request: a shared signal would hold the listeners of all releases under way.
+ * One signal per request: a shared signal would hold the listeners of all releases under way.
  */
 export function unabortable(): AbortSignal {
   return new AbortController().signal;

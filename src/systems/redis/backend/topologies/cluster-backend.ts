@@ -119,7 +119,7 @@ class ClusterBackend implements Backend {
     tally: ListTally,
     signal: AbortSignal,
   ): AsyncGenerator<readonly LockSnapshot[]> {
-    // Anew for each listing: a scan is never notified that the slots have gone elsewhere.
+    // Read for each listing, because a scan is not notified when slots move.
     const map = await this.#cluster.refresh(signal);
     const { disputed } = this.#cluster;
     if (!map.health.can) tally.holes.push(map.health.reason);
