@@ -88,8 +88,8 @@ export class LockFollower {
 
   /** What a reader of the holds must know, for a witness. */
   get completeness(): string {
-    const missed = `${this.#missed} contenders came and went between two looks`;
-    return this.#layout === 'queue' ? missed : 'holds between two looks leave no trace';
+    const missed = `${this.#missed} contenders came and went between two polls`;
+    return this.#layout === 'queue' ? missed : 'grants between two polls cannot be observed';
   }
 
   /** Brings everything up to date. Readings are made one after the other. @throws {FencepostError} */

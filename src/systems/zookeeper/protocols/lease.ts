@@ -257,12 +257,20 @@ export class LeaseSession {
       this.#wake();
       if (this.#ended || this.#guarded === undefined) return;
       if (byUs) this.#loseIfLate();
-      else {
-        this.#attached().catch((error: unknown) => {
-          tolerate(error);
-          this.#loseIfLate();
-        });
-      }
+      else void this.#reconnect();
+    });
+  }
+
+  /**
+   * Waits first, as other ZooKeeper clients do. A member that is still closing the session accepts
+   * the connection, and then drops its requests without a reply.
+   */
+  async #reconnect(): Promise<void> {
+    await sleep(pauseMs);
+    if (this.#guarded === undefined) return;
+    await this.#attached().catch((error: unknown) => {
+      tolerate(error);
+      this.#loseIfLate();
     });
   }
 

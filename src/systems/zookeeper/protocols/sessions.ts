@@ -1,13 +1,13 @@
 /**
- * How sessions ended, as far as the members tell: ZooKeeper itself gives no reason. A session that
- * was not heard of for its whole timeout ran out; one that was heard of until shortly before was
- * closed by who has its id and password. They are distinguished by polling the members' connections.
+ * Infers how sessions ended by polling the members' connections; ZooKeeper reports no reason. A session
+ * that was silent for its whole timeout expired. One that was active until shortly before was closed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberConnection } from '../client/member-connection.ts';
 import { readConnections } from '../client/members.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
+import { readSessionTable } from './session-table.ts';
 
 /** `alive`: it outlived the observed node. */
 export interface SessionEnd {
@@ -50,7 +50,7 @@ type Connections = ReadonlyMap<bigint, MemberConnection>;
 
 const pollIntervalMs = 200;
 /** A member still lists the connection of a session for a moment after the session's end. */
-const afterglowMs = 100;
+const closeDelayMs = 100;
 
 export class SessionTrack {
   readonly #target: Target;
@@ -85,18 +85,15 @@ export class SessionTrack {
   async endOf(session: bigint): Promise<SessionEnd> {
     const goneMs = performance.now();
     this.#goneMs.set(session, goneMs);
-    if (await this.#isThere(session)) {
-      await sleep(afterglowMs);
-      if (await this.#isThere(session)) {
-        this.#goneMs.delete(session);
-        return { fate: 'alive', seen: 'its session is connected' };
-      }
+    if (await this.#isAlive(session)) {
+      this.#goneMs.delete(session);
+      return { fate: 'alive', seen: 'its session is connected' };
     }
     const connections = await this.connections();
     const track = this.#followed.get(session);
     this.forget(session);
     if (connections.kind !== 'known') {
-      return { fate: 'unknown', seen: `the members do not tell: ${connections.reason}` };
+      return { fate: 'unknown', seen: `the connections cannot be listed: ${connections.reason}` };
     }
     return fateOf(track === undefined || 'session' in track ? undefined : track, goneMs);
   }
@@ -123,7 +120,16 @@ export class SessionTrack {
     this.#timer = undefined;
   }
 
-  async #isThere(session: bigint): Promise<boolean> {
+  /** If a client reconnects while its session is being closed, the connection outlives the session. */
+  async #isAlive(session: bigint): Promise<boolean> {
+    if (!(await this.#isConnected(session))) return false;
+    await sleep(closeDelayMs);
+    if (!(await this.#isConnected(session))) return false;
+    const table = await readSessionTable(this.#target, this.#timeoutMs);
+    return table?.includes(session) ?? true;
+  }
+
+  async #isConnected(session: bigint): Promise<boolean> {
     const connections = await this.connections();
     return connections.kind !== 'unknown' && connections.value.has(session);
   }
@@ -203,13 +209,13 @@ function signOf({ packetsReceived, lastResponseMs }: SeenConnection): string {
  */
 export function fateOf(track: Track | undefined, goneMs: number): SessionEnd {
   if (track?.timeoutMs === undefined) {
-    return { fate: 'unknown', seen: 'its session was gone before anybody looked' };
+    return { fate: 'unknown', seen: 'its session ended before the first poll' };
   }
   const { timeoutMs, heardAfterMs, silentMs, lastPollMs } = track;
   const unseenMs = goneMs - lastPollMs;
   const seen =
     `its session of ${timeoutMs} ms is gone; seen silent for ${Math.round(silentMs)} ms, ` +
-    `and last looked at ${Math.round(unseenMs)} ms before`;
+    `and last polled ${Math.round(unseenMs)} ms before`;
   if (goneMs - heardAfterMs < timeoutMs) return { fate: 'closed', seen };
   const fellSilent = silentMs >= timeoutMs / 2 && unseenMs <= timeoutMs / 2;
   return { fate: fellSilent ? 'ran-out' : 'unknown', seen };

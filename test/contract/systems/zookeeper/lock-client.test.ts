@@ -199,7 +199,7 @@ describe('the ZooKeeper queue', () => {
     expect(await observer.end(lock, name)).toMatchObject({ cause: 'session-ended' });
   });
 
-  test('the observer counts the contenders that came and went between two looks', async () => {
+  test('the observer counts the contenders that came and went between two polls', async () => {
     const [a, other] = [await client(), await stranger()];
     const grant = await take(a, lock, owner('a'));
     await observer.state(lock);
@@ -209,7 +209,7 @@ describe('the ZooKeeper queue', () => {
     await Promise.all([other.create(path, Buffer.from(name), 'persistent'), other.remove(path, 0)]);
     const end = await observer.end(lock, name);
     expect(end).toMatchObject({ cause: 'unknown' });
-    expect(end.witness).toContain('1 contenders came and went between two looks');
+    expect(end.witness).toContain('1 contenders came and went between two polls');
     await a.client.release(lock, grant);
   });
 });

@@ -1,0 +1,44 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { parseTarget } from '../../../../../src/systems/registry.ts';
+import { SessionTrack } from '../../../../../src/systems/zookeeper/protocols/sessions.ts';
+import { listen } from '../../../../helpers/tcp.ts';
+
+const [observer, holder] = [1n, 2n];
+
+/** A member that lists the holder's connection, whether or not its session is in the table. */
+const members = {
+  AdminServer: (request: string, live: bigint[]) => {
+    const body = request.includes('/dump')
+      ? { expiry_time_to_session_ids: { 500: [], 1000: live.map(Number) } }
+      : { connections: [{ session_id: Number(holder), session_timeout: 60_000 }] };
+    return `HTTP/1.0 200 OK\r\n\r\n${JSON.stringify(body)}`;
+  },
+  'four-letter words': (request: string, live: bigint[]) =>
+    request.startsWith('dump')
+      ? `SessionTracker dump:\n${live.map((id) => `\t0x${id}\n`).join('')}ephemeral nodes dump:\n` +
+        `Connections dump:\n\tip: /127.0.0.1:50774 sessionId: 0x${holder}\n`
+      : ` /127.0.0.1:50774[1](queued=0,recved=2,sent=1,sid=0x${holder},lop=NA,to=60000)\n`,
+};
+
+for (const [source, reply] of Object.entries(members)) {
+  test.each([
+    ['closed', 'omits it', [observer]],
+    ['alive', 'lists it', [observer, holder]],
+    ['alive', 'is not available', []],
+  ])(`${source}: a connected session is %s if the session table %s`, async (fate, _, live) => {
+    const member = await listen((socket) => {
+      socket.on('error', () => undefined);
+      socket.once('data', (request) => socket.end(reply(String(request), live)));
+    });
+    const target = parseTarget(`zk://127.0.0.1:${member.port}?admin=${member.port}`);
+    const track = new SessionTrack(target, 10_000);
+    onTestFinished(async () => {
+      track.close();
+      await member.stop();
+    });
+    const nowMs = performance.now();
+    const answered = { session: observer, afterMs: nowMs };
+    await track.follow([{ session: holder, heardAfterMs: nowMs, answered }]);
+    expect(await track.endOf(holder)).toMatchObject({ fate });
+  });
+}
