@@ -4,7 +4,7 @@
 export const pageKeys = { first: 200, min: 100, untimed: 1000, max: 20_000 };
 
 /** Server time per page. A distant server gets longer pages, but is idle for most of a round trip. */
-const budget = { minMs: 3, maxMs: 5, shareOfRoundTrip: 0.1 };
+const budget = { minMs: 4, maxMs: 5, shareOfRoundTrip: 0.1 };
 const maxGrowth = 4;
 
 export interface PageCost {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nextPageKeys } from '../../../../../../src/systems/redis/backend/scan/page-size.ts';
 
 test.each([
-  ['a slow page shrinks', 6, 1, 500],
+  ['a slow page shrinks', 8, 1, 500],
   ['a stall does not stop the scan', 5000, 1, 100],
   ['growth is limited', 0.01, 1, 4000],
   ['a slow link gets a larger budget', 2, 80, 2500],
