@@ -167,7 +167,9 @@ class Readings {
     }
     const ttl = (at: number): string =>
       formatDuration(Math.max(0, this.#observations.at(at)?.ttlMs ?? 0));
-    const note = `TTL fell from ${ttl(0)} to ${ttl(-1)} without a renewal in ${window}`;
+    const change =
+      ttl(0) === ttl(-1) ? `of ${ttl(0)} counted down` : `fell from ${ttl(0)} to ${ttl(-1)}`;
+    const note = `TTL ${change} without a renewal in ${window}`;
     return end ?? { outcome: 'not-renewed', note };
   }
 }

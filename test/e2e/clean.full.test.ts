@@ -68,7 +68,9 @@ describe('cleaning a fair queue', () => {
     const done = await clean(...(await consent('import:eu')));
     expect(done.stderr).toBe('');
     expect(done.stdout).toMatch(/^cleaned +import:eu +3 entries +log /);
-    expect(done.stdout).toMatch(/^verified +read again: none of it is there; .*1 in the queue$/m);
+    expect(done.stdout).toMatch(
+      /^verified +read again: all entries are removed; .*1 in the queue$/m,
+    );
     expect(done.code).toBe(0);
     expect(await stage.raw.lrange(queue, 0, -1)).toEqual([waiter(2)]);
     expect(await stage.raw.zrange(times, '0', '-1')).toEqual([waiter(2)]);

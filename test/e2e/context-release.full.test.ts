@@ -251,7 +251,7 @@ describe('a release in production', () => {
   test('keeps its rules when the same server is named by its URL', async () => {
     const { stdout, code } = await release('lock:job', '--target', lab.target);
     expect(code).toBe(5);
-    expect(stdout).toContain('PRODUCTION, as context prod says');
+    expect(stdout).toContain('PRODUCTION (context prod)');
     expect(stdout).toContain('prod is production: a reason must be given');
   });
 

@@ -232,7 +232,7 @@ describe('release', () => {
       expect(done.stdout).toMatch(
         /session +lease [0-9a-f]+ was revoked; with it fell \/service\/a/,
       );
-      expect(done.stdout).toContain('its owner is told by the end of its session');
+      expect(done.stdout).toContain('the holder can detect that its session ended');
     });
 
     test('a key made after the transaction that falls too is exit code 1, and in the log', async () => {
@@ -244,7 +244,9 @@ describe('release', () => {
       const done = await run('release', name, ...args);
       expect(done.code).toBe(1);
       expect(done.stdout).toMatch(/^foreign-removed/);
-      expect(done.stdout).toContain('/newer/lock: a grant made after ours fell too');
+      expect(done.stdout).toContain(
+        '/newer/lock: also removed, although acquired after the last check',
+      );
       expect((await auditLines()).at(-1)).toMatchObject({
         outcome: 'foreign-removed',
         removed: ['/newer/lock'],

@@ -65,7 +65,7 @@ describe('consent', () => {
     expect(unknown.stderr).toContain('did you mean "owner-connection"?');
     const hard = await stage.release('lock:job', ...dead, '--override', 'name-confirmed=x');
     expect(hard.code).toBe(2);
-    expect(hard.stderr).toContain('these can: ');
+    expect(hard.stderr).toContain('valid guards: ');
     const silent = await stage.release('lock:job', ...dead, '--override', 'no-renewal');
     expect([silent.code, silent.stderr]).toEqual([
       2,
@@ -136,7 +136,7 @@ describe('what the audit log needs', () => {
       'echo no route >&2; exit 1',
     );
     expect(deaf.code).toBe(5);
-    expect(deaf.stdout).toContain('its copy failed: exit code 1: no route');
+    expect(deaf.stdout).toContain('the --audit-copy command failed: exit code 1: no route');
     expect(await stage.raw.get('lock:job')).toBe(token);
     const copy = `${stage.auditFile}.copy`;
     const done = await stage.release('lock:job', ...ready, '--audit-copy', `cat >> "${copy}"`);

@@ -115,7 +115,7 @@ describe('what changes between the plan and the typed name', () => {
       );
       session.type('lock:job\r');
       expect(await session.ended()).toBe(5);
-      expect(session.shown()).toContain('its role changed: primary → replica');
+      expect(session.shown()).toContain('the server role changed: primary → replica');
       expect(session.shown()).toContain('nothing was deleted');
       expect(await primary.get('lock:job')).toBe(token);
       expect(await stage.auditLines()).toEqual([]);

@@ -94,7 +94,7 @@ describe('an executed release', () => {
       new RegExp(`^released   lock:job   was ${token}   log [0-9-]{10}#2`),
     );
     expect(done.stdout).toContain('free; the old owner did not come back');
-    expect(done.stdout).toContain('its owner has not been told');
+    expect(done.stdout).toContain('the holder was not notified');
     expect(await stage.raw.exists('lock:job')).toBe(0);
     const lines = await stage.auditLines();
     expect(lines.map(({ kind, outcome }) => [kind, outcome])).toEqual([
@@ -123,7 +123,7 @@ describe('an executed release', () => {
     expect(intent).toMatchObject({
       overrides: { 'no-renewal': 'the pod is gone' },
       guards: expect.arrayContaining([
-        expect.objectContaining({ name: 'no-renewal', text: 'the lease was not watched' }),
+        expect.objectContaining({ name: 'no-renewal', text: 'the lease was not observed' }),
       ]) as unknown,
     });
   });
@@ -140,7 +140,7 @@ describe('an executed release', () => {
     );
     expect(done.code).toBe(0);
     expect(done.stdout).toContain(
-      'raised to 2; it fences nobody unless the resource refuses smaller',
+      'raised to 2; this has no effect unless the resource rejects smaller',
     );
     expect(await stage.raw.get(fence)).toBe('2');
   });
@@ -153,7 +153,9 @@ describe('an executed release', () => {
     const deaf = `cat > ${heard}; echo the shop is closed >&2; exit 1`;
     const refused = await stage.release('job', ...ready, '--notify', deaf);
     expect(refused.code).toBe(5);
-    expect(refused.stdout).toContain('the resource was not told: exit code 1: the shop is closed');
+    expect(refused.stdout).toContain(
+      'the --notify command failed: exit code 1: the shop is closed',
+    );
     expect(await stage.raw.exists(lock)).toBe(1);
     expect(JSON.parse(await readFile(heard, 'utf8'))).toMatchObject({
       schemaVersion: 1,
@@ -163,7 +165,7 @@ describe('an executed release', () => {
     });
     const done = await stage.release('job', ...ready, '--notify', 'cat > /dev/null');
     expect(done.code).toBe(0);
-    expect(done.stdout).toContain('notify     the resource was told of floor 2');
+    expect(done.stdout).toContain('notify     the resource accepted floor 2');
     const told = (await stage.auditLines()).map(({ outcome, notified }) => [outcome, notified]);
     expect(told).toMatchObject([
       [undefined, undefined],

@@ -57,7 +57,7 @@ export async function recordIntent(
     }
     return refusal(
       `the audit log cannot be written: ${reasonOf(error)}`,
-      'name another one, --audit-log FILE, or see to the command of --audit-copy',
+      'choose another file with --audit-log FILE, or fix the --audit-copy command',
     );
   }
 }
@@ -97,7 +97,7 @@ export async function changedServer(
   const difference = serverDifference(planned, await backend.probe(signal));
   return difference === undefined
     ? undefined
-    : refusal(difference, 'plan again: the roles changed since');
+    : refusal(difference, 'the server changed after the plan was made; run the command again');
 }
 
 /**
@@ -142,12 +142,12 @@ export function actFacts(
 
 function serverDifference(planned: ServerInfo, now: ServerInfo): string | undefined {
   if (!isSameCluster(clusterIdOf(planned), clusterIdOf(now))) {
-    return `the server is another one: ${clusterIdOf(planned) ?? '?'} → ${clusterIdOf(now) ?? '?'}`;
+    return `the server ID changed: ${clusterIdOf(planned) ?? '?'} → ${clusterIdOf(now) ?? '?'}`;
   }
   const roles = [planned, now].map((one) =>
     one.server.role.kind === 'unknown' ? '?' : one.server.role.value,
   );
-  if (roles[0] !== roles[1]) return `its role changed: ${roles.join(' → ')}`;
+  if (roles[0] !== roles[1]) return `the server role changed: ${roles.join(' → ')}`;
   return now.writable.can ? undefined : now.writable.reason;
 }
 

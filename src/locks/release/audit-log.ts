@@ -85,7 +85,7 @@ export class CopyFailed extends Error {
   readonly place: AuditPlace;
 
   constructor(place: AuditPlace, failure: string) {
-    super(`${placeWord(place)} is in the file, its copy failed: ${failure}`);
+    super(`${placeWord(place)} was logged, but the --audit-copy command failed: ${failure}`);
     this.place = place;
   }
 }
@@ -123,7 +123,7 @@ export class AuditLog {
       const handle = await open(file, 'a+', 0o600);
       const isFile = (await handle.stat().finally(() => handle.close())).isFile();
       // A device may have no end.
-      if (!isFile) return new AuditLog(file, '', `${file}: no regular file`, copyTo);
+      if (!isFile) return new AuditLog(file, '', `${file} is not a regular file`, copyTo);
       return new AuditLog(file, await readFile(file, 'utf8'), undefined, copyTo);
     } catch (error) {
       return new AuditLog(file, '', `${file}: ${systemReason(error)}`, copyTo);

@@ -141,7 +141,10 @@ async function inspect(
   }
   const now = leftovers.identity.expect;
   if (expect === undefined || expect === now) return { detail, leftovers };
-  throw changed('changed-hands', `"${ref.name}" changed: the leftovers seen ${expect} → ${now}`);
+  throw changed(
+    'changed-hands',
+    `"${ref.name}" changed: the expired entries differ, ${expect} → ${now}`,
+  );
 }
 
 /** "Nothing is left" requires every key of the lock and the server's clock. */
@@ -159,7 +162,7 @@ function requireRead({ ref, notes }: LockDetail, { clockOffsetMs: clock }: Serve
 function changed(code: string, message: string): LockChanged {
   return new LockChanged(message, {
     code,
-    hint: 'nothing was removed; `fencepost show` tells what is there',
+    hint: 'nothing was removed; check the lock with `fencepost show`',
     definite: true,
   });
 }
@@ -168,7 +171,7 @@ function previewOf({ removes, wakes }: Leftovers): ReleasePreview {
   return {
     deletes: removes,
     wakes,
-    next: unknown('the queue goes on'),
+    next: unknown('the queue can advance'),
     raisesFence: undefined,
     atomicity: cleanAtomicity,
     alsoFalls: known([]),
@@ -210,7 +213,7 @@ export async function executeClean(
   const clean = async (): Promise<ReleaseResult> =>
     cleaning.can
       ? cleaning.clean(plan.detail, { timeoutMs }, signal)
-      : refusal(cleaning.reason, cleaning.remedy ?? 'leave it as it is');
+      : refusal(cleaning.reason, cleaning.remedy ?? 'do not clean this lock');
   let result: ReleaseResult;
   try {
     result = await queryOnce(clean);
@@ -252,7 +255,11 @@ async function pollAgain(
     return { ...nothingSent, outcome: 'already-gone' };
   const [was, is] = [leftovers.identity.expect, now.leftovers?.identity.expect ?? 'none'];
   if (was === is) return undefined;
-  return { ...nothingSent, outcome: 'changed-hands', now: `the leftovers seen ${was} → ${is}` };
+  return {
+    ...nothingSent,
+    outcome: 'changed-hands',
+    now: `the expired entries changed: ${was} → ${is}`,
+  };
 }
 
 /** The proof: read again, none of what was cleaned is there. */
@@ -267,17 +274,17 @@ async function afterwards(
     const now = await inspectAgain(backend, detail, signal);
     const left = new Set(now?.leftovers?.removes.map(({ record }) => record));
     const remaining = leftovers.removes.filter(({ record }) => left.has(record)).length;
-    const gone = remaining === 0 ? 'none of it is there' : `${remaining} are still there`;
+    const gone = remaining === 0 ? 'all entries are removed' : `${remaining} entries remain`;
     const more = left.size > remaining ? '; more entries have expired, so run clean again' : '';
     return { seen: `read again: ${gone}; the lock is ${stateAfter(now)}${more}`, remaining };
   } catch (error) {
     // It is done: a look that fails must not lose its outcome.
-    return { seen: `could not look: ${reasonOf(error)}`, remaining: 0 };
+    return { seen: `the lock could not be read again: ${reasonOf(error)}`, remaining: 0 };
   }
 }
 
 function stateAfter(now: LockDetail | undefined): string {
-  if (now === undefined) return 'gone, and so is its queue';
+  if (now === undefined) return 'free and has no queue';
   const { state, waiters } = now;
   if (waiters.kind === 'exact') return `${state}; ${waiters.list.length} in the queue`;
   return waiters.kind === 'count' ? `${state}; ${waiters.count} waiting` : state;

@@ -88,7 +88,7 @@ export async function executeRelease(
     notified = await tellResource(plan, options, signal);
     result =
       notified?.told === false
-        ? refusal(`the resource was not told: ${notified.reason}`, notReportedRemedy)
+        ? refusal(`the --notify command failed: ${notified.reason}`, notReportedRemedy)
         : await inWords(backend, plan, await queryOnce(release), signal);
   } catch (error) {
     await record('interrupted', { reply: 'nothing was sent', notified });
@@ -102,7 +102,7 @@ export async function executeRelease(
 }
 
 const notReportedRemedy =
-  'see to the command of --notify, or tell the resource by hand and leave --notify out';
+  'fix the --notify command, or update the resource manually and omit --notify';
 
 /** Undefined: nobody asked for it. @throws {Interrupted} nothing was sent */
 async function tellResource(
@@ -143,7 +143,7 @@ async function pollAgain(
   if (now === undefined || isAbsent(now, plan.detail.ref.holder))
     return { ...nothingSent, outcome: 'already-gone' };
   if (now.identity === undefined && now.holders.kind === 'partial') {
-    return refusal(`the grant cannot be compared: ${now.holders.reason}`, 'plan again');
+    return refusal(`the grant cannot be compared: ${now.holders.reason}`, 'run the command again');
   }
   if (now.identity?.expect === plan.detail.identity?.expect)
     return lateRenewal(plan, now, sentAtMs);
@@ -200,7 +200,7 @@ async function verify(
     return await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
   } catch (error) {
     // The release is done: a look that fails must not lose its outcome.
-    return { outcome: 'unknown', note: `could not look: ${reasonOf(error)}` };
+    return { outcome: 'unknown', note: `the lock could not be read again: ${reasonOf(error)}` };
   }
 }
 

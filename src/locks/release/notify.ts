@@ -71,7 +71,10 @@ export async function notify(
     ? undefined
     : await tellCommand(command, documentOf(notice), timeoutMs, signal);
   if (signal.aborted) {
-    throw new Interrupted({ definite: true }, 'before the resource said yes: nothing was deleted');
+    throw new Interrupted(
+      { definite: true },
+      'before the --notify command finished: nothing was deleted',
+    );
   }
   const { floor } = notice;
   return failure === undefined ? { told: true, floor } : { told: false, floor, reason: failure };

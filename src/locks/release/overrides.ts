@@ -38,8 +38,8 @@ function notOverridable(name: string): UsageError {
   const near = nearestName(name, overridable);
   const suggestion = near === undefined ? '' : `did you mean "${near}"? `;
   return bad(
-    `"${name}" is no guard that can be overridden`,
-    `${suggestion}these can: ${overridable.join(', ')}`,
+    `"${name}" is not a guard that can be overridden`,
+    `${suggestion}valid guards: ${overridable.join(', ')}`,
   );
 }
 

@@ -252,7 +252,7 @@ function gone(
     : `already gone: ${ref.holder ?? 'nobody'} ${ref.holder === undefined ? 'holds' : 'does not hold'} it`;
   const next =
     detail?.leftovers === undefined
-      ? '`fencepost ls` lists what is there'
+      ? 'list the locks with `fencepost ls`'
       : '`fencepost clean` removes expired entries and notifies waiters';
   return new LockChanged(`"${ref.name}": ${what}`, {
     code: 'already-gone',
@@ -275,7 +275,7 @@ function requireToken(given: string, seen: string): void {
   if (form(given) === form(seen)) return;
   throw new UsageError(`"${stringToText(given)}" is not an expect token of this target`, {
     code: 'bad-expect',
-    hint: `\`fencepost show\` prints it; the grant that is there now is ${seen}`,
+    hint: `\`fencepost show\` prints it; the current grant is ${seen}`,
     definite: true,
   });
 }
@@ -283,7 +283,7 @@ function requireToken(given: string, seen: string): void {
 function changed({ ref }: PlanRequest, what: string): LockChanged {
   return new LockChanged(`"${ref.name}" changed hands: ${what}`, {
     code: 'changed-hands',
-    hint: 'nothing was deleted; look at it again with `fencepost show`',
+    hint: 'nothing was deleted; check the lock with `fencepost show`',
     definite: true,
   });
 }

@@ -50,11 +50,14 @@ export async function tellCommand(
 function endOf(child: Child): Promise<string | undefined> {
   return new Promise((resolve) => {
     child.once('error', (error) => {
-      resolve(`it cannot be started: ${error.message}`);
+      resolve(`the command cannot be started: ${error.message}`);
     });
     child.once('close', (code, ended) => {
       if (code === 0) resolve(undefined);
-      else resolve(code === null ? `it was ended by ${ended ?? '?'}` : `exit code ${code}`);
+      else
+        resolve(
+          code === null ? `the command was terminated by ${ended ?? '?'}` : `exit code ${code}`,
+        );
     });
   });
 }

@@ -42,7 +42,7 @@ export async function verifyRelease(
   onPoll: OnPoll = () => undefined,
 ): Promise<Verification> {
   const endsAt = performance.now() + forMs;
-  let last = 'it was not looked at';
+  let last = 'the lock was not read again';
   for (;;) {
     const seen = await pollOnce(backend, before, holdOwner, signal);
     if (signal.aborted) return { outcome: 'unknown', note: `interrupted; last seen: ${last}` };
@@ -82,7 +82,7 @@ async function pollOnce(
     return judge(before, await inspectAgain(backend, whole, signal), holdOwner);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
-    return { outcome: 'unknown', note: `could not look: ${error.message}` };
+    return { outcome: 'unknown', note: `the lock could not be read again: ${error.message}` };
   }
 }
 
@@ -125,7 +125,7 @@ function judgeHolders(
   if (heldBefore(before, holder)) {
     return {
       outcome: 'others-hold',
-      note: `the one released did not come back; ${holder.owner} holds it as before`,
+      note: `the released holder did not come back; ${holder.owner} holds it as before`,
     };
   }
   const higherFence = compareWithBefore(before, now);
@@ -139,7 +139,7 @@ function judgeHolders(
 
 const fenceWords = {
   yes: 'with a higher fence',
-  no: 'but WITHOUT a higher fence: the resource cannot tell it from the old owner',
+  no: 'but WITHOUT a higher fence: the resource cannot distinguish it from the old owner',
   unknown: 'no fence to compare',
 } as const;
 

@@ -98,7 +98,7 @@ function explainStillHeld(lease: Lease): { why: string; next: string } {
             why: `its lease was extended and has ${formatDuration(lease.ttlMs)} left`,
             next: 'the holder is probably alive: let it finish, or stop its process and run this command again',
           }
-        : { why: 'its lease has run out, but the record has not been removed', next: check };
+        : { why: 'its lease has expired, but the record has not been removed', next: check };
     case 'session':
       return { why: 'it has no TTL and lasts as long as its session', next: check };
     case 'unknown':

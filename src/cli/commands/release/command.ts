@@ -10,7 +10,7 @@ const details = `
 Without --execute, only the plan is printed. A release does not stop the holder.
 
 Examples:
-  fencepost release report:eod --target redis://10.0.0.4:6379 --execute
+  fencepost release report:eod --target redis://redis.example.com --execute
   fencepost release --from stuck.jsonl --execute
   fencepost release report:eod --expect r1.5be2c07d --confirm report:eod \\
     --override owner-connection="pod batch-7 is gone" --execute
@@ -31,21 +31,35 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
     .summary('release stuck locks safely; prints a plan unless --execute is given')
     .description('Release exactly the grant that you inspected, and verify the result.')
     .argument('[name]', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns')
+    .option('--execute', 'release the lock instead of only printing the plan')
+    .option('--override <guard=reason>', 'override a guard and log the reason', listValue)
+    .option('--reason <text>', 'reason or ticket for the release log')
     .addOption(
       new Option('--from <file>', 'release the locks saved by `ls --save`').conflicts(
         singleLockOptions,
       ),
     )
-    .option('--execute', 'carry out the plan')
+    .optionsGroup('Scripts and production:')
     .option('--expect <token>', 'the grant to release, as `show` prints it')
     .option('--confirm <name>', "the lock's name, for scripts; with --from, the number of locks")
-    .option('--override <guard=reason>', 'override a guard and log the reason', listValue)
-    .option('--reason <text>', 'reason or ticket for the release log')
+    .optionsGroup('Selecting the lock:')
     .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
     .option('--convention <id>', 'use this convention instead of detecting one')
     .option('--holder <owner>', 'the holder to release, if there are several')
+    .optionsGroup('Waiting:')
     .option('--observe <duration>', 'time to wait for a renewal, auto or off', observeValue, 'auto')
-    .option('--hold <duration>', 'take the lock yourself for this long', durationValue)
+    .option(
+      '--verify <duration>',
+      'verification period (default: 3s; 10s in scripts and production)',
+      durationValue,
+    )
+    .option('--wait-expiry', 'wait for the lease to expire instead of releasing')
+    .optionsGroup('Protecting the resource:')
+    .option(
+      '--hold <duration>',
+      'after the release, hold the lock for this long to block waiters',
+      durationValue,
+    )
     .option('--end-session', "end the holder's SQL session or etcd lease (not atomic)")
     .option('--fence-floor <key>', 'atomically raise this key above the fencing token (etcd)')
     .option(
@@ -53,18 +67,14 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
       'send the fence floor to this command as JSON; release only if it exits with 0',
       commandValue,
     )
-    .option(
-      '--verify <duration>',
-      'verification period (default: 3s; 10s in scripts and production)',
-      durationValue,
-    )
-    .option('--wait-expiry', 'wait for the lease to expire instead of releasing')
+    .optionsGroup('Release log:')
     .option('--audit-log <file>', 'path of the release log')
     .option(
       '--audit-copy <command>',
       'send each log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
-    );
+    )
+    .optionsGroup('Options:');
   addOutputOption(command, ['text', 'json']);
   addConventionsOption(command);
   addTargetOptions(command)

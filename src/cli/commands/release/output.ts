@@ -78,7 +78,7 @@ export function serverWord(plan: Pick<ReleasePlan, 'probe' | 'display' | 'reques
     ...(context === undefined ? [] : [`context ${context}`]),
     ...(production === undefined
       ? []
-      : [production === context ? 'PRODUCTION' : `PRODUCTION, as context ${production} says`]),
+      : [production === context ? 'PRODUCTION' : `PRODUCTION (context ${production})`]),
     ...(version === undefined ? [] : [version]),
   ];
   return marks.length === 0 ? plan.display : `${plan.display} (${marks.join(', ')})`;
@@ -207,7 +207,7 @@ function outcomeLines(
     const floor = plan.preview.fenceFloor;
     const at = floor?.can === true ? ` at ${floor.record}` : '';
     const to = `${result.fenceRaisedTo.toString()}${at}`;
-    const fences = 'it fences nobody unless the resource refuses smaller tokens';
+    const fences = 'this has no effect unless the resource rejects smaller tokens';
     lines.push(line('fence', `raised to ${to}; ${fences}`));
   }
   if (result.session !== undefined) lines.push(line('session', result.session.text));
@@ -217,8 +217,8 @@ function outcomeLines(
 
 function notifiedLines({ notified, result }: ReleaseReport): readonly string[] {
   if (notified?.told !== true) return [];
-  const floor = `the resource was told of floor ${notified.floor.toString()}`;
-  const kept = result.outcome === 'released' ? '' : '; that harms nobody';
+  const floor = `the resource accepted floor ${notified.floor.toString()}`;
+  const kept = result.outcome === 'released' ? '' : '; no action is required';
   return [line('notify', `${floor}${kept}`)];
 }
 
@@ -229,7 +229,7 @@ function noteOf({ outcome, session }: ReleaseResult): string {
       return `${reportedWords(session)}; a paused process may still write`;
     case 'unknown':
       if (session !== undefined) return `the lock was released; ${reportedWords(session)}`;
-      return 'whether it was deleted is not known: look again with `fencepost show`';
+      return 'the lock may or may not have been deleted: check with `fencepost show`';
     case 'changed-hands':
     case 'already-gone':
     case 'refused':
@@ -239,10 +239,10 @@ function noteOf({ outcome, session }: ReleaseResult): string {
 
 /** Only the end of its session tells an owner, and only an owner that listens. */
 function reportedWords(session: EndedSession | undefined): string {
-  if (session?.ended.kind === 'unknown') return 'whether its owner was told is not known';
+  if (session?.ended.kind === 'unknown') return 'the holder may not have been notified';
   return session?.ended.value === true
-    ? 'its owner is told by the end of its session'
-    : 'its owner has not been told';
+    ? 'the holder can detect that its session ended'
+    : 'the holder was not notified';
 }
 
 function outcomeWord({ outcome, verification }: ReleaseReport): string {
@@ -271,8 +271,8 @@ function replicaWords(
 ): string {
   if (replicas.kind === 'unknown') return unknownSentence(replicas);
   const { confirmed, of } = replicas.value;
-  const rest = confirmed < of ? '; if another one is promoted, the lock may be back' : '';
-  return `${confirmed} of ${of} have confirmed it${rest}`;
+  const rest = confirmed < of ? '; if another replica is promoted, the lock may reappear' : '';
+  return `${confirmed} of ${of} confirmed the release${rest}`;
 }
 
 function resultLines(result: ReleaseResult): readonly string[] {
@@ -289,7 +289,12 @@ function resultLines(result: ReleaseResult): readonly string[] {
     case 'unknown':
       return [line('reason', result.reason)];
     case 'foreign-removed':
-      return [line('removed', `${result.removed.join(', ')}: a grant made after ours fell too`)];
+      return [
+        line(
+          'removed',
+          `${result.removed.join(', ')}: also removed, although acquired after the last check`,
+        ),
+      ];
     case 'refused':
       return [
         line('reason', result.reason),

@@ -148,7 +148,7 @@ async function wait(
 ): Promise<ExitCode> {
   const waited = await telling('reading the lock', io, (say) =>
     waitForExpiry(backend, request, io.signal, (leftMs) => {
-      say(`waiting for the end of its lease: ${formatDuration(leftMs)} left…`);
+      say(`waiting for the lease to expire: ${formatDuration(leftMs)} left…`);
     }),
   );
   const lock = request.ref.name;

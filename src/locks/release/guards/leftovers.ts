@@ -8,8 +8,12 @@ import { namedBefore } from './named-before.ts';
 export function sameLeftovers({ identity }: Leftovers, { request }: GuardInput): Guard {
   const name = 'same-leftovers';
   return request.expect === undefined
-    ? namedBefore(name, { what: 'the leftovers', it: 'them', token: identity.expect }, request)
-    : { name, level: 'hard', state: 'ok', text: 'same leftovers as seen' };
+    ? namedBefore(
+        name,
+        { what: 'the expired entries', it: 'them', token: identity.expect },
+        request,
+      )
+    : { name, level: 'hard', state: 'ok', text: 'the expired entries are unchanged' };
 }
 
 /** Only what is past its time is ever taken away, by the clock of the server that keeps it. */

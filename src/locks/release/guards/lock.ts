@@ -113,7 +113,7 @@ export function singleHold({ detail }: GuardInput): Guard {
 
 function onceWords(others: number): string {
   if (others === 0) return 'held once, by one holder';
-  return `the holder named has it once; ${others} other${others === 1 ? ' stays' : 's stay'}`;
+  return `this holder acquired it once; ${others} other${others === 1 ? ' stays' : 's stay'}`;
 }
 
 /** G13. */

@@ -24,7 +24,7 @@ export function namedBefore(
     ...base,
     state: 'refused',
     consent: true,
-    text: `${why} ${what} must be named`,
+    text: `${why} ${what} must be specified with --expect`,
     remedy: `review ${it}, then add --expect ${token}`,
   };
 }

@@ -150,7 +150,7 @@ export function notAgain({ lastReleaseAgoMs }: GuardInput): Guard {
     : { ...base, state: 'ok', text: 'not released in the last 10 minutes' };
 }
 
-/** G16. A whole series of releases is an outage, and wants another remedy. */
+/** G16. A series of releases suggests an outage with a common cause. */
 export function notMany({ recentReleases }: GuardInput): Guard {
   const base = { name: 'not-many', level: 'soft' } as const;
   return recentReleases >= many

@@ -23,7 +23,7 @@ export function expiresSoon(input: LeaseInput): Guard {
       ...base,
       state: 'refused',
       text: `expires in ${formatDuration(soon)} unless it is renewed`,
-      remedy: 'wait for it instead: the same command with --wait-expiry',
+      remedy: 'add --wait-expiry to wait for the lease to expire',
     };
   }
   const leftMs = leftOf(input);
@@ -71,7 +71,7 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
     return {
       ...base,
       state: 'unknown',
-      text: 'the lease was not watched',
+      text: 'the lease was not observed',
       remedy: 'use --observe auto',
     };
   }
@@ -89,10 +89,16 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
     case 'not-applicable':
       return { ...base, state: 'warn', text: note };
     case 'discarded':
-      return { ...base, state: 'unknown', text: note, remedy: 'plan again' };
+      return { ...base, state: 'unknown', text: note, remedy: 'run the command again' };
     case 'changed-hands':
     case 'gone':
-      return { ...base, level: 'hard', state: 'refused', text: note, remedy: 'plan again' };
+      return {
+        ...base,
+        level: 'hard',
+        state: 'refused',
+        text: note,
+        remedy: 'run the command again',
+      };
   }
 }
 

@@ -35,7 +35,7 @@ describe('overrides', () => {
   test.each(['no-such-guard=x', 'audit-record=x', 'name-confirmed=x', 'fence=x'])(
     '`%s` names nothing that can be overridden',
     (text) => {
-      expect(() => parseOverrides([text])).toThrow('is no guard that can be overridden');
+      expect(() => parseOverrides([text])).toThrow('is not a guard that can be overridden');
     },
   );
 
