@@ -9,6 +9,7 @@ import {
   countsText,
   evidenceText,
   findingText,
+  fixLines,
   remedyLines,
   sorted,
   stateWords,
@@ -32,25 +33,31 @@ function whose({ target, server }: AuditReport): string {
   return target.includes(server) ? target : `${target}, ${server}`;
 }
 
-/** Every line, without line breaks; the first says whom and when, the last counts. */
+/** A terminal gets only the findings by default. Piped output has a line for every check. */
 export function renderAudit(report: AuditReport, options: AuditTableOptions): readonly string[] {
   const { paint, columns } = options;
-  const results = sorted(report.results);
+  const isShort = columns !== undefined && options.verbose !== true;
+  const results = sorted(report.results).filter((result) => !isShort || isFinding(result));
   const indent = Math.max(0, ...results.map((result) => displayWidth(headOf(result))));
   const titles = Math.max(0, ...results.map(({ title }) => displayWidth(title)));
   const beside = columns === undefined || columns - indent - titles - 2 >= minFindingWidth;
   const layout = { indent, titles: beside ? titles : undefined, columns, paint };
   const findings = withoutRepeats(results);
   return [
-    paint.heading(`Audit of ${whose(report)} at ${report.at}`),
+    ...hang(`Audit of ${whose(report)} at ${report.at}`, 2, columns).map((line) => paint.heading(line)),
     ...results.flatMap((result, at) => [
       ...resultLines(result, findings[at] ?? '', layout),
-      ...detailLines(result, options.verbose === true).flatMap((line) =>
+      ...detailLines(result, options).flatMap((line) =>
         hang(' '.repeat(indent) + line, indent + (/^\w+: /.exec(line)?.[0].length ?? 0), columns),
       ),
     ]),
     countsText(report),
+    ...(isShort ? [paint.faint('Add --verbose for all checks and their evidence.')] : []),
   ];
+}
+
+function isFinding(result: AuditResult): boolean {
+return !['pass', 'not-applicable'].includes(stateOf(result));
 }
 
 /** `FAIL  high  R04  `, as wide as the widest of each. */
@@ -99,9 +106,12 @@ function withoutRepeats(results: readonly AuditResult[]): readonly string[] {
   });
 }
 
-function detailLines(result: AuditResult, verbose: boolean): readonly string[] {
+function detailLines(result: AuditResult, { verbose, columns }: AuditTableOptions): readonly string[] {
   const failed = stateOf(result) === 'fail';
-  if (!verbose) return failed ? remedyLines(result) : [];
+  if (verbose !== true) {
+if (!failed) return [];
+return columns === undefined ? remedyLines(result) : fixLines(result);
+}
   const seen = evidenceText(result.judgement);
   return [
     `why: ${result.why}`,

@@ -21,12 +21,15 @@ export const stateWords: Readonly<Record<ResultState, string>> = {
 /** What somebody must act on comes first. */
 const stateOrder: readonly ResultState[] = ['fail', 'unknown', 'waived', 'pass', 'not-applicable'];
 
-/** What to do about a failure, and what it stands on. */
+export function fixLines({ fix, expiredWaiver }: AuditResult): readonly string[] {
+  return [`fix: ${fix}`, ...(expiredWaiver === undefined ? [] : [`waiver: ${clean(expiredWaiver)}`])];
+}
+
+/** The fix for a failure, and its evidence. */
 export function remedyLines(result: AuditResult): readonly string[] {
-  const { judgement, fix, severity, basis, expiredWaiver } = result;
+  const { judgement, severity, basis } = result;
   return [
-    `fix: ${fix}`,
-    ...(expiredWaiver === undefined ? [] : [`waiver: ${clean(expiredWaiver)}`]),
+    ...fixLines(result),
     `seen: ${evidenceText(judgement)}`,
     ...(basis === undefined ? [] : [`${severity} for locks of ${clean(basis)}`]),
   ];
