@@ -56,7 +56,7 @@ export default tseslint.config(
     // Runs in the browser, inside the report.
     files: ['src/reports/page/*.js'],
     languageOptions: {
-      globals: { document: 'readonly', window: 'readonly', placeLabels: 'readonly' },
+      globals: { document: 'readonly', window: 'readonly', placeLabels: 'readonly', axisTicks: 'readonly' },
     },
   },
 );

@@ -7,6 +7,7 @@ import type { RunPicture } from '../domain/run/run-picture.ts';
 import { escapeXml } from '../platform/terminal/escape.ts';
 import { placeLabels } from './place-labels.ts';
 import { pictureDefinitions, renderPicture } from './picture-svg.ts';
+import { axisTicks } from './time-axis.ts';
 
 export function htmlPage(title: string, sections: readonly string[]): string {
   const policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
@@ -23,6 +24,7 @@ export function htmlPage(title: string, sections: readonly string[]): string {
 ${pictureDefinitions}
 ${sections.join('\n')}
 <script>${placeLabels.toString()}
+${axisTicks.toString()}
 ${asset('page.js')}</script>
 </body>
 </html>

@@ -1,6 +1,6 @@
 /**
- * A picture of a run as SVG. Every element carries its time, so that the page's script can move it
- * when somebody zooms in; without the script it shows the whole run.
+ * A picture of a run as SVG. Every element carries its axis position, so that the page's script can
+ * move it when the reader zooms. Without the script it shows the whole run.
  */
 import type {
   PictureArrow,
@@ -13,6 +13,8 @@ import type {
 } from '../domain/run/run-picture.ts';
 import { escapeXml } from '../platform/terminal/escape.ts';
 import { placeLabels, type LabelSpot } from './place-labels.ts';
+import { axisTicks, positionOf, timeAxis, type TimeAxis } from './time-axis.ts';
+import { formatDuration } from '../domain/duration.ts';
 import { displayWidth } from '../platform/terminal/width.ts';
 
 const width = 1200;
@@ -27,6 +29,7 @@ const colours = 6;
 const longestTitle = 22;
 
 interface Place {
+  readonly axis: TimeAxis;
   readonly x: (ms: number) => number;
   /** Top of a lane. */
   readonly y: (lane: number) => number;
@@ -44,49 +47,60 @@ export const pictureDefinitions = `<svg width="0" height="0" style="position:abs
 
 export function renderPicture(picture: RunPicture, label: string): string {
   const place = placeOf(picture);
-  const { durationMs } = picture;
+  const { length, segments } = place.axis;
   const parts = [
-    picture.ordinal === true ? '' : ticks(durationMs, place),
+    picture.ordinal === true ? '' : ticks(place),
     ...picture.lanes.map((lane, at) => laneSvg(lane, place.y(at))),
     '<g clip-path="url(#plot)">',
     ...picture.bands.map((band) => bandSvg(band, place)),
     ...picture.bars.map((bar) => barSvg(bar, place)),
+    ...breaksSvg(place),
     ...picture.links.map((link) => linkSvg(link, place)),
     ...marksSvg(picture.marks, place),
     ...picture.arrows.map((arrow) => arrowSvg(arrow, place)),
     '</g>',
   ];
   const name = escapeXml(label);
-  return `<svg viewBox="0 0 ${width} ${place.height}" data-duration="${durationMs}" tabindex="0" role="img" aria-label="${name}">${parts.join('\n')}</svg>`;
+  return `<svg viewBox="0 0 ${width} ${place.height}" data-length="${length}" data-segments="${escapeXml(JSON.stringify(segments))}" tabindex="0" role="img" aria-label="${name}">${parts.join('\n')}</svg>`;
 }
 
-function placeOf({ lanes, durationMs }: RunPicture): Place {
+function placeOf(picture: RunPicture): Place {
+const { lanes } = picture;
+const axis = timeAxis(picture);
   const rows = lanes
     .map(({ kind }, lane) => ({ lane, rank: laneOrder.indexOf(kind) }))
     .sort((a, b) => a.rank - b.rank)
     .map(({ lane }) => lane);
   return {
-    x: (ms) => round(left + (ms / durationMs) * (right - left)),
+    axis,
+x: (ms) => xOf(positionOf(axis, ms), axis),
     y: (lane) => top + rows.indexOf(lane) * laneHeight,
-    height: top + lanes.length * laneHeight + 8,
+    height: top + lanes.length * laneHeight + (axis.segments.length > 1 ? 22 : 8),
   };
+}
+
+function xOf(position: number, { length }: TimeAxis): number {
+return round(left + (position / length) * (right - left));
 }
 
 function round(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
-function ticks(durationMs: number, { x, height }: Place): string {
-  const rough = durationMs / 8;
-  const power = 10 ** Math.floor(Math.log10(rough));
-  const stepMs = [1, 2, 5, 10].map((one) => one * power).find((one) => one >= rough) ?? rough;
-  const digits = Math.max(0, -Math.floor(Math.log10(stepMs / 1000)));
-  const count = Math.floor(durationMs / stepMs);
-  const all = Array.from({ length: count + 1 }, (_, at) => {
-    const text = `${((at * stepMs) / 1000).toFixed(digits)} s`;
-    return `<g class="tick" transform="translate(${x(at * stepMs)} 0)"><line y1="20" y2="${height}"/><text y="14" text-anchor="middle">${text}</text></g>`;
-  });
+function ticks({ axis, height }: Place): string {
+  const all = axisTicks(axis.segments, 0, axis.length).map(({ position, text }) =>
+    `<g class="tick" transform="translate(${xOf(position, axis)} 0)"><line y1="20" y2="${height}"/><text y="14" text-anchor="middle">${text}</text></g>`);
   return `<g class="ticks">${all.join('')}</g>`;
+}
+
+function breaksSvg(place: Place): readonly string[] {
+  const { segments } = place.axis;
+  return segments.slice(1).map(({ fromMs: toMs }, index) => {
+    const fromMs = segments[index]?.toMs ?? 0;
+    const [from, to] = [place.x(fromMs), place.x(toMs)];
+    const idle = formatDuration(Math.round(toMs - fromMs));
+    return `<g class="break" ${span(fromMs, toMs, place)}><rect x="${from}" y="20" width="${round(to - from)}" height="${place.height}"/><text x="${(from + to) / 2}" y="${place.height - 6}">// ${idle}</text>${tip(`${idle} without events, not to scale`)}</g>`;
+  });
 }
 
 const kindWords = { worker: 'worker', service: 'lock service', resource: 'resource' } as const;
@@ -106,7 +120,7 @@ function bandSvg({ lane, fromMs, toMs, text, about }: PictureBand, place: Place)
     lane === undefined ? [top - 12, place.height - top + 4] : [place.y(lane) + 2, laneHeight - 4];
   const [from, to] = [place.x(fromMs), place.x(toMs)];
   const label = fits(text, to - from) ? '' : ' style="display:none"';
-  return `<g class="band" ${span(fromMs, toMs)}><rect x="${from}" y="${y}" width="${Math.max(to - from, 1)}" height="${height}"/><text x="${from + 4}" y="${y + 12}"${label}>${escapeXml(text)}</text>${tip(about)}</g>`;
+  return `<g class="band" ${span(fromMs, toMs, place)}><rect x="${from}" y="${y}" width="${Math.max(to - from, 1)}" height="${height}"/><text x="${from + 4}" y="${y + 12}"${label}>${escapeXml(text)}</text>${tip(about)}</g>`;
 }
 
 function barSvg(
@@ -116,12 +130,12 @@ function barSvg(
   const y = place.y(lane) + 18;
   const [from, to] = [place.x(fromMs), place.x(toMs)];
   const shown = text !== '' && fits(text, to - from) ? '' : ' style="display:none"';
-  return `<g class="bar ${kind} g${grant % colours}" ${span(fromMs, toMs)}><rect x="${from}" y="${y}" width="${Math.max(to - from, 1)}" height="18" rx="3"/><text x="${(from + to) / 2}" y="${y + 13}"${shown}>${escapeXml(text)}</text>${tip(about)}</g>`;
+  return `<g class="bar ${kind} g${grant % colours}" ${span(fromMs, toMs, place)}><rect x="${from}" y="${y}" width="${Math.max(to - from, 1)}" height="18" rx="3"/><text x="${(from + to) / 2}" y="${y + 13}"${shown}>${escapeXml(text)}</text>${tip(about)}</g>`;
 }
 
 function linkSvg({ from, to, tone }: PictureLink, place: Place): string {
   const [y1, y2] = [place.y(from.lane) + 36, place.y(to.lane) + markY - 6];
-  return `<path class="link ${tone}" ${span(from.atMs, to.atMs)} data-c="${y1}" data-d="${y2}" d="M${place.x(from.atMs)} ${y1}L${place.x(to.atMs)} ${y2}"/>`;
+  return `<path class="link ${tone}" ${span(from.atMs, to.atMs, place)} data-c="${y1}" data-d="${y2}" d="M${place.x(from.atMs)} ${y1}L${place.x(to.atMs)} ${y2}"/>`;
 }
 
 const markY = 50;
@@ -152,7 +166,7 @@ function marksSvg(marks: readonly PictureMark[], place: Place): readonly string[
     const { atMs = 0, tone = 'ok', text = '', about = '' } = marks[at] ?? {};
     const y = place.y(lane) + markY;
     const label = `<text ${labelAttributes(spots[at])}>${escapeXml(text)}</text>`;
-    const data = `data-a="${round(atMs)}" data-y="${y}" data-lane="${lane}" data-width="${labelWidth}" data-rank="${rank[tone]}"`;
+    const data = `data-a="${positionOf(place.axis, atMs).toFixed(3)}" data-y="${y}" data-lane="${lane}" data-width="${labelWidth}" data-rank="${rank[tone]}"`;
     return `<g class="mark ${tone}" ${data} transform="translate(${x} ${y})"><path d="${shapes[tone]}"/>${label}${tip(about)}</g>`;
   });
 }
@@ -170,12 +184,12 @@ function arrowSvg({ from, to, text, about }: PictureArrow, place: Place): string
   const middle = y1 === y2 ? y1 - 34 : (y1 + y2) / 2;
   const x = round((x1 + x2) / 2);
   const anchor = x > (left + right) / 2 ? 'end' : 'start';
-  const times = span(from.atMs, to.atMs);
+  const times = span(from.atMs, to.atMs, place);
   return `<g class="arrow"><path ${times} data-c="${y1}" data-d="${y2}" marker-end="url(#head)" d="M${x1} ${y1}C${x1 + 24} ${middle} ${x2 - 24} ${middle} ${x2} ${y2}"/><text ${times} x="${x}" y="${middle + 4}" text-anchor="${anchor}">${escapeXml(text)}</text>${tip(about)}</g>`;
 }
 
-function span(fromMs: number, toMs: number): string {
-  return `data-a="${round(fromMs)}" data-b="${round(toMs)}"`;
+function span(fromMs: number, toMs: number, { axis }: Place): string {
+  return `data-a="${positionOf(axis, fromMs).toFixed(3)}" data-b="${positionOf(axis, toMs).toFixed(3)}"`;
 }
 
 function tip(about: string): string {

@@ -151,6 +151,15 @@ describe('the HTML report of a run', () => {
     await page.close();
   });
 
+  test('compresses the lease, and shows no violation in green', async () => {
+    const { page } = await openPage(browser, url);
+    const breaks = page.locator('.timeline').first().locator('.break text');
+    expect(await breaks.first().textContent()).toMatch(/^\/\/ \d/);
+    expect(await page.locator('td', { hasText: /^violated/i }).count()).toBeGreaterThan(0);
+    expect(await page.locator('.good', { hasText: /violated/i }).count()).toBe(0);
+    await page.close();
+  });
+
   test('zooms into the middle and back by keyboard', async () => {
     const { page, unwanted } = await openPage(browser, url);
     const picture = page.locator('.timeline').first();

@@ -1,7 +1,6 @@
 /*
- * Zoom and pan of the timelines. The page is complete without it: every element carries its time
- * (data-a, data-b, in ms), and this moves them to where a narrower view puts them. `placeLabels` is
- * that of place-labels.ts, put before this script.
+ * Zoom and pan of the timelines; the page is complete without it. Each element carries its axis
+ * positions in data-a and data-b. html-page.ts puts `placeLabels` and `axisTicks` before this script.
  */
 (() => {
   const [left, right] = [170, 1190];
@@ -16,8 +15,8 @@
 
   function begin(box) {
     const svg = box.querySelector('svg');
-    const whole = Number(svg.dataset.duration);
-    const view = { from: 0, to: whole };
+    const whole = Number(svg.dataset.length);
+    const view = { from: 0, to: whole, tick: svg.querySelector('.tick') };
     box.classList.add('live');
 
     const show = (from, to) => {
@@ -95,7 +94,7 @@
   function draw(svg, view) {
     const scale = (right - left) / (view.to - view.from);
     const place = (ms) => left + (Number(ms) - view.from) * scale;
-    for (const group of svg.querySelectorAll('.bar, .band')) {
+    for (const group of svg.querySelectorAll('.bar, .band, .break')) {
       const [from, to] = [place(group.dataset.a), place(group.dataset.b)];
       const rect = group.querySelector('rect');
       rect.setAttribute('x', from);
@@ -103,7 +102,7 @@
       const text = group.querySelector('text');
       if (text === null) continue;
       const [start, end] = [Math.max(from, left), Math.min(to, right)];
-      const centred = group.classList.contains('bar');
+      const centred = !group.classList.contains('band');
       text.setAttribute('x', centred ? (start + end) / 2 : start + 4);
       text.style.display = end - start < text.textContent.length * charWidth + 4 ? 'none' : '';
     }
@@ -151,20 +150,15 @@
   }
 
   function drawTicks(svg, view, place) {
-    const raw = (view.to - view.from) / 8;
-    const power = 10 ** Math.floor(Math.log10(raw));
-    const step = [1, 2, 5, 10].map((one) => one * power).find((one) => one >= raw);
     const group = svg.querySelector('.ticks');
     if (group === null) return;
-    const pattern = group.firstElementChild;
-    const ticks = [];
-    for (let at = Math.ceil(view.from / step) * step; at <= view.to; at += step) {
-      const tick = pattern.cloneNode(true);
-      tick.setAttribute('transform', `translate(${place(at)} 0)`);
-      const digits = Math.max(0, -Math.floor(Math.log10(step / 1000)));
-      tick.querySelector('text').textContent = `${(at / 1000).toFixed(digits)} s`;
-      ticks.push(tick);
-    }
+    const segments = JSON.parse(svg.dataset.segments);
+    const ticks = axisTicks(segments, view.from, view.to).map(({ position, text }) => {
+      const tick = view.tick.cloneNode(true);
+      tick.setAttribute('transform', `translate(${place(position)} 0)`);
+      tick.querySelector('text').textContent = text;
+      return tick;
+    });
     group.replaceChildren(...ticks);
   }
 })();

@@ -10,6 +10,7 @@ import type {
 import type { RunPicture } from '../../domain/run/run-picture.ts';
 import { escapeXml } from '../../platform/terminal/escape.ts';
 import { element, htmlPage, table, timelineHtml } from '../html-page.ts';
+import { firstViolation, violationHtml } from './first-violation.ts';
 import {
   byScenario,
   cellName,
@@ -32,7 +33,7 @@ export type PictureOf = (execution: ExecutionReport) => RunPicture | undefined;
 
 export function renderHtml(report: RunReport, pictureOf: PictureOf): string {
   const title = `${[...byScenario(report).keys()].join(', ')}: ${report.outcome}`;
-  return htmlPage(title, [opening(report), overview(report), ...sections(report, pictureOf)]);
+  return htmlPage(title, [opening(report, pictureOf), overview(report), ...sections(report, pictureOf)]);
 }
 
 /** Matrices first, to find one's way. One of a single column would say what its cell says below. */
@@ -42,25 +43,28 @@ function sections(report: RunReport, pictureOf: PictureOf): readonly string[] {
   return [...columns.map(matrix), ...cells];
 }
 
-function opening(report: RunReport): string {
+function opening(report: RunReport, pictureOf: PictureOf): string {
+const first = firstViolation(report);
   const about = `run ${report.runId} · seed ${report.seed} · begun ${report.startedAt} · fencepost ${report.tool}`;
   const good = report.outcome === 'passed';
   return [
     element('h1', summaryText(report), good ? 'good' : 'bad'),
     element('p', about, 'faint'),
+    first === undefined ? '' : violationHtml(first, report),
+    // The timeline of a single run follows immediately.
+    first === undefined || report.cells.length === 1 ? '' : timeline(first.execution, pictureOf(first.execution)),
     ...[...retryLines(report), ...shardProblemLines(report)].map((line) =>
       element('p', line, 'warn'),
     ),
-    lookFirst(report),
+    otherProblems(report, first?.invariant),
   ].join('\n');
 }
 
-/** What stands between this run and a pass, the violations first. */
-function lookFirst(report: RunReport): string {
+function otherProblems(report: RunReport, shown: InvariantReport | undefined): string {
   const lines = notPassed(report).flatMap((cell) => {
     const name = cellName(cell, report);
     return [
-      ...unexpected(cell).map(
+      ...unexpected(cell).filter((one) => one !== shown).map(
         (one) => `${name}: ${one.invariant} ${verdictText(one)}: ${one.note}`,
       ),
       ...problemTexts(cell).map((problem) => `${name}: ${problem}`),
@@ -68,7 +72,7 @@ function lookFirst(report: RunReport): string {
   });
   if (lines.length === 0) return '';
   const items = lines.map((line) => element('li', line)).join('');
-  return `<div class="first">${element('strong', 'Look at this first')}<ul>${items}</ul></div>`;
+  return `<div class="first">${element('strong', shown === undefined ? 'Problems' : 'Other problems')}<ul>${items}</ul></div>`;
 }
 
 /** Which column survives which scenario, and what cannot be had where. */
@@ -166,6 +170,7 @@ const legend = [
   '◇ record ended',
   'thin line: work sent, dashed where it was refused',
   'hatched: fault',
+  '// grey column: idle time, compressed',
   'red arrow: violation',
   'Ctrl and wheel zoom; drag to pan',
 ];

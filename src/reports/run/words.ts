@@ -38,7 +38,7 @@ export function controlText({ result }: ControlReport): string {
 export type Tone = 'good' | 'warn' | 'bad';
 
 export function invariantTone({ verdict, expected, reportOnly }: InvariantReport): Tone {
-  if (reportOnly || verdict === expected) return 'good';
+  if (reportOnly || verdict === expected) return verdict === 'held' ? 'good' : 'warn';
   return verdict === 'violated' || verdict === 'held' ? 'bad' : 'warn';
 }
 
@@ -57,17 +57,18 @@ export function cellName(cell: CellReport, report: RunReport): string {
  * What became of a scenario on a column, in a word: `survives`; `breaks, as expected` where an
  * invariant was expected to be violated and was; else the outcome.
  */
-export function survivalText({ outcome, main }: CellReport): string {
-  if (outcome !== 'passed') return outcome;
-  const breaks = (main?.invariants ?? []).some(
-    ({ reportOnly, verdict }) => !reportOnly && verdict === 'violated',
-  );
-  return breaks ? 'breaks, as expected' : 'survives';
+export function survivalText(cell: CellReport): string {
+  if (cell.outcome !== 'passed') return cell.outcome;
+  return hasViolation(cell) ? 'breaks, as expected' : 'survives';
 }
 
-export function survivalTone({ outcome }: CellReport): Tone {
-  if (outcome === 'passed') return 'good';
-  return outcome === 'failed' ? 'bad' : 'warn';
+function hasViolation({ main }: CellReport): boolean {
+  return (main?.invariants ?? []).some(({ reportOnly, verdict }) => !reportOnly && verdict === 'violated');
+}
+
+export function survivalTone(cell: CellReport): Tone {
+  if (cell.outcome === 'passed' && !hasViolation(cell)) return 'good';
+  return cell.outcome === 'failed' ? 'bad' : 'warn';
 }
 
 export const notApplicableWord = 'n/a';
