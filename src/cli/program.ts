@@ -6,13 +6,13 @@ import { printable } from '../platform/terminal/escape.ts';
 import { commands, type CommandEntry } from './commands/index.ts';
 import { exitCodeHelp } from './exit.ts';
 import type { Io } from './io.ts';
+import { groupOptions } from './option-groups.ts';
 import { version } from './version.ts';
 
-const firstSteps = `A stuck lock, step by step; each step prints the next command:
-  export FENCEPOST_TARGET=redis://HOST     # or etcd://A,B,C or zk://A,B,C
-  fencepost ls                             # which locks there are
-  fencepost show NAME                      # who holds it, and is it alive?
-  fencepost release NAME                   # a plan; changes nothing yet`;
+const firstSteps = `To find and release a stuck lock:
+  export FENCEPOST_TARGET=redis://HOST     # or etcd, zk, postgres, mysql
+  fencepost ls --stuck
+  fencepost release NAME --execute         # asks for confirmation`;
 
 /**
  * The whole program. Commands for which `wanted` is false are there by name only, so that the
@@ -43,7 +43,13 @@ export async function buildProgram(
   for (const entry of commands) {
     if (wanted(entry)) (await entry.load())(program, io, setExit);
     else addStub(program, entry);
+    program.commands
+      .at(-1)
+      ?.summary(entry.summary)
+      .helpGroup(entry.group ?? '');
   }
+  program.commandsGroup('Setup:').helpCommand(true);
+  groupOptions(program);
   nameHelp(program);
   for (const command of program.commands) acceptNoColor(command);
   return program;
@@ -64,12 +70,9 @@ function acceptNoColor(command: Command): void {
 }
 
 function addStub(program: Command, entry: CommandEntry): void {
-  program
-    .command(entry.name, { hidden: entry.hidden ?? false })
-    .summary(entry.summary)
-    .action(() => {
-      throw new InternalError(`command "${entry.name}" was not loaded`, { code: 'not-loaded' });
-    });
+  program.command(entry.name, { hidden: entry.hidden ?? false }).action(() => {
+    throw new InternalError(`command "${entry.name}" was not loaded`, { code: 'not-loaded' });
+  });
 }
 
 /** Commander's complaint in our form; it quotes arguments, which may hold anything. */

@@ -11,101 +11,128 @@ export interface CommandEntry {
   readonly name: string;
   /** One line for the list of commands; the command's own help says more. */
   readonly summary: string;
+  /** Its heading in the list of commands. */
+  readonly group?: string;
   /** For scripts, not for people: left out of the help. */
   readonly hidden?: boolean;
   load(): Promise<RegisterCommand>;
 }
 
+const groups = {
+  onCall: 'On call:',
+  testing: 'Testing with faults:',
+  gate: 'Before a release:',
+  setup: 'Setup:',
+};
+
 export const commands: readonly CommandEntry[] = [
   {
     name: 'ls',
-    summary: 'list locks',
+    group: groups.onCall,
+    summary: 'list locks; --stuck finds those that need attention',
     load: async () => (await import('./ls/command.ts')).registerLs,
   },
   {
     name: 'show',
-    summary: 'show one lock in full: who holds it, who waits, and whether the holder lives',
+    group: groups.onCall,
+    summary: 'show the holder, lease and waiters of one lock',
     load: async () => (await import('./show/command.ts')).registerShow,
   },
   {
-    name: 'history',
-    summary: 'list the past holders of a lock and their fencing tokens',
-    load: async () => (await import('./history/command.ts')).registerHistory,
-  },
-  {
-    name: 'watch',
-    summary: 'watch locks change hands, live',
-    load: async () => (await import('./watch/command.ts')).registerWatch,
-  },
-  {
     name: 'release',
-    summary: 'break one stuck lock under guards; plans unless --execute is given',
+    group: groups.onCall,
+    summary: 'release a stuck lock (prints a plan without --execute)',
     load: async () => (await import('./release/command.ts')).registerRelease,
   },
   {
     name: 'clean',
-    summary: 'remove what dead waiters and holders left behind; plans unless --execute',
+    group: groups.onCall,
+    summary: 'remove expired waiters (prints a plan without --execute)',
     load: async () => (await import('./clean/command.ts')).registerClean,
   },
   {
+    name: 'watch',
+    group: groups.onCall,
+    summary: 'show lock changes live',
+    load: async () => (await import('./watch/command.ts')).registerWatch,
+  },
+  {
+    name: 'history',
+    group: groups.onCall,
+    summary: 'list the past holders of a lock and their fencing tokens',
+    load: async () => (await import('./history/command.ts')).registerHistory,
+  },
+  {
     name: 'log',
-    summary: 'list the releases made from this machine, or verify their record',
+    group: groups.onCall,
+    summary: 'list or verify the releases made from this machine',
     load: async () => (await import('./log/command.ts')).registerLog,
   },
   {
-    name: 'audit',
-    summary: 'check whether a lock server is set up to keep locks safe',
-    load: async () => (await import('./audit/command.ts')).registerAudit,
-  },
-  {
-    name: 'checklist',
-    summary: 'evaluate the pre-release checklist',
-    load: async () => (await import('./checklist/command.ts')).registerChecklist,
-  },
-  {
-    name: 'conventions',
-    summary: 'list the lock layouts that are known, your own among them',
-    load: async () => (await import('./conventions/command.ts')).registerConventions,
-  },
-  {
-    name: 'context',
-    summary: 'names for your lock services: list, choose, add, remove, test',
-    load: async () => (await import('./context/command.ts')).registerContext,
-  },
-  {
     name: 'test',
+    group: groups.testing,
     summary: 'find lock bugs in your own, unmodified program',
     load: async () => (await import('./test/command.ts')).registerTest,
   },
   {
     name: 'run',
-    summary: 'run chaos scenarios and judge whether locks and business kept their promises',
+    group: groups.testing,
+    summary: 'run fault scenarios against a lock service',
     load: async () => (await import('./run/command.ts')).registerRun,
   },
   {
     name: 'check',
-    summary: 'judge a recorded history of any program, in any language',
+    group: groups.testing,
+    summary: 'check a recorded history for invariant violations',
     load: async () => (await import('./check/command.ts')).registerCheck,
   },
   {
     name: 'report',
-    summary: 'show a finished run again',
+    group: groups.testing,
+    summary: 'show the report of a saved run',
     load: async () => (await import('./report/command.ts')).registerReport,
   },
   {
     name: 'heal',
-    summary: 'undo what an interrupted run left behind',
+    group: groups.testing,
+    summary: 'undo the faults that an interrupted run left active',
     load: async () => (await import('./heal/command.ts')).registerHeal,
   },
   {
-    name: 'completion',
-    summary: 'print the completion script of a shell',
-    load: async () => (await import('./completion/command.ts')).registerCompletion,
+    name: 'audit',
+    group: groups.gate,
+    summary: 'check whether a server is configured safely for locks',
+    load: async () => (await import('./audit/command.ts')).registerAudit,
+  },
+  {
+    name: 'checklist',
+    group: groups.gate,
+    summary: 'evaluate the pre-release checklist',
+    load: async () => (await import('./checklist/command.ts')).registerChecklist,
+  },
+  {
+    name: 'context',
+    group: groups.setup,
+    summary: 'manage named connections to lock services',
+    load: async () => (await import('./context/command.ts')).registerContext,
+  },
+  {
+    name: 'conventions',
+    group: groups.setup,
+    summary: 'list the lock formats that are recognized',
+    load: async () => (await import('./conventions/command.ts')).registerConventions,
   },
   {
     name: 'lab',
-    summary: 'throwaway servers on this machine',
+    group: groups.setup,
+    summary: 'start and stop temporary local servers',
     load: async () => (await import('./lab/command.ts')).loadLabCommand(),
+  },
+  {
+    name: 'completion',
+    group: groups.setup,
+    summary: 'print a shell completion script',
+    load: async () => (await import('./completion/command.ts')).registerCompletion,
   },
   {
     name: completeCommand,

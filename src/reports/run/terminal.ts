@@ -1,4 +1,5 @@
 /** A finished run on a terminal: timeline, table of verdicts, and what is missing for a pass. */
+import { stripVTControlCharacters } from 'node:util';
 import type {
   CellReport,
   InvariantReport,
@@ -26,10 +27,10 @@ import {
   verdictText,
   type Tone,
 } from './words.ts';
-import { displayWidth, padCells } from '../../platform/terminal/width.ts';
+import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
 
 /** Every line of the report, without line breaks. */
-export function renderRun(report: RunReport, paint: Paint): readonly string[] {
+export function renderRun(report: RunReport, paint: Paint, columns?: number): readonly string[] {
   const lines: string[] = [];
   for (const cells of byScenario(report).values())
     lines.push(...scenarioLines(cells, report, paint));
@@ -43,7 +44,13 @@ export function renderRun(report: RunReport, paint: Paint): readonly string[] {
   lines.push(
     ['passed', 'empty'].includes(report.outcome) ? paint.good(summary) : paint.bad(summary),
   );
-  return lines;
+  return lines.flatMap((line) => hang(line, continuationIndent(line), columns));
+}
+
+/** A wrapped line continues under the start of its last column. */
+function continuationIndent(line: string): number {
+  const lead = /^ .* {2}/.exec(stripVTControlCharacters(line))?.[0];
+  return lead === undefined ? 4 : displayWidth(lead);
 }
 
 /** Notes may quote servers, workers and libraries: made harmless, on one line. */

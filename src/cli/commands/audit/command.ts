@@ -31,13 +31,12 @@ Examples:
 export const registerAudit: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('audit')
-    .summary('check whether a lock server is set up to keep locks safe')
     .description('Check the settings of a live lock server, and its locks, for lock safety.')
+    .option('--verbose', 'why each check matters and what it saw, of those that pass too')
     .option('--check <ids>', 'only these checks, as R04,R10', wordsValue)
     .option('--skip <ids>', 'all but these checks', wordsValue)
     .option('--keys', 'judge how the live locks are named and scoped, nothing else')
     .option('--as <user>', 'judge too what this account of an application may do')
-    .option('--verbose', 'why each check matters and what it saw, of those that pass too')
     .option('--list', 'list the checks, and do nothing else')
     .option(
       '--profile <file>',

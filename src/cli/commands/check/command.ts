@@ -20,7 +20,6 @@ Files that share a clock, a start time and a lock are merged into one history.`;
 export const registerCheck: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('check')
-    .summary('judge a recorded history of any program, in any language')
     .description('Judge recorded histories (JSON Lines, format v1): which invariants held?')
     .argument('[files...]', 'histories, or folders of runs; - reads from stdin')
     .option('--invariant <name>', 'judge this one; may be given several times', listValue)

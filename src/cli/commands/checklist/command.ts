@@ -31,7 +31,6 @@ On a terminal, you are prompted for missing values.`;
 export const registerChecklist: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('checklist')
-    .summary('evaluate the pre-release checklist')
     .description('Evaluate the pre-release checklist against saved audit, run and test results.')
     .argument('[file]', 'checklist file', defaultFile)
     .option('--audit <file>', 'output of `audit -o json` (repeatable)', listValue)

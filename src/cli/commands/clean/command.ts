@@ -24,7 +24,6 @@ and no waiter was notified, or the target does not support cleaning;
 export const registerClean: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('clean')
-    .summary('remove what dead waiters and holders left behind; plans unless --execute')
     .description('Remove exactly the leftovers that you saw, under guards, and prove it.')
     .argument('<name>', 'the name as `ls` prints it; no patterns')
     .option('--execute', 'do it; without this the plan is shown and nothing is changed')

@@ -14,7 +14,6 @@ Examples:
 export const registerCompletion: RegisterCommand = (program, io) => {
   program
     .command('completion')
-    .summary('print the completion script of a shell')
     .description('Print the completion script of a shell. It asks fencepost itself at each Tab.')
     .addArgument(new Argument('<shell>').choices(shells))
     .addHelpText('after', details)

@@ -24,7 +24,6 @@ FENCEPOST_CONFIG: it holds no password, only where each one is.`;
 export const registerContext: RegisterCommand = (program, io, setExit) => {
   const context = program
     .command('context')
-    .summary('names for your lock services: list, choose, add, remove, test')
     .description('Names for your lock services, as a config file has them.')
     .addHelpText('after', details);
   registerList(context, io);

@@ -19,7 +19,6 @@ release tells its waiters.`;
 export const registerConventions: RegisterCommand = (program, io) => {
   const command = program
     .command('conventions')
-    .summary('list the lock layouts that are known, your own among them')
     .description('List every lock layout that fencepost knows: what it recognises, whom it wakes.')
     .addOption(
       new Option('--system <system>', 'only those of one lock service').choices(

@@ -18,7 +18,6 @@ server answers.`;
 export const registerHeal: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('heal')
-    .summary('undo what an interrupted run left behind')
     .description(
       'Undo what interrupted runs left behind: stopped workers, keys, schemas, servers of the lab.\n' +
         'Runs that still go on are not touched. A password for the target is read from\n' +

@@ -32,7 +32,6 @@ from when on the history is complete, or why that is not known.`;
 export const registerHistory: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('history')
-    .summary('list the past holders of a lock and their fencing tokens')
     .description('List the past and present holders of a lock, oldest first, with their fences.')
     .argument('<name>', 'the name as `ls` prints it, or CONTEXT/NAME')
     .option('--convention <id>', 'read the record in this layout, whatever it looks like')

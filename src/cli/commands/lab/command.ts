@@ -68,7 +68,6 @@ export async function loadLabCommand(): Promise<RegisterCommand> {
   return (program, io) => {
     const lab = program
       .command('lab')
-      .summary('throwaway servers on this machine')
       .description(
         'Throwaway servers on this machine: no root, no containers, nothing left behind.',
       )

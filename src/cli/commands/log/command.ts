@@ -19,7 +19,6 @@ compare the digest of the last line with one that you kept elsewhere.`;
 export const registerLog: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('log')
-    .summary('list the releases made from this machine, or verify their record')
     .description('List the releases that were recorded by this user on this machine, oldest first.')
     .argument('[name]', 'only those of this lock, or of names like this glob')
     .option('--verify', 'check that the record is whole')

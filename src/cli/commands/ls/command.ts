@@ -27,13 +27,10 @@ Names and owners are escaped where they hold control characters; every command
 takes them in that form.`;
 
 export const registerLs: RegisterCommand = (program, io, setExit) => {
-  const command: Command = addRecordOptions(
-    program
-      .command('ls')
-      .summary('list locks')
-      .description('List the locks of one or more lock services, without blocking them.')
-      .argument('[pattern]', 'only names that match this glob, or begin so: locks/', patternValue),
-  )
+  const command: Command = program
+    .command('ls')
+    .description('List the locks of one or more lock services, without blocking them.')
+    .argument('[pattern]', 'only names that match this glob, or begin so: locks/', patternValue)
     .addOption(
       new Option('--state <state>', 'only locks in this state (repeatable)')
         .choices(lockStates)
@@ -54,6 +51,7 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
     .option('--explain', 'say what each column means on this target, and list nothing')
     .option('--no-headers', 'no heading above a table');
   addOutputOption(command, ['table', 'wide', 'json', 'jsonl', 'name']);
+  addRecordOptions(command);
   addConventionsOption(command);
   addTargetOptions(command)
     .addHelpText('after', examples)

@@ -28,7 +28,6 @@ const singleLockOptions = ['expect', 'holder', 'hold', 'fenceFloor', 'waitExpiry
 export const registerRelease: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('release')
-    .summary('release stuck locks safely; prints a plan unless --execute is given')
     .description('Release exactly the grant that you inspected, and verify the result.')
     .argument('[name]', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns')
     .option('--execute', 'release the lock instead of only printing the plan')
@@ -39,14 +38,11 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
         singleLockOptions,
       ),
     )
-    .optionsGroup('Scripts and production:')
     .option('--expect <token>', 'the grant to release, as `show` prints it')
     .option('--confirm <name>', "the lock's name, for scripts; with --from, the number of locks")
-    .optionsGroup('Selecting the lock:')
     .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
     .option('--convention <id>', 'use this convention instead of detecting one')
     .option('--holder <owner>', 'the holder to release, if there are several')
-    .optionsGroup('Waiting:')
     .option('--observe <duration>', 'time to wait for a renewal, auto or off', observeValue, 'auto')
     .option(
       '--verify <duration>',
@@ -54,7 +50,6 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
       durationValue,
     )
     .option('--wait-expiry', 'wait for the lease to expire instead of releasing')
-    .optionsGroup('Protecting the resource:')
     .option(
       '--hold <duration>',
       'after the release, hold the lock for this long to block waiters',
@@ -67,14 +62,12 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
       'send the fence floor to this command as JSON; release only if it exits with 0',
       commandValue,
     )
-    .optionsGroup('Release log:')
     .option('--audit-log <file>', 'path of the release log')
     .option(
       '--audit-copy <command>',
       'send each log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
-    )
-    .optionsGroup('Options:');
+    );
   addOutputOption(command, ['text', 'json']);
   addConventionsOption(command);
   addTargetOptions(command)

@@ -21,7 +21,6 @@ interface ReportOptions {
 export const registerReport: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('report')
-    .summary('show a finished run again')
     .description('Print the report of a saved run or test, merging its shards.')
     .argument('[run...]', 'ID or folder of a run, or folders of shards (default: latest)')
     .option('--out <folder>', 'folder of saved runs', 'fencepost-runs');

@@ -38,16 +38,14 @@ function shardOption(): Option {
 export const registerRun: RegisterCommand = (program, io, setExit) => {
   const command: Command = program
     .command('run')
-    .summary('run chaos scenarios and judge whether locks and business kept their promises')
     .description('Run chaos scenarios against throwaway servers or a live lock service.')
     .argument('[scenario...]', 'scenario files (YAML), folders of them, or names that --list lists')
-    .option('--plan <file>', 'play the run of a plan.json again, instead of scenarios')
-    .option('--list', 'tell what the scenarios (default: those shipped) are about and need')
-    .option('--worker-schema', 'print the messages of a worker as JSON Schema, and do nothing else')
-    .option('--filter <glob>', 'run only the scenarios whose name matches')
-    .addOption(shardOption())
     .option('--lab', 'start throwaway servers for the run')
     .option('--matrix <list>', 'columns: redis, redlock, etcd, zookeeper, protocol ids, or all')
+    .option('--plan <file>', 'play the run of a plan.json again, instead of scenarios')
+    .option('--list', 'tell what the scenarios (default: those shipped) are about and need')
+    .option('--filter <glob>', 'run only the scenarios whose name matches')
+    .addOption(shardOption())
     .option('--seed <seed>', 'root of every random choice (default: the file, else random)')
     .addOption(
       new Option('--repeat <n>', 'run each scenario this often').argParser(countValue).default(1),
@@ -70,9 +68,10 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
     )
     .option('--override <guard=reason>', 'go on although a guard of the target refuses', listValue)
     .option('--no-controls', 'leave the controls out; such a run cannot pass')
+    .option('--dry-run', 'print the plan with each undo; only read --target, and ask an own worker')
     .option(
-      '--dry-run',
-      'print the plan with each undo; only read --target, and ask an own worker',
+      '--worker-schema',
+      'print the messages of a worker as JSON Schema, and do nothing else',
     );
   addOutputOption(command, runFormats);
   addTargetOptions(command)

@@ -16,7 +16,7 @@ export async function printRun(run: FinishedRun, format: RunFormat, io: Io): Pro
   switch (format) {
     case 'table':
     case 'text':
-      return io.out(`${renderRun(report, await paintFor(io)).join('\n')}\n`);
+      return io.out(`${renderRun(report, await paintFor(io), io.columns).join('\n')}\n`);
     case 'json':
       return io.out(runJson(report));
     case 'junit':

@@ -21,7 +21,6 @@ layout that was forced.`;
 export const registerShow: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('show')
-    .summary('show one lock in full: who holds it, who waits, and whether the holder lives')
     .description('Show one lock in full, watch its lease, and judge whether its holder lives.')
     .argument('<name>', 'the name as `ls` prints it, or CONTEXT/NAME')
     .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)

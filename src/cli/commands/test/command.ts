@@ -55,7 +55,6 @@ function shardOption(): Option {
 export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
-    .summary('find lock bugs in your own, unmodified program')
     .description('Inject faults while your program holds its lock, and check your invariants.')
     .argument('[file]', 'application file', defaultAppFile)
     .option('--lab', 'start a temporary lock service')

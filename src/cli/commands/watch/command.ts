@@ -37,7 +37,6 @@ tokens. --metrics groups locks by their names without ids and tells no owners;
 export const registerWatch: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('watch')
-    .summary('watch locks change hands, live')
     .description('Show locks of one or more lock services as they change, until q or Ctrl-C.')
     .argument('[pattern]', 'only names that match this glob, or begin so: locks/', patternValue)
     .addOption(
