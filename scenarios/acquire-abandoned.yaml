@@ -1,7 +1,7 @@
-# A's request for the lock is lost, and A cannot tell that from a lost answer: it looks, finds nothing, gives up.
-# Proves that an acquire without an answer is no grant; the control enters without a look, into another's lock.
+# A's acquire request is lost. A reads the lock, finds no grant, and gives up.
+# Proves that an unanswered acquire is not a grant. The control proceeds without reading the lock.
 name: acquire-abandoned
-title: An acquire gets no answer, and is abandoned after a look
+title: An acquire gets no reply and is abandoned
 version: 1
 protocol: fenced
 lock: { name: import/o-18, lease: 6s, renew: off }

@@ -1,7 +1,7 @@
-# A full Redis that is a cache, too, evicts the lock and the counter of its fences; B gets it with fence 1 again.
-# Proves that a fence beside the lock is none under a policy for all keys: A's work and B's carry one token.
+# A full Redis evicts the lock and its counter, so B acquires the lock with token 1 again.
+# Proves that an allkeys eviction policy defeats fencing: A and B write with the same token.
 name: all-keys-evicted
-title: The server is full and evicts the lock and its fence counter
+title: A full server evicts the lock and its fencing counter
 version: 1
 protocol: redis-fenced
 lock: { name: expire-order/o-10, lease: 30s, renew: off }
@@ -28,10 +28,10 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the server evicted the grant while its holder went on
+    because: the server evicted the grant while its holder kept working
   fence-strictly-grows:
     verdict: violated
-    because: the counter of the fences was evicted with the lock
+    because: the fencing counter was evicted with the lock
 
 controls:
   - mutate: release-without-owner-check

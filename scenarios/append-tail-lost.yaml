@@ -1,7 +1,7 @@
-# A Redis with an append-only file crashes before its last writes are on disk: A's lock and fence. B gets A's token.
-# Proves that a fence is as durable as the last write of its source: appendfsync always, or a source elsewhere.
+# Redis crashes before A's lock and counter are on disk, so B receives A's fencing token.
+# Proves that the counter must be durable: use appendfsync always, or store it elsewhere.
 name: append-tail-lost
-title: The server comes back without the tail of its append-only file
+title: The server restarts without the tail of its append-only file
 version: 1
 protocol: redis-fenced
 lock: { name: expire-order/o-15, lease: 30s, renew: off }
@@ -31,10 +31,10 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the server forgot the grant while its holder went on
+    because: the server lost the grant while its holder kept working
   fence-strictly-grows:
     verdict: violated
-    because: the counter of the fences went back with the data
+    because: the fencing counter was rolled back with the data
 
 controls:
   - mutate: release-without-owner-check

@@ -1,5 +1,5 @@
-# A batch of three orders is half done when its worker is stopped; the next one begins it again from the start.
-# Proves that what was done is not done twice, and that the old worker adds nothing: each order knows its token.
+# A is paused halfway through a batch of three orders. B restarts the batch.
+# Proves that completed orders are not processed twice, and that each order rejects A's stale token.
 name: batch-half-done
 title: A batch is taken over when it is half done
 version: 1

@@ -1,5 +1,5 @@
-# Two machines start the same job at the same minute, and B finds the lock taken.
-# Proves that B skips this run, as declared, and that its next one does nothing twice; one control waits instead.
+# Two workers start the same job, and B finds the lock held.
+# Proves that B skips this run and that its next run repeats no work. One control waits instead.
 name: busy-skipped
 title: A job that is already running is skipped
 version: 1

@@ -1,7 +1,7 @@
-# A job from before there was a lock, or a person with a console, writes without asking for it.
-# Proves that only the resource keeps such a writer out: it wants a token. The control lets it in, and is told.
+# A legacy job or an operator writes without acquiring the lock.
+# Proves that only the resource can stop this, by requiring a token. The control accepts the write.
 name: bypassing-writer
-title: Somebody writes without taking the lock at all
+title: A client writes without acquiring the lock
 version: 1
 protocol: fenced
 lock: { name: stock/sku-5, lease: 5s, renew: off }

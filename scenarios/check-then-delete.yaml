@@ -1,5 +1,5 @@
-# A unlocks by a look at whose lock it is and a deletion, and its lease ends in between.
-# Proves that both must be one step: the control makes two of it (GET, then DEL), and deletes the lock of B.
+# A checks the owner and then deletes the lock. Its lease expires between the two steps.
+# Proves that a release must be atomic. The control sends GET and then DEL, and deletes B's lock.
 name: check-then-delete
 title: A lease ends between an unlock's check and its deletion
 version: 1
@@ -12,7 +12,7 @@ limits: { run: 30s }
 steps:
   - A: acquire
   - A: { write: index }
-  - A: { do: release, park: between-requests } # in the control: it was told that the lock is its own
+  - A: { do: release, park: between-requests } # in the control: the owner check has passed
   - wait: { lock: absent, within: 2x lease }
   - B: acquire
   - B: { write: index }

@@ -1,7 +1,7 @@
-# A asks whether it still holds the lock, hears yes, and is stopped before it can use the answer.
-# Proves that checking first closes no gap: only the check inside the write does.
+# A confirms that it holds the lock, and is paused before it writes.
+# Proves that checking the lock before a write is not enough: the write itself must be conditional.
 name: check-then-write
-title: The holder is stopped between its check and its write
+title: The holder is paused between its check and its write
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-21, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# The holder's wall clock is set back, and by that clock its lease never ends.
-# Proves that who counts by the monotonic clock knows of the end in time; the control goes on by the wall clock.
+# The holder's wall clock is set back, so by that clock its lease does not expire.
+# Proves that a monotonic clock detects the expiry in time. The control uses the wall clock.
 name: clock-set-back
-title: The holder's clock is set back, and it counts its lease by the right one
+title: The holder's wall clock is set back
 version: 1
 protocol: redis-fenced # etcd and ZooKeeper tell their clients, whatever the clock
 lock: { name: expire-order/o-51, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# The holder's wall clock is set forward, and by that clock its lease is long over.
-# Proves that who counts by the monotonic clock finishes its work; the control gives up a lock that it has.
+# The holder's wall clock is set forward, so by that clock its lease has expired.
+# Proves that a holder with a monotonic clock finishes its work. The control abandons a valid lock.
 name: clock-set-forward
-title: The holder's clock is set forward, and it works on
+title: The holder's wall clock is set forward
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-61, lease: 10s, renew: off }

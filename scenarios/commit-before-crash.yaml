@@ -1,7 +1,7 @@
-# The order is closed, and its worker dies before it can release the lock; the next one does it all again.
-# Proves that the operation id makes the second closing a repetition, not an effect.
+# A closes the order and crashes before it releases the lock. B repeats the work.
+# Proves that the operation ID prevents the order from being closed twice.
 name: commit-before-crash
-title: The work is committed, and its worker dies with the lock
+title: The holder crashes after its commit
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-15, lease: 3s, renew: off }

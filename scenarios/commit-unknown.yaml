@@ -1,7 +1,7 @@
-# The order is closed, and the answer to the commit is lost: the worker sends it again, and the next holder, too.
-# Proves that the operation id makes each repetition the answer of the first time, and not a second effect.
+# The reply to A's commit is lost. A retries it, and so does the next holder.
+# Proves that a retry with the same operation ID returns the first result and has no further effect.
 name: commit-unknown
-title: The answer to the commit is lost, and the work is sent again
+title: A commit's reply is lost, and the commit is retried
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-17, lease: 8s, renew: off }

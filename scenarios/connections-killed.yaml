@@ -1,5 +1,5 @@
-# The servers close every connection of the holder, as an operator or an idle timeout does; it connects again.
-# Proves that a broken connection is no lost lock, and that A is kept out once it has really let go.
+# The server closes all of the holder's connections, and the holder reconnects.
+# Proves that losing a connection does not lose the lock, and that A is rejected once it has lost the lock.
 name: connections-killed
 title: The server closes the holder's connections
 version: 1

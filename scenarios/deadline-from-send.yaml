@@ -1,5 +1,5 @@
-# The answer to A's acquire travels for most of the lease, and somebody else has the lock soon after.
-# Proves that a lease counts from before it was asked for; the control counts from the answer, and works too long.
+# The reply to A's acquire is delayed for most of the lease. B acquires the lock soon afterwards.
+# Proves that a lease must be measured from the request. The control measures it from the reply.
 name: deadline-from-send
 title: The grant arrives late, and the lease counts from the request
 version: 1
@@ -11,7 +11,7 @@ limits: { run: 40s, fault: 20s }
 
 steps:
   - delay: { worker: A, way: to-worker, by: 1500ms, lifetime: 8x lease }
-  - A: acquire # granted at once, told 1.5 s later
+  - A: acquire # granted immediately; the reply arrives 1.5 s later
   - end: A-delay
   - A: { write: draft, self-check: true } # some of the lease is left
   - wait: { lock: absent, within: 2x lease }

@@ -1,7 +1,7 @@
-# The holder renews its lease once and dies.
-# Proves that a renewed lock still ends; the control renews as SET without a TTL does, and nobody gets it again.
+# The holder renews its lease once and crashes.
+# Proves that a renewed lock still expires. The control renews with SET and no TTL, so it never expires.
 name: dies-after-renewal
-title: The holder dies after a renewal, and the lock still ends
+title: The holder crashes after a renewal
 version: 1
 protocol: fenced
 lock: { name: cleanup/o-13, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# A worker dies in the middle of taking the lock.
-# Proves that a lock is there with its end or not at all; the control (SETNX, then EXPIRE) leaves one for ever.
+# A worker crashes during its acquire.
+# Proves that the lock and its TTL must be set atomically. The control (SETNX, then EXPIRE) leaves no TTL.
 name: dies-while-acquiring
-title: A worker dies while it takes the lock
+title: A worker crashes while it acquires the lock
 version: 1
 protocol: fenced
 lock: { name: cleanup/o-14, lease: 2s, renew: off }
@@ -13,7 +13,7 @@ steps:
   - A: acquire
   - A: { close-order: o-14 }
   - A: release
-  - A: { do: acquire, park: between-requests } # one request has no between: nothing has left
+  - A: { do: acquire, park: between-requests } # an atomic acquire has sent nothing yet
   - crash: A
   - B: { do: acquire, wait: 2x lease }
   - B: { close-order: o-14 }

@@ -1,7 +1,7 @@
-# A mail is being sent when its worker is stopped, and the next holder wants to send it, too.
-# Proves that what cannot be taken back is not begun again while nobody knows whether it ended.
+# A is paused while it sends an email, and the next holder tries to send it too.
+# Proves that an irreversible action is not restarted while its outcome is unknown.
 name: effect-in-doubt
-title: The holder is stopped in the middle of sending a mail
+title: The holder is paused while it sends an email
 version: 1
 protocol: fenced
 lock: { name: mail/invoice-19, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# A mail goes out by somebody else's service, which knows neither fence nor operation id, and its worker is stopped.
-# Proves that no lock prevents a second mail there, and that the final state, which looks right, does not show it.
+# A is paused while it calls an email service that accepts no fencing token or operation ID.
+# Proves that a lock cannot prevent a duplicate email, and that the final state does not reveal it.
 name: effect-twice
-title: A third party is called twice, and the final state looks right
+title: A third party is called twice, but the final state looks correct
 version: 1
 protocol: unfenced
 lock: { name: mail/invoice-20, lease: 2s, renew: off }

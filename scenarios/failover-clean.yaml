@@ -1,7 +1,7 @@
-# The primary hands over to a replica that was waited for: lock, lease and fence counter go over, and A goes on.
-# Proves that a lost write breaks a lock, not a new primary. The pair of primary-lost-unreplicated that holds.
+# A synchronized replica is promoted with the lock, its lease and its counter. A continues.
+# Proves that a failover is safe if no write is lost. Compare primary-lost-unreplicated.
 name: failover-clean
-title: The primary hands over and takes nothing with it
+title: The primary fails over without losing data
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-13, lease: 60s, renew: off }

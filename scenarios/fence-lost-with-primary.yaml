@@ -1,7 +1,7 @@
-# The fence counter is on the Redis that is lost, and goes back with the lock: A and B hold it with one token.
-# Proves that a fence is only as durable as its source. redlock-fence-survives is the pair that holds.
+# A failover rolls back both the lock and its counter, so A and B get the same token.
+# Proves that a fencing token is only as durable as its counter. Compare redlock-fence-survives.
 name: fence-lost-with-primary
-title: The primary dies with the grant and with its fence counter
+title: A failover loses the lock and its fencing counter
 version: 1
 protocol: redis-fenced
 lock: { name: expire-order/o-14, lease: 30s, renew: off }
@@ -28,7 +28,7 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the promoted replica never heard of the grant, and gives the lock to somebody else
+    because: the promoted replica never received the grant, and grants the lock again
   fence-strictly-grows:
     verdict: violated
-    because: the counter went back with the primary; an old token may win, and a new holder be refused
+    because: the counter was rolled back with the primary; an old token may win, and a new holder be refused

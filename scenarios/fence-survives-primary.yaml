@@ -1,7 +1,7 @@
-# The primary dies with A's grant, and B gets the same lock; but tokens come from the resource's own database.
-# Proves that a lock may be lost without harm when the source of its fence is not: A's late write is refused.
+# A failover loses A's grant, and B acquires the lock. Tokens come from the resource's database.
+# Proves that losing a lock is harmless if the counter survives: A's late write is rejected.
 name: fence-survives-primary
-title: The primary dies with the grant, and the fence counter is in SQL
+title: A failover loses the lock, but the fencing counter is in SQL
 version: 1
 protocol: unfenced
 lock: { name: expire-order/o-31, lease: 30s, renew: off, fence: resource }
@@ -30,7 +30,7 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the promoted replica never heard of the grant, and gives the lock to somebody else
+    because: the promoted replica never received the grant, and grants the lock again
 
 controls:
   - mutate: resource-accepts-any

@@ -1,7 +1,7 @@
-# A asks for the lock and is slow; B takes it, works and gives it back; then A gets it.
-# Proves that a fence must be raised in the step that grants; the control takes its number first (INCR, then SET).
+# A starts to acquire the lock. B acquires and releases it first, and then A gets it.
+# Proves that the token must be issued atomically with the grant. The control sends INCR, then SET.
 name: fence-taken-early
-title: A slow worker gets the lock after a quick one
+title: A slow worker acquires the lock after a fast one
 version: 1
 protocol: fenced
 lock: { name: index/shard-3, lease: 4s, renew: off }

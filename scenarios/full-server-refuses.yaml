@@ -1,7 +1,7 @@
-# A full Redis under noeviction refuses what would need memory: A may renew and release, B gets no free lock.
-# Proves that noeviction costs availability, not safety: nobody loses a lock that he was given.
+# A full Redis with noeviction lets A renew and release, but rejects B's acquire.
+# Proves that noeviction reduces availability, but never removes a granted lock.
 name: full-server-refuses
-title: The server is full, keeps its locks and gives no new ones
+title: A full server keeps its locks and grants no new ones
 version: 1
 protocol: redis-fenced
 lock: { name: expire-order/o-11, lease: 10s, renew: off }
@@ -15,7 +15,7 @@ steps:
   - A: renew
   - A: { write: note }
   - A: release
-  - B: acquire # it is free, and yet
+  - B: acquire # although the lock is free
     expect: { outcome: fail, code: OOM }
   - end: A-fill-memory
   - B: acquire

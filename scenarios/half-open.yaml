@@ -1,7 +1,7 @@
-# The holder's connections break and nobody tells it: what it sends is taken and goes nowhere.
-# Proves that silence is neither a grant nor a loss: it asks anew by a whole connection, and finds its lock.
+# The holder's connections stay open, but its requests are discarded.
+# Proves that a timeout is neither a grant nor a loss: the holder reconnects and finds its lock.
 name: half-open
-title: The holder's connections break without a word
+title: The holder's connections break silently
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-28, lease: 12s, renew: off }

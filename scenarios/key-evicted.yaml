@@ -1,5 +1,5 @@
-# A full Redis with a volatile policy throws away keys that have a TTL: A's lock goes early, and B gets it.
-# Proves that memory pressure ends leases, and that a fence at the resource, which has no TTL, still keeps order.
+# A full Redis with a volatile policy evicts A's lock, and B acquires it.
+# Proves that memory pressure can end a lease early, and that fencing at the resource still works.
 name: key-evicted
 title: The server is full and evicts the lock
 version: 1
@@ -30,7 +30,7 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the server evicted the grant while its holder went on
+    because: the server evicted the grant while its holder kept working
 
 controls:
   - mutate: resource-accepts-any

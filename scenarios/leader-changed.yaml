@@ -1,7 +1,7 @@
-# The leader of an ensemble dies while A holds the lock and does not renew it; another member leads.
-# Proves that a change of leader neither loses a lock nor keeps it for ever, although etcd begins its time anew.
+# The leader fails while A holds the lock without renewing it. Another member is elected.
+# Proves that the lock survives the election and still expires, although etcd resets its lease.
 name: leader-changed
-title: The leader dies under a holder that does not renew
+title: The cluster leader fails while a lock is held
 version: 1
 protocol: fenced
 lock: { name: sync/o-3, lease: 4s, renew: off }

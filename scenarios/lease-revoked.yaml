@@ -1,5 +1,5 @@
-# An operator revokes the etcd lease that the lock hangs on, and somebody else takes over before its time.
-# Proves that the fence keeps the old holder's late write out.
+# An operator revokes the lock's etcd lease, and B takes over early.
+# Proves that the resource rejects the old holder's late write by its fencing token.
 name: lease-revoked
 title: The holder's lease is revoked while it works
 version: 1

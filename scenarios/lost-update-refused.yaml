@@ -1,7 +1,7 @@
-# The same five seconds as in lost-update, with a fence: the balance remembers the highest token that wrote to it.
-# Proves that A's late write is refused and C's update stays; the control drops the comparison, and loses it.
+# The same steps as lost-update, but the balance stores the highest token that wrote to it.
+# Proves that A's late write is rejected and C's update remains. The control omits the token check.
 name: lost-update-refused
-title: A paused reader cannot write over what two others wrote meanwhile
+title: A fencing token prevents a lost update
 version: 1
 protocol: fenced
 lock: { name: balance/acc-8, lease: 2s, renew: off }

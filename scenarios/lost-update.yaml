@@ -1,7 +1,7 @@
-# A reads a balance and is stopped for over five seconds, with a lease of two; B and C each take over and write.
-# Proves that a lock alone loses updates: A writes what it had reckoned, and C's update is gone without a trace.
+# A reads a balance and is paused past its lease. B and C each take over and write.
+# Proves that a lock alone does not prevent lost updates: A overwrites C's update.
 name: lost-update
-title: A paused reader writes over what two others wrote meanwhile
+title: A paused holder overwrites newer updates
 version: 1
 protocol: unfenced
 lock: { name: balance/acc-7, lease: 2s, renew: off }
@@ -31,4 +31,4 @@ invariants:
 expect:
   last-update-kept:
     verdict: violated
-    because: nothing tells the resource that A's lease is over, so the last to write wins
+    because: the resource cannot detect that A's lease expired, so the last write wins

@@ -1,5 +1,5 @@
-# One job locks the order and then its stock, another the stock and then the order: each waits for the other.
-# Proves that a total deadline parts them: B gives up and gives back. The control waits until the leases are over.
+# One job locks the order and then the stock. Another locks them in reverse order, and they deadlock.
+# Proves that an overall deadline resolves the deadlock. The control waits until the leases expire.
 name: opposite-order
 title: Two jobs take the same two locks in opposite order
 version: 1

@@ -1,7 +1,7 @@
-# Workers die between committing a command to the outbox, sending it, and noting that it was sent.
-# Proves that the command is carried out, and once: by its operation id, not by any lock.
+# Workers crash between committing a command to the outbox, sending it, and marking it as sent.
+# Proves that the operation ID, not the lock, makes the command take effect exactly once.
 name: outbox-relay
-title: Workers die between committing a command, sending it, and noting that
+title: Workers crash at each step of an outbox relay
 version: 1
 protocol: fenced
 lock: { name: ship/o-61, lease: 3s, renew: off }

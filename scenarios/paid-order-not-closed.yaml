@@ -1,7 +1,7 @@
-# A has read the order as unpaid when it is stopped; it is paid meanwhile, and A tries again with a new token.
-# Proves that fence and state condition are two guards: the new token passes the one and not the other.
+# A reads an order as unpaid and is paused. The order is paid, and A retries with a new token.
+# Proves that a write needs a condition on the state as well: the new token alone would be accepted.
 name: paid-order-not-closed
-title: A paid order stays open to nobody's closing
+title: A paid order is not closed by a stale decision
 version: 1
 protocol: fenced
 lock: { name: order/o-16, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# The holder is stopped with its write ready to go, its lease ends, B takes over and finishes, and A wakes up.
-# Proves that A's write is refused, and B's lock not touched by A's release; each control drops one protection.
+# A is paused just before its write. Its lease expires, B takes over and finishes, and A resumes.
+# Proves that A's write is rejected and that its release leaves B's lock. Each control removes one protection.
 name: paused-holder-resumes
-title: The old owner wakes up after its lease expired
+title: The old holder resumes after its lease expired
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-42, lease: 2s, renew: off }
@@ -11,7 +11,7 @@ limits: { run: 30s, fault: 10s }
 
 steps:
   - A: acquire
-  - A: { close-order: o-42, park: before-send } # ready to send, nothing has left
+  - A: { close-order: o-42, park: before-send } # ready to send, but not sent
   - pause: A # its whole process group, timers and all
   - wait: { lock: absent, within: 2x lease } # as the server sees it, and by expiry
   - B: acquire

@@ -1,5 +1,5 @@
-# All connections of the holder to its lock service are in use: it works on, and its renewals wait in its process.
-# Proves that work that goes well says nothing of the lock: only the resource keeps the late write out.
+# The holder's connection pool is exhausted. It keeps working while its renewals are queued.
+# Proves that a healthy worker can lose its lock, and that only the resource can reject its late write.
 name: pool-exhausted
 title: The holder's renewals wait for a connection
 version: 1

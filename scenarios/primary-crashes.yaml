@@ -1,7 +1,7 @@
-# The primary that has the lock dies, a replica that has everything takes its place, and it comes back as a replica.
-# Proves that a late owner is kept out whoever leads. Runs on servers of your own, too.
+# The primary crashes, a synchronized replica is promoted, and the old primary rejoins as a replica.
+# Proves that a stale holder is rejected after a failover. It can also run on live servers.
 name: primary-crashes
-title: The primary dies and comes back as a replica
+title: The primary crashes and rejoins as a replica
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-23, lease: 60s, renew: off }

@@ -1,7 +1,7 @@
-# A takes the lock, its primary dies before any replica has heard of it, and B gets the same lock.
-# Proves that the lock of an asynchronous Redis is as safe as its last replicated write: without a fence both write.
+# The primary crashes before it replicates A's lock, and B acquires the same lock.
+# Proves that asynchronous replication can grant a lock twice. Without fencing, both holders write.
 name: primary-lost-unreplicated
-title: The primary dies with a grant that no replica has
+title: The primary crashes before a grant is replicated
 version: 1
 protocol: unfenced
 lock: { name: expire-order/o-7, lease: 30s, renew: off }
@@ -27,7 +27,7 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the promoted replica never heard of the grant, and gives the lock to somebody else
+    because: the promoted replica never received the grant, and grants the lock again
   mutual-exclusion:effect:
     verdict: violated
     because: without a fence the resource cannot tell the two holders apart

@@ -1,7 +1,7 @@
-# All members of an ensemble but one die while A holds the lock, and come back a little later with their data.
-# Proves that a lost quorum grants nothing to anybody, and that waiting for it is enough.
+# All members but one crash while A holds the lock, and then restart with their data.
+# Proves that no lock is granted without a quorum, and that clients only need to wait.
 name: quorum-lost
-title: The quorum is lost under a holder, and comes back
+title: The cluster temporarily loses its quorum
 version: 1
 protocol: fenced
 lock: { name: sync/o-4, lease: 4s, renew: off }

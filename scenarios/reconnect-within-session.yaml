@@ -1,7 +1,7 @@
-# The holder is cut off from ZooKeeper for less than its session's timeout, and comes back.
-# Proves that it is still the holder: nobody got in meanwhile, and its work counts.
+# The holder is disconnected from ZooKeeper for less than its session timeout.
+# Proves that it keeps the lock, and that its writes are accepted.
 name: reconnect-within-session
-title: The holder loses its connection and comes back within its session
+title: The holder reconnects before its session expires
 version: 1
 protocol: zookeeper-sequential
 lock: { name: expire-order/o-22, lease: 12s, renew: off }

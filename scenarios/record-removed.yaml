@@ -1,7 +1,7 @@
-# Somebody deletes the holder's lock record, by hand or by an eviction, and the holder knows nothing of it.
-# Proves that the fence keeps its late write out all the same.
+# An operator or an eviction deletes the lock. The holder is not notified.
+# Proves that the resource rejects the old holder's late write by its fencing token.
 name: record-removed
-title: The lock record is deleted by hand while its holder works
+title: The lock is deleted while its holder works
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-3, lease: 4s, renew: off }

@@ -1,7 +1,7 @@
-# The classic accident to a service of one's own: Python programs with the lock of redis-py, which has no fence.
-# Proves that a lock which checks its owner on release still protects no resource that takes any write.
+# Python workers use the redis-py lock, which has no fencing token, and the holder is paused.
+# Proves that an owner check on release does not protect a resource that accepts every write.
 name: redis-py-paused-holder
-title: redis-py's lock has no fence, and the old owner writes last
+title: A paused redis-py holder overwrites newer data
 version: 1
 protocol: redis-set-nx
 lock: { name: price/sku-7, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# A's acquire reaches three servers whose replies are lost, and its clean-up does not arrive; B waits it out.
-# Proves that what an abandoned acquire leaves behind costs no more than one lease.
+# A's acquire reaches three servers, but their replies and A's clean-up are lost. B waits.
+# Proves that an abandoned acquire blocks other clients for at most one lease.
 name: redlock-cleanup-cut
-title: A partial acquire whose clean-up does not arrive
+title: The clean-up of a partial acquire is lost
 version: 1
 protocol: redlock-fenced
 lock: { name: expire-order/o-25, lease: 6s, renew: off }

@@ -1,7 +1,7 @@
-# Two of A's three servers are restarted empty, and B gets the majority; the fence counter's server forgot nothing.
-# Proves that a lock may be lost without harm when the source of its fence is not. fence-lost-with-primary breaks.
+# Two of A's three servers restart empty, and B gets a majority. The counter's server keeps its data.
+# Proves that losing a lock is harmless if the counter survives. Compare fence-lost-with-primary.
 name: redlock-fence-survives
-title: Servers of a majority are restarted empty, and the fence counter survives
+title: Redlock servers restart empty, but the fencing counter survives
 version: 1
 protocol: redlock-fenced
 lock: { name: expire-order/o-21, lease: 30s, renew: off }
@@ -31,7 +31,7 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: servers that forgot the grant gave their votes again
+    because: servers that lost the grant voted again
 
 controls:
   - mutate: resource-accepts-any

@@ -1,7 +1,7 @@
-# One of A's three servers loses everything, and stays away for longer than the longest lease.
-# Proves that a delayed return makes a forgetful server harmless. The pair of redlock-node-forgets that holds.
+# One of A's three servers loses its data, and stays down for longer than the longest lease.
+# Proves that a delayed restart makes the data loss harmless. Compare redlock-node-forgets.
 name: redlock-late-return
-title: A server of the majority comes back empty after the longest lease
+title: A Redlock server restarts empty after the longest lease
 version: 1
 protocol: redlock-plain
 lock: { name: expire-order/o-22, lease: 4s, renew: off }

@@ -1,5 +1,5 @@
-# A's renewals reach two of five servers only: A hears so and stops, and B takes the lock.
-# Proves that a renewal counts by the majority, as an acquire does, and that the fence stops who does not ask.
+# A's renewal reaches only two of five servers. A stops, and B acquires the lock.
+# Proves that a renewal requires a majority, and that fencing stops a holder that ignores this.
 name: redlock-minority-renewal
 title: A renewal reaches a minority, and the worker stops
 version: 1

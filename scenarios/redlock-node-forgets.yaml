@@ -1,5 +1,5 @@
-# One of the three servers on which A holds a Redlock is restarted without its data, and gives B the majority.
-# Proves that such a server must stay away for the longest lease. redlock-late-return is the pair that holds.
+# One of A's three Redlock servers restarts without its data, which gives B a majority.
+# Proves that such a server must stay down for the longest lease. Compare redlock-late-return.
 name: redlock-node-forgets
 title: One server of a majority is restarted empty
 version: 1
@@ -25,7 +25,7 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: a server that forgot the grant gave its vote again
+    because: a server that lost the grant voted again
   mutual-exclusion:effect:
     verdict: violated
     because: without a fence the resource cannot tell the two holders apart

@@ -1,5 +1,5 @@
-# A majority grants A the lock, but one server answers so late that the lease is over before A may count on it.
-# Proves that the validity of a Redlock counts from the first request, not from the last reply.
+# A majority grants A the lock, but one reply arrives after the lease has expired.
+# Proves that Redlock validity is measured from the first request, not from the last reply.
 name: redlock-slow-server
 title: A slow server uses up the validity of a grant
 version: 1

@@ -1,7 +1,7 @@
-# A releases the lock and the answer is lost; B takes it, and A, which does not know, releases once more.
-# Proves that a release may be repeated, since it checks its owner; the control deletes B's lock.
+# The reply to A's release is lost. B acquires the lock, and A retries the release.
+# Proves that an owner check makes a release safe to retry. The control deletes B's lock.
 name: release-unanswered
-title: A release is done, unanswered, and sent again
+title: A release's reply is lost, and the release is retried
 version: 1
 protocol: fenced
 lock: { name: cleanup/o-60, lease: 10s, renew: off }

@@ -1,7 +1,7 @@
-# A's lease ends while it works, nobody wants the lock yet, and A's next renewal comes a moment too late.
-# Proves that a renewal brings nothing back; the control writes the record anew, a lock that nobody granted.
+# A's lease expires just before its next renewal, and the lock is still free.
+# Proves that a renewal does not restore an expired lock. The control re-creates it.
 name: renewal-after-end
-title: A renewal comes a moment after the lease has ended
+title: A renewal arrives just after the lease expired
 version: 1
 protocol: fenced
 lock: { name: feed/o-56, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# The network holds the holder's renewals up for longer than its lease, and somebody else has the lock by then.
-# Proves that late renewals do not bring the old hold back, and that its late write is refused.
+# The network delays A's renewals for longer than the lease, and B takes over.
+# Proves that late renewals do not restore the old grant, and that A's late write is rejected.
 name: renewals-late
-title: Renewals arrive late, when the lock is another's
+title: Delayed renewals arrive after a takeover
 version: 1
 protocol: fenced
 lock: { name: feed/o-6, lease: 2s, renew: 500ms }

@@ -1,7 +1,7 @@
-# The holder is stopped, and wakes up with renewals overdue for a lock that is somebody else's.
-# Proves that a renewal checks its owner in the same step; the control lengthens whatever record is there.
+# A is paused, and resumes with overdue renewals for a lock that B now holds.
+# Proves that a renewal must check the owner atomically. The control extends any holder's lock.
 name: renewals-queued
-title: A resumed holder's renewals meet the next holder's lock
+title: A resumed holder tries to renew the next holder's lock
 version: 1
 protocol: fenced
 lock: { name: feed/o-12, lease: 2s, renew: 500ms }

@@ -1,7 +1,7 @@
-# The holder's event loop is blocked by a long computation: its renewals never leave, and somebody takes over.
-# Proves that a renewal timer protects nobody: only the resource keeps the old holder's late write out.
+# A long computation blocks A's event loop, so it sends no renewals, and B takes over.
+# Proves that a renewal timer is not enough: only the resource can reject A's late write.
 name: renewals-starve
-title: The holder is busy, its renewals starve, and it comes back late
+title: A blocked event loop prevents renewals
 version: 1
 protocol: fenced
 lock: { name: report/nightly, lease: 2s, renew: 500ms }

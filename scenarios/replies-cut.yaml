@@ -1,7 +1,7 @@
-# The holder's renewals arrive, but no answer comes back: it must take itself for lost, and the lock runs out.
-# Proves that a renewal without an answer is unknown, neither done nor failed, and costs no more than a lease.
+# A's renewals get no reply, so A must assume that it lost the lock. The lease then expires.
+# Proves that an unanswered renewal has an unknown outcome, and costs at most one lease.
 name: replies-cut
-title: Renewals arrive, their replies do not
+title: Renewals arrive, but their replies are lost
 version: 1
 protocol: fenced
 lock: { name: sync/o-5, lease: 3s, renew: off }

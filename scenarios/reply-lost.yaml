@@ -1,7 +1,7 @@
-# The server grants the lock and its answer is lost: the worker holds it without knowing.
-# Proves that an acquire without an answer keeps others out, and is found again by a read with the same token.
+# The server grants the lock, but the reply is lost, so the worker does not know that it holds it.
+# Proves that the grant blocks other workers, and that a read with the same owner token recovers it.
 name: reply-lost
-title: A grant whose reply is lost, found again by a read
+title: The reply to an acquire is lost
 version: 1
 protocol: fenced
 lock: { name: import/o-8, lease: 6s, renew: off }

@@ -1,7 +1,7 @@
-# The holder's release never arrives: it does not know what became of it, and the lock stays taken for its lease.
-# Proves that a release without an answer frees nothing for sure, and that the late write after it is refused.
+# A's release never arrives, so the lock stays held until its lease expires.
+# Proves that an unanswered release may not free the lock, and that A's late write is rejected.
 name: request-lost
-title: A release is lost on its way, and costs one lease
+title: A release request is lost
 version: 1
 protocol: fenced
 lock: { name: cleanup/o-9, lease: 4s, renew: off }

@@ -1,5 +1,5 @@
-# The holder's requests no longer reach the lock service; its way to the resource is open, and it works on.
-# Proves that a holder which cannot renew is kept out by the fence, not by the partition.
+# A cannot reach the lock service, but can reach the resource, and keeps working.
+# Proves that the fencing token, not the partition, stops a holder that cannot renew.
 name: requests-cut
 title: The holder cannot reach the lock service, but still reaches the resource
 version: 1

@@ -1,7 +1,7 @@
-# A Redis without persistence is restarted while A holds the lock: lock and fence counter are gone, B gets fence 1.
-# Proves that a fence is only as durable as the server that counts it: two owners carry one token.
+# A Redis without persistence restarts while A holds the lock. B acquires it with token 1 again.
+# Proves that a fencing token is only as durable as its counter: two holders have the same token.
 name: restarted-empty
-title: The server comes back without the lock and without its fence counter
+title: The server restarts without the lock or its fencing counter
 version: 1
 protocol: redis-fenced
 lock: { name: expire-order/o-8, lease: 30s, renew: off }
@@ -26,10 +26,10 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the server forgot the grant while its holder went on
+    because: the server lost the grant while its holder kept working
   fence-strictly-grows:
     verdict: violated
-    because: the counter of the fences went with the server
+    because: the fencing counter was lost in the restart
 
 controls:
   - mutate: release-without-owner-check

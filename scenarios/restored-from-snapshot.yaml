@@ -1,7 +1,7 @@
-# A Redis is lost and comes back from a snapshot of before A's lock and fence: B gets the lock with A's token.
-# Proves that a fence is as durable as the last write of its source, and no more than its last backup.
+# Redis is restored from a snapshot taken before A's grant, so B receives A's fencing token.
+# Proves that restoring a backup rolls back the fencing counter.
 name: restored-from-snapshot
-title: The server comes back from a snapshot that is older than the lock
+title: The server is restored from a snapshot older than the lock
 version: 1
 protocol: redis-fenced
 lock: { name: expire-order/o-15, lease: 30s, renew: off }
@@ -31,10 +31,10 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the server forgot the grant while its holder went on
+    because: the server lost the grant while its holder kept working
   fence-strictly-grows:
     verdict: violated
-    because: the counter of the fences went back with the data
+    because: the fencing counter was rolled back with the data
 
 controls:
   - mutate: release-without-owner-check

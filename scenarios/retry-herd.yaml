@@ -1,7 +1,7 @@
-# Twelve clients try for the lock again at once whenever they are refused, while A holds and renews it.
-# Proves that a herd neither keeps the holder from renewing nor gets in twice. retry-jitter is the polite pair.
+# Twelve clients retry the lock immediately after each refusal, while A holds and renews it.
+# Proves that the retries neither block renewals nor cause a double grant. Compare retry-jitter.
 name: retry-herd
-title: A herd of clients retries without a pause
+title: Many clients retry without backoff
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-27, lease: 3s, renew: 500ms }

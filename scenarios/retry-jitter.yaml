@@ -1,7 +1,7 @@
-# Twelve clients want A's lock, and whoever is refused tries again after a random time of up to ten seconds.
-# Proves that they do not all come at once when it is free; the control gives all of them the same short time.
+# Twelve clients retry A's lock after random delays of up to ten seconds.
+# Proves that they do not all retry together after the release. The control uses one short, fixed delay.
 name: retry-jitter
-title: A herd of clients retries with jitter
+title: Many clients retry with jitter
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-59, lease: 6s, renew: off }

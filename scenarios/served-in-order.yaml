@@ -1,7 +1,7 @@
-# B stands in the queue for the lock when A releases it, and C asks at that very moment.
-# Proves that nobody who came later is served first, and that no more wait than declared; each control breaks one.
+# B is queued when A releases the lock, and C requests it at that moment.
+# Proves that waiters are not overtaken and that the queue stays within its limit. Each control breaks one rule.
 name: served-in-order
-title: Who asked first is served first
+title: Waiters are served in order
 version: 1
 protocol: etcd-lease
 lock: { name: build/release, lease: 5s, renew: off }

@@ -1,7 +1,7 @@
-# Every way from A to the lock service is cut, and orders are closed even so, as declared.
-# Proves that the resource alone keeps the business right meanwhile: what A closed is not closed again.
+# A cannot reach the lock service, and its declared policy is to close orders anyway.
+# Proves that the resource alone prevents an order from being closed twice.
 name: service-down-degraded
-title: The lock service is out of reach, and work goes on without it
+title: Work continues while the lock service is unreachable
 version: 1
 protocol: unfenced
 lock: { name: expire-order/o-52, lease: 3s, renew: off, fence: resource }

@@ -1,7 +1,7 @@
-# Every way from A to the lock service is cut, its lease runs out, and nothing may be done then, as declared.
-# Proves that no work counts without a grant in force, whether a worker looks at its deadline or not.
+# A cannot reach the lock service and its lease expires. Its declared policy is to stop.
+# Proves that no write is accepted without a valid grant, even if a worker ignores its deadline.
 name: service-down-refused
-title: The lock service is out of reach, and nothing is done without it
+title: Work stops while the lock service is unreachable
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-51, lease: 3s, renew: off }

@@ -1,5 +1,5 @@
-# The holder's ZooKeeper session is ended on the server while its process lives and its connection stands.
-# Proves that what was begun before is kept out by the fence, once somebody else is in.
+# The server ends A's ZooKeeper session while A is running and connected.
+# Proves that A's pending write is rejected after B takes over.
 name: session-expired
 title: The holder's session is ended while it works
 version: 1

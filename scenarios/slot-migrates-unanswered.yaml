@@ -1,7 +1,7 @@
-# The lock's slot migrates while A asks for it: A is sent on (ASK), the new node grants it, and the reply is lost.
-# Proves that no answer during a migration is not "not created": the grant is there, found by a read.
+# A's acquire is redirected (ASK) during a migration. The new node grants it, and the reply is lost.
+# Proves that the grant can exist despite the missing reply, and that a read finds it.
 name: slot-migrates-unanswered
-title: A grant whose reply is lost while its slot migrates
+title: The reply to an acquire is lost during a slot migration
 version: 1
 protocol: redis-set-nx # one key: scripts over several are refused meanwhile (TRYAGAIN)
 lock: { name: expire-order/o-32, lease: 20s, renew: off }
@@ -12,7 +12,7 @@ limits: { run: 60s, fault: 40s }
 steps:
   - migrate-slot: { worker: A, lifetime: 2x lease }
   - lose-reply: { worker: A, of: acquire }
-  - A: acquire # sent on, granted, and unanswered
+  - A: acquire # redirected, granted, and unanswered
     expect: { outcome: unknown }
   - end: A-lose-reply
   - B: acquire

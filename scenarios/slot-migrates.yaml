@@ -1,5 +1,5 @@
-# The lock's slot migrates to another node of a Cluster while A asks for it; A and B are both sent on (ASK).
-# Proves that a slot on its way is one lock, not two, for a client that follows.
+# The lock's Cluster slot migrates during A's acquire. Both A and B are redirected (ASK).
+# Proves that the lock stays exclusive if clients follow redirections.
 name: slot-migrates
 title: A slot migrates during an acquire
 version: 1
@@ -11,7 +11,7 @@ limits: { run: 60s, fault: 40s }
 
 steps:
   - migrate-slot: { worker: A, lifetime: 2x lease }
-  - A: acquire # sent on
+  - A: acquire # redirected
   - A: confirm # the same owner token
   - B: acquire
     expect: { outcome: fail, code: busy }

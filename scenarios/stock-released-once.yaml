@@ -1,7 +1,7 @@
-# An expired order is closed and its stock given back, in two steps; the worker dies between them.
-# Proves that each step has an operation id of its own: what was done is not repeated, what was missing is done.
+# A worker closes an expired order, and crashes before it releases the stock.
+# Proves that with an operation ID for each step, the next holder completes only the missing step.
 name: stock-released-once
-title: A worker dies between closing an order and giving its stock back
+title: A worker crashes between closing an order and releasing its stock
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-24, lease: 2s, renew: off }

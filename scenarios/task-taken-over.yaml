@@ -1,5 +1,5 @@
-# An agent works on a long task and loses its lease between two tool calls; another goes on from the checkpoint.
-# Proves that the old attempt adds neither checkpoint nor answer, and that a tool call of both counts once.
+# An agent loses its lease between two tool calls. Another continues from the checkpoint.
+# Proves that the old attempt's checkpoint and result are rejected, and that each call takes effect once.
 name: task-taken-over
 title: A long task changes hands between two tool calls
 version: 1

@@ -1,7 +1,7 @@
-# The holder dies, and B waits until its lease is over; B's caller has given up by then.
-# Proves that B begins nothing that nobody waits for; C, which has time enough, does not close the order again.
+# The holder crashes. By the time that its lease expires, the deadline of B's caller has passed.
+# Proves that B starts no work, and that C, which has enough time, does not close the order again.
 name: too-late-to-begin
-title: The lock comes when there is no time left for the work
+title: The lock is granted after the caller's deadline
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-54, lease: 8s, renew: off }

@@ -1,7 +1,7 @@
-# Orders and stock are in two databases, so no transaction spans both, and the worker dies between the two.
-# Proves that a reconciliation finishes it: it does both again, as often as it likes, and each has its effect once.
+# Orders and stock are in separate databases, and the worker crashes between the two writes.
+# Proves that a reconciliation can repeat both steps, and that each takes effect once.
 name: two-databases
-title: Order and stock are in two databases, and a worker dies between them
+title: A worker crashes between writes to two databases
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-58, lease: 2s, renew: off }

@@ -1,7 +1,7 @@
-# A leader is stopped, another writes its epoch to every shard, and then the first wakes up and leads on.
-# Proves that an epoch protects a shard from the moment it was written there, and not before.
+# A leader is paused, a new leader writes its epoch to every shard, and the old leader resumes.
+# Proves that an epoch protects a shard only after it has been written to that shard.
 name: two-leaders
-title: Two leaders, and every shard knows the newer epoch
+title: An old leader resumes after a new one has taken over
 version: 1
 protocol: fenced
 lock: { name: leader/index, lease: 2s, renew: off }

@@ -1,5 +1,5 @@
-# The job takes longer than its lease, without any fault: B takes over, and A finishes its work and unlocks.
-# Proves that neither A's last write nor its unlock reaches B.
+# The job takes longer than its lease, without any fault. B takes over, and then A writes and unlocks.
+# Proves that A's last write is rejected, and that its unlock leaves B's lock.
 name: unlock-after-expiry
 title: The job outlives its lease, then unlocks
 version: 1
@@ -12,7 +12,7 @@ limits: { run: 30s }
 steps:
   - A: acquire
   - A: { write: report }
-  - wait: { lock: absent, within: 2x lease } # A computes on
+  - wait: { lock: absent, within: 2x lease } # A keeps computing
   - B: acquire
   - B: { write: report }
   - A: { write: report }

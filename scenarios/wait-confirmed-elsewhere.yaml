@@ -1,7 +1,7 @@
-# A replica answers WAIT 1 for A's lock, the primary dies, and the other replica gives the lock to B, same token.
-# Proves that WAIT narrows the window of a failover and does not close it, fence counter included.
+# One replica confirms A's lock (WAIT 1). The other is promoted, and grants it to B with the same token.
+# Proves that WAIT reduces, but does not remove, the risk of losing the lock and its counter.
 name: wait-confirmed-elsewhere
-title: A grant that one replica confirmed, and the other one was promoted
+title: One replica confirms a grant, but another is promoted
 version: 1
 protocol: redis-wait-fenced
 lock: { name: expire-order/o-12, lease: 30s, renew: off }
@@ -28,7 +28,7 @@ invariants:
 expect:
   mutual-exclusion:service:
     verdict: violated
-    because: the promoted replica is not the one that confirmed, and gives the lock to somebody else
+    because: the promoted replica is not the one that confirmed, and grants the lock again
   fence-strictly-grows:
     verdict: violated
-    because: the counter went back with the primary; an old token may win, and a new holder be refused
+    because: the counter was rolled back with the primary; an old token may win, and a new holder be refused

@@ -1,7 +1,7 @@
-# B stands in the queue and is stopped there until its place is gone; it wakes up and finds nobody before it.
-# Proves that a waiter asks whether its own place is still there, and does not take itself for the holder.
+# B is paused until its queue entry expires. When it resumes, no waiter is ahead of it.
+# Proves that a waiter must check that its own entry exists before it acts as the holder.
 name: waiter-stopped
-title: A waiter is stopped in the queue, and wakes up when its place is gone
+title: A paused waiter resumes after its queue entry expired
 version: 1
 protocol: etcd-lease
 lock: { name: build/main, lease: 5s, renew: off }

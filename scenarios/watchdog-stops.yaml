@@ -1,7 +1,7 @@
-# A library renews the lease in the background, and its timer dies; the worker works on and hears nothing.
-# Proves that a lock which "renews itself" needs a deadline of its own, and that the fence keeps out what is late.
+# The library's renewal timer stops. The worker is not notified and keeps working.
+# Proves that automatic renewal still requires a local deadline, and that fencing rejects late writes.
 name: watchdog-stops
-title: The renewals stop by themselves, and nobody tells the holder
+title: Background renewals stop without notice
 version: 1
 protocol: fenced
 lock: { name: report/weekly, lease: 3s, renew: 700ms, renewals: 2 }

@@ -1,7 +1,7 @@
-# The Redis server that has the lock answers no write for longer than the lease, as when its disk is busy.
-# Proves that a holder that cannot renew is kept out by the fence once somebody else took over.
+# Redis blocks all writes for longer than the lease, as it can with a busy disk.
+# Proves that a holder that cannot renew is rejected after another worker takes over.
 name: writes-paused
-title: The server answers no write, and the lease runs out meanwhile
+title: The server blocks writes until the lease expires
 version: 1
 protocol: fenced
 lock: { name: expire-order/o-24, lease: 2s, renew: 500ms }

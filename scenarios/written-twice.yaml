@@ -1,5 +1,5 @@
-# A holder writes its progress twice under one token, and so does the next one.
-# Proves that the resource compares by "not smaller"; the control wants a greater one, and loses rightful work.
+# Each holder writes its progress twice with one token.
+# Proves that the resource must accept an equal token. The control requires a greater one and loses valid writes.
 name: written-twice
 title: A holder writes twice under one token
 version: 1

@@ -16,9 +16,9 @@ export function applicationCheck(
   return {
     ...details,
     enabledBy: 'as',
-    title: 'rights of the application',
+    title: 'application permissions',
     severity: 'high',
-    why: 'an account that may take a lock and not release it leaves every lock to its lease; one that may do more ends the locks of others by a slip',
+    why: "an account that cannot release a lock must wait for each lease to expire; an account with too many permissions can delete other clients' locks",
     judge: (facts) => judgeRights(facts, command),
   };
 }
@@ -27,17 +27,17 @@ function judgeRights(
   { server: { application }, locks }: AuditFacts<CommonFacts>,
   command: string,
 ): Judgement {
-  if (application === undefined) return notApplicable('no account was named: --as USER');
+  if (application === undefined) return notApplicable('no account was specified; add --as USER');
   const { user, locks: tried = 0, denied = [], harm = [] } = valueOf(application) ?? {};
   if (user !== undefined && tried === 0 && harm.length === 0) {
-    const reason = `there is no lock to try the rights of ${user} on`;
-    const remedy = 'audit again while the application holds one';
+    const reason = `no lock exists on which to test the permissions of ${user}`;
+    const remedy = 'run the audit again while the application holds a lock';
     return nothingSeen(locks, { state: 'unknown', reason, remedy, evidence: [] });
   }
   return judgeBy([reading(command, application, triedWords)], () => ({
     ok: denied.length === 0 && harm.length === 0,
     found: valueOf(mapKnown(application, rightsWords)) ?? '',
-    wanted: 'take, renew and release, and no harm to others',
+    wanted: 'permission to acquire, renew and release, and no destructive permissions',
   }));
 }
 

@@ -62,7 +62,7 @@ export interface Limits {
 
 /** Names the source of the lease length, or explains how to set it. */
 export function leaseSource({ leaseFrom }: Limits): string {
-  return leaseFrom ?? 'the usual one; --lease or `lease:` of a profile tells yours';
+  return leaseFrom ?? 'assumed; set yours with --lease';
 }
 
 /** The profile's value of a threshold, or its default. */

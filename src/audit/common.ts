@@ -18,11 +18,11 @@ interface AccountCommands {
 
 const knownConventions: Check = {
   id: 'X02',
-  title: 'locks in a known layout',
+  title: 'lock formats',
   severity: 'low',
   reads: [sampleReads],
-  why: 'what is named like a lock, and is in no layout that is known, is neither judged nor released',
-  fix: 'describe your own layout in a conventions file: `fencepost conventions --help` shows how',
+  why: 'a lock in an unrecognized format cannot be checked or released',
+  fix: 'describe the format in a conventions file (docs/conventions.md)',
   judge: ({ locks }) =>
     judgeBy(
       [
@@ -37,19 +37,22 @@ const knownConventions: Check = {
               ok: names === 'none',
               found:
                 names === 'none'
-                  ? `every one is in a known layout${rangeNote(valueOf(locks))}`
+                  ? `all lock formats are recognized${rangeNote(valueOf(locks))}`
                   : names,
-              wanted: 'every record that is named like a lock',
+              wanted: 'a recognized format for every key that is named like a lock',
             },
     ),
 };
 
+/** The account name of a connection without credentials. */
+export const noUser = 'no user';
+
 const readOnlyAccount = (commands: AccountCommands): Check => ({
   id: 'X03',
-  title: 'rights of this account',
+  title: 'account permissions',
   severity: 'med',
   reads: [commands.account, commands.rights],
-  why: 'an inspection needs no writes, and a slip with this account can take or break a lock',
+  why: 'inspection requires no write access, and a mistake with this account can acquire or delete a lock',
   fix: 'inspect with a read-only account; docs/targets-and-accounts.md shows how to create one',
   judge: ({ server }) =>
     judgeBy(
@@ -59,7 +62,7 @@ const readOnlyAccount = (commands: AccountCommands): Check => ({
       ],
       ([account = '', may = '']) => ({
         ok: may !== 'may write',
-        found: `"${account}" ${may}`,
+        found: `${account === noUser ? 'unauthenticated clients' : `"${account}"`} ${may}`,
         wanted: 'a read-only account',
       }),
     ),

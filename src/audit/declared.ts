@@ -10,11 +10,11 @@ import { notApplicable } from './readings.ts';
 
 export const checkedFences: Check = {
   id: 'X01',
-  title: 'resources that check the fence',
+  title: 'fencing token checks',
   severity: 'high',
   reads: ['the profile: fenceSource, checkedBy'],
-  why: 'a paused or broken owner writes on, unless the resource itself refuses its older fence',
-  fix: 'send the fence with each write, refuse smaller ones where the data is, name that place in checkedBy, and prove it by `fencepost run`',
+  why: 'a paused holder can still write unless the resource rejects its stale fencing token',
+  fix: 'send the fencing token with each write, make the resource reject smaller tokens, name it in checkedBy, and verify it with `fencepost test`',
   weights: { efficiency: 'low' },
   judge: judgeDeclaredFences,
 };
@@ -24,7 +24,7 @@ export function judgeDeclaredFences(
   { locks }: AuditFacts,
   { groups = [], suggestedFence }: Limits,
 ): Judgement {
-  const wanted = 'a fence, and a resource that checks it, for each group of locks';
+  const wanted = 'a fencing token, and a resource that checks it, for each lock group';
   const needing = groups.filter(({ purpose }) => purpose !== 'efficiency');
   const evidence = needing.map((group) => ({ command: 'the profile', value: declared(group) }));
   const sampled = valueOf(locks)?.locks ?? [];
@@ -39,7 +39,7 @@ export function judgeDeclaredFences(
     const whose = ownerless === undefined ? 'any lock' : ownerless.ref.name;
     return {
       state: 'unknown',
-      reason: `nothing says whether a resource checks the fence of ${whose}`,
+      reason: `no profile states whether a resource checks the fencing token of ${whose}`,
       remedy: declaration(ownerless?.ref.name, suggestedFence),
       evidence,
     };
@@ -65,7 +65,7 @@ function faultOf(
   if (unfenced !== undefined && fenceSource !== 'sql-column') {
     return `the profile declares ${fenceSource}, but ${unfenced.ref.name} has no fence`;
   }
-  return checkedBy === undefined ? 'no resource is named that checks the fence' : undefined;
+  return checkedBy === undefined ? 'no resource is declared to check the fencing token' : undefined;
 }
 
 function namesOf({ names }: LockGroup): string {

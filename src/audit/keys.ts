@@ -20,11 +20,11 @@ const scoped: Check = {
   title: 'names with type and id',
   severity: 'low',
   reads: [sampleReads],
-  why: 'a name without tenant or type collides with what another team calls alike, and tells nobody what it protects',
-  fix: 'TENANT:TYPE:ID, as in eu:order:42; the key is exactly the scope of what is protected',
+  why: "a name without a tenant or type can collide with another team's lock, and does not identify the resource",
+  fix: 'use TENANT:TYPE:ID, such as eu:order:42, so that the name matches the protected resource',
   judge: ({ locks }) =>
-    judgeLocks(locks, 'a type and an id at least', ({ ref }) =>
-      partsOf(ref.name).length < 2 ? 'one part only' : undefined,
+    judgeLocks(locks, 'at least a type and an ID', ({ ref }) =>
+      partsOf(ref.name).length < 2 ? 'the name has only one part' : undefined,
     ),
 };
 
@@ -32,7 +32,7 @@ const maxLength: Threshold = {
   name: 'maxLength',
   unit: 'count',
   value: 128,
-  about: 'characters of the name of a lock',
+  about: 'maximum length of a lock name',
 };
 /** Blanks, bytes that are no text, addresses, documents, whole URLs. */
 const typed = /\s|\\x[0-9a-f]{2}|[^@\s]+@[^@\s]+\.[a-z]|["<>[\]]|:\/\//i;
@@ -43,8 +43,8 @@ const boundedNames: Check = {
   title: 'names without user input',
   severity: 'med',
   reads: [sampleReads],
-  why: 'what a user types makes names of any length and number, and two spellings of one thing are two locks',
-  fix: 'name locks by ids of your own; hash what comes from outside, and bound its length',
+  why: 'user input creates unlimited lock names, and two spellings of one resource get two locks',
+  fix: 'name locks by internal IDs; hash external input and limit its length',
   thresholds: [maxLength],
   judge: ({ locks }, limits) => {
     const max = limit(limits, maxLength);
@@ -59,24 +59,24 @@ const maxWaiters: Threshold = {
   name: 'maxWaiters',
   unit: 'count',
   value: 10,
-  about: 'waiters of a lock whose name has no id',
+  about: 'maximum waiters for a lock without an ID in its name',
 };
 
 const fineLocks: Check = {
   id: 'N05',
   enabledBy: 'keys',
-  title: 'one lock for each thing',
+  title: 'lock granularity',
   severity: 'med',
   reads: [sampleReads],
-  why: 'a lock for all orders makes those wait that have nothing to do with one another',
-  fix: 'take the id into the name; or, where all must pass one gate, a queue with workers',
+  why: 'one lock for all resources makes unrelated requests wait for each other',
+  fix: 'add the resource ID to the name, or use a work queue if all requests must be serialized',
   thresholds: [maxWaiters],
   judge: ({ locks }, limits) => {
     const max = limit(limits, maxWaiters);
     return judgeLocks(locks, `at most ${max} waiters at a lock without an id`, (lock) => {
       const waiting = waitersOf(lock);
       return waiting > max && !/\d/.test(lock.ref.name)
-        ? `${waiting} wait, and it has no id`
+        ? `${waiting} waiters, and no ID in the name`
         : undefined;
     });
   },
@@ -91,17 +91,17 @@ const maxLeases: Threshold = {
   name: 'maxLeasesHeld',
   unit: 'count',
   value: 10,
-  about: 'leases that one hold lasts, renewed',
+  about: 'maximum hold time, in leases',
 };
 
 const holdsInLease: Check = {
   id: 'N06',
   enabledBy: 'keys',
-  title: 'leases against holds',
+  title: 'hold time versus lease',
   severity: 'low',
   reads: [sampleReads],
-  why: 'a hold of many leases lives by its renewals alone: the first pause ends it in the middle of the work',
-  fix: 'a lease as long as most holds take; for long tasks checkpoints, and a fence that the resource checks',
+  why: 'a lock that is held for many leases depends on renewals, so one pause can lose it during the work',
+  fix: 'choose a lease that covers the usual hold time; for long tasks, use checkpoints and a fencing token',
   thresholds: [maxLeases],
   judge: ({ locks }, limits) => {
     const max = limit(limits, maxLeases);
@@ -109,9 +109,9 @@ const holdsInLease: Check = {
     if (all.length > 0 && all.every(({ heldForMs }) => heldForMs.kind === 'unknown')) {
       return {
         state: 'unknown',
-        reason: 'no record says since when it is held',
+        reason: 'no lock stores its acquisition time',
         remedy:
-          'write the time of the grant into the value, or keep a recording: `fencepost watch --record`',
+          'store the acquisition time in the value, or record it with `fencepost watch --record`',
         evidence: [],
       };
     }

@@ -22,7 +22,7 @@ export function declaration(like: Text | undefined, fenceSource = 'sql-column'):
     `fenceSource: ${fenceSource}`,
     'checkedBy: orders.last_fence',
   ];
-  return `declare what they are for in a --profile: { version: 1, locks: [{ ${group.join(', ')} }] }`;
+  return `declare the purpose of the locks in a --profile: { version: 1, locks: [{ ${group.join(', ')} }] }`;
 }
 
 /** `order:42:lock` becomes `order:*`. */

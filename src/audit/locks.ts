@@ -18,7 +18,7 @@ export const partOnly = {
 } as const;
 
 /** The result of a lock check when there are no locks. */
-export const noLocks = notApplicable('there is no lock at this moment');
+export const noLocks = notApplicable('no locks exist at the moment');
 
 /** What is said where a sample has nothing to judge: it must be whole for that. */
 export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgement {
@@ -62,7 +62,7 @@ export function judgeLocks(
   if (!complete) {
     return {
       ...partOnly,
-      reason: `${partOnly.reason}: ${locks.length} locks seen, all of them sound`,
+      reason: `${partOnly.reason}: ${locks.length} locks checked, no problems found`,
     };
   }
   return judgeBy([words], () => ({

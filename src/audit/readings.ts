@@ -32,7 +32,7 @@ export function reading<T>(command: string, fact: Known<T>, words: (value: T) =>
 export function inForm({ command, answer }: Reading, form: RegExp): Reading {
   if (answer.kind === 'unknown' || form.test(answer.value)) return { command, answer };
   const reason = `${command} answered "${answer.value}"`;
-  return { command, answer: unknown(reason, 'look at the server, or at what stands before it') };
+  return { command, answer: unknown(reason, 'check the server and any proxy in front of it') };
 }
 
 /** A reading that must be a whole number. */
@@ -74,7 +74,7 @@ function undecided(
   return {
     state: 'unknown',
     reason: distinct(gaps.map(({ reason }) => reason)),
-    remedy: distinct(gaps.map(({ remedy }) => remedy ?? 'ask whoever runs this server')),
+    remedy: distinct(gaps.map(({ remedy }) => remedy ?? "ask the server's administrator")),
     evidence,
   };
 }

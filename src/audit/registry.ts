@@ -39,9 +39,9 @@ export function findCheck(allChecks: readonly RegisteredCheck[], id: string): Re
     id,
     allChecks.map((check) => check.id),
   );
-  throw new UsageError(`there is no check "${id}"`, {
+  throw new UsageError(`unknown check "${id}"`, {
     code: 'unknown-check',
-    hint: `${near === undefined ? '' : `did you mean ${near}? `}\`fencepost audit --list\` lists them`,
+    hint: `${near === undefined ? '' : `did you mean ${near}? `}\`fencepost audit --list\` lists the checks`,
     definite: true,
   });
 }
@@ -69,9 +69,9 @@ export function selectChecks(
       (isWanted(check) || (only?.includes(check) ?? usual(check))) && !without.includes(check),
   );
   if (chosen.length > 0) return chosen;
-  throw new UsageError('no check is left', {
+  throw new UsageError('all checks are skipped', {
     code: 'no-checks',
-    hint: 'skip fewer of them',
+    hint: 'remove a check from --skip',
     definite: true,
   });
 }

@@ -141,10 +141,10 @@ export async function sampleLocks(
 function nothingToJudge(target: string, checks: readonly RegisteredCheck[]): UsageError {
   const kinds = new Set(checks.flatMap((check) => check.kinds));
   return new UsageError(
-    `the checks that were named are about ${[...kinds].join(' and ')}, not about ${target}`,
+    `the selected checks apply to ${[...kinds].join(' and ')}, not to ${target}`,
     {
       code: 'no-checks',
-      hint: '`fencepost audit --list` says which check is for what',
+      hint: '`fencepost audit --list` lists the checks of each system',
       definite: true,
     },
   );

@@ -22,7 +22,7 @@ export function waive(
   const idle = here.flatMap(({ id, place }) => {
     const state = results.find((result) => result.id === id)?.judgement.state;
     return state === 'pass' || state === 'not-applicable'
-      ? [`the waiver of ${id} (${place}) excuses nothing: the check is "${state}"`]
+      ? [`the waiver of ${id} (${place}) is not needed: the check is "${state}"`]
       : [];
   });
   return { results: results.map((result) => waiveOne(result, here, atMs)), idle };
@@ -37,7 +37,10 @@ function waiveOne(result: AuditResult, waivers: readonly Waiver[], atMs: number)
   if (latest === undefined) return result;
   const { owner, expires, reason } = latest;
   if (isPast(expires, atMs)) {
-    return { ...result, expiredWaiver: `the waiver of ${owner} ended on ${expires}: "${reason}"` };
+    return {
+      ...result,
+      expiredWaiver: `the waiver by ${owner} expired on ${expires}: "${reason}"`,
+    };
   }
   return { ...result, waiver: { owner, expires, reason } };
 }

@@ -95,7 +95,7 @@ function undecided(
   const { found, wanted, evidence } = judgement;
   return {
     state: 'unknown',
-    reason: `${found}, want ${wanted}; how bad that is depends on the purpose ${whose}, which is not declared`,
+    reason: `${found}; expected ${wanted}; the severity depends on the purpose ${whose}, which is not declared`,
     remedy: declaration(like, suggestedFence),
     evidence,
   };

@@ -38,7 +38,7 @@ export function combineSystems(
       if (entry !== undefined) return entry.load();
       const isAlias = name === 'fenced' || name === 'unfenced';
       if (!isAlias && !protocolIds().includes(name)) {
-        throw new UsageError(`there is no protocol "${name}"`, {
+        throw new UsageError(`unknown protocol "${name}"`, {
           code: 'unknown-protocol',
           hint: `known: fenced, unfenced, ${protocolIds().join(', ')}`,
           definite: true,
@@ -47,7 +47,7 @@ export function combineSystems(
       const message = isAlias
         ? `there is no ${name} protocol for ${kind}`
         : `protocol "${name}" does not run on ${kind}`;
-      const hint = `protocols for it: ${protocolIds(kind).join(', ') || 'none'}`;
+      const hint = `supported protocols: ${protocolIds(kind).join(', ') || 'none'}`;
       throw new UsageError(message, { code: 'protocol-target', hint, definite: true });
     },
   };

@@ -82,9 +82,9 @@ async function named(
 ): Promise<readonly (ChosenTarget | FailedTarget)[]> {
   const { context, target } = options;
   if (context !== undefined && target !== undefined) {
-    throw new UsageError('either --target or --context names what to ask, not both', {
+    throw new UsageError('--target and --context cannot be used together', {
       code: 'target-and-context',
-      hint: 'leave one of them out',
+      hint: 'remove one of the options',
       definite: true,
     });
   }
@@ -167,7 +167,7 @@ export function urlsOfEnvironment(io: Io): readonly string[] | undefined {
 function noTarget({ byName, file }: ContextsFile, io: Io): UsageError {
   const hint =
     byName.size === 0
-      ? 'add --target redis://HOST:PORT or set FENCEPOST_TARGET; `fencepost lab up redis` starts a throwaway server'
+      ? 'add --target redis://HOST:PORT or set FENCEPOST_TARGET; `fencepost lab up redis` starts a temporary server'
       : `add --target redis://HOST:PORT or --context NAME (${file} has ${[...byName.keys()].join(', ')})`;
   return new UsageError('no target given', {
     code: 'no-target',

@@ -37,7 +37,7 @@ async function readContexts(config: string | undefined, io: Io): Promise<Context
   if (exposure === 'private') return contexts;
   const act = exposure === 'readable' ? 'read' : 'change';
   io.err(
-    `fencepost: others may ${act} the config file "${printable(file)}": chmod 600 ${printable(shellQuote(file))}\n`,
+    `fencepost: other users can ${act} the config file "${printable(file)}": chmod 600 ${printable(shellQuote(file))}\n`,
   );
   return contexts;
 }
@@ -55,7 +55,7 @@ export async function contextPassword(
 ): Promise<Secret | undefined> {
   if (place === undefined) return undefined;
   if ('command' in place && exposure === 'writable') {
-    throw exposed(`the command that gives the password of "${context.name}" is`, file);
+    throw exposed(`the password command of "${context.name}" is`, file);
   }
   return passwordAt(place, `context "${context.name}"`, io);
 }
@@ -63,13 +63,13 @@ export async function contextPassword(
 /** @throws {UsageError} `exposed-config` rather than run what others may have written */
 export function requireCustomCommands(context: Context, { exposure, file }: ContextsFile): void {
   if (context.servers.length === 0 || exposure !== 'writable') return;
-  throw exposed(`the commands for the servers of "${context.name}" are`, file);
+  throw exposed(`the server commands of "${context.name}" are`, file);
 }
 
 function exposed(what: string, file: string): UsageError {
-  return new UsageError(`${what} not run: others may change "${file}"`, {
+  return new UsageError(`${what} not run: other users can change "${file}"`, {
     code: 'exposed-config',
-    hint: `make the file yours alone: chmod 600 ${shellQuote(file)}`,
+    hint: `restrict access to the file: chmod 600 ${shellQuote(file)}`,
     definite: true,
   });
 }

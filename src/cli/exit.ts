@@ -17,12 +17,12 @@ export const exitCodeHelp = `Exit codes:
   1    an invariant was violated, or an audit check failed
   2    usage or input error (a program of yours may already have run)
   3    inconclusive: not proven, not exercised, or evidence is missing
-  4    the target could not be reached, or refused us
+  4    the target could not be reached, or denied access
   5    a guard refused the release
   6    the lock changed hands, or was gone: nothing was deleted
   7    something could not be undone: run \`fencepost heal\`
   70   a bug in fencepost
-  130  interrupted; everything undone first`;
+  130  interrupted; all changes were undone`;
 
 /** Tells an error on stderr, without a stack trace and without secrets, and gives its exit code. */
 export function reportError(error: unknown, io: Io): ExitCode {
@@ -69,11 +69,11 @@ const ranOut: ReadonlySet<string> = new Set([
 ]);
 
 function reportSystem(error: unknown, path: string, io: Io): ExitCode {
-  const place = path === '' ? 'a file of fencepost' : `"${printable(path)}"`;
+  const place = path === '' ? 'a fencepost file' : `"${printable(path)}"`;
   io.err(`fencepost: ${place} cannot be used: ${systemReason(error)}\n`);
   if (ranOut.has(systemCode(error, ''))) return exitCodes.inconclusive;
   io.err(
-    '  name a place that this account may write: XDG_STATE_HOME, XDG_CACHE_HOME, or the option\n',
+    "  choose a writable location with XDG_STATE_HOME, XDG_CACHE_HOME or the command's option\n",
   );
   return exitCodes.usage;
 }
@@ -97,7 +97,7 @@ function reportAbort(io: Io): ExitCode {
 function reportBug(error: unknown, io: Io): ExitCode {
   const message = error instanceof Error ? error.message : String(error);
   io.err(`fencepost: internal error: ${redactSecrets(printable(message))}\n`);
-  io.err('  this is a bug in fencepost; FENCEPOST_DEBUG=1 shows where\n');
+  io.err('  this is a bug in fencepost; set FENCEPOST_DEBUG=1 for a stack trace\n');
   if (io.env['FENCEPOST_DEBUG'] === '1' && error instanceof Error) {
     io.err(`${redactSecrets(printable(error.stack ?? ''))}\n`);
   }

@@ -75,7 +75,7 @@ export function processIo(argv: readonly string[]): Io {
       else if (name === 'SIGHUP') return;
       // The second one means it, unless something would be left broken.
       else if (undoing === 0) process.exit(130);
-      else void stderr.write('fencepost: still undoing what was done; it ends by itself\n');
+      else void stderr.write('fencepost: still undoing changes; wait for it to finish\n');
       requested = true;
     });
   }

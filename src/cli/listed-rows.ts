@@ -50,7 +50,7 @@ function* linesOf<Row>(
   } else if (rows.length > 0) {
     const layout = new ColumnLayout(listed.columns, rows, io.columns);
     if (layout.dropped.length > 0) {
-      io.err(`no room for ${layout.dropped.join(', ')}: widen the terminal, or -o json\n`);
+      io.err(`no room for ${layout.dropped.join(', ')}: widen the terminal, or use -o json\n`);
     }
     if (headers) yield layout.heading();
     for (const row of rows) yield layout.line(row);

@@ -57,8 +57,8 @@ async function partedName<Options extends ChoiceOptions>(
   if (byName.has(context)) {
     const name = word.slice(slash + 1);
     if (fromEnvironment || current !== undefined) {
-      io.err(`fencepost: this is "${printable(name)}" of context ${context}; `);
-      io.err('--target or --context takes the whole word for the name\n');
+      io.err(`fencepost: using "${printable(name)}" of context ${context}; `);
+      io.err('add --target or --context to treat the whole argument as the lock name\n');
     }
     return { name, options: { ...options, context: [context] } };
   }

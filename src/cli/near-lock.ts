@@ -27,9 +27,9 @@ export async function perhapsMeant(
   let seen = 0;
   try {
     for await (const { ref } of backend.list(query, enough).locks) {
-      if (isSlip(typed, ref.name)) return `there is "${ref.name}": did you mean that one?`;
+      if (isSlip(typed, ref.name)) return `did you mean "${ref.name}"?`;
       if (isAbove(typed, ref.name)) {
-        return `there are locks below it: fencepost ls ${shellQuote(`${typed}*`)}`;
+        return `to list the locks with this prefix: fencepost ls ${shellQuote(`${typed}*`)}`;
       }
       seen += 1;
       if (seen >= maxNames) return undefined;

@@ -25,7 +25,7 @@ export function observeValue(text: string): number | 'auto' | 'off' {
 /** A command line; an empty one would succeed without doing anything. */
 export function commandValue(text: string): string {
   if (text.trim() === '')
-    throw new InvalidArgumentError('write a command line, such as "./told.sh"');
+    throw new InvalidArgumentError('write a command line, such as "./notify.sh"');
   return text;
 }
 
@@ -84,7 +84,8 @@ export function listValue(text: string, before: readonly string[] | undefined): 
 /** As `listValue`, of words that commas part as well. */
 export function wordsValue(text: string, before: readonly string[] | undefined): readonly string[] {
   const words = text.split(',').map((word) => word.trim());
-  if (words.includes('')) throw new InvalidArgumentError('a word is missing beside a comma');
+  if (words.includes(''))
+    throw new InvalidArgumentError('the comma-separated list has an empty item');
   return [...(before ?? []), ...words];
 }
 

@@ -13,7 +13,7 @@ export type RunFormat = (typeof runFormats)[number];
 /** Adds `-o, --output`; the first format is the default. */
 export function addOutputOption(command: Command, formats: readonly string[]): Command {
   return command.addOption(
-    new Option('-o, --output <format>', 'form of the output').choices(formats).default(formats[0]),
+    new Option('-o, --output <format>', 'output format').choices(formats).default(formats[0]),
   );
 }
 

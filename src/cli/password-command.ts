@@ -33,7 +33,7 @@ export async function passwordOf(command: string, whose: string, io: Io): Promis
     });
     child.once('close', (code, ended) => {
       if (code === 0) resolve(undefined);
-      else resolve(code === null ? `it was ended by ${ended ?? '?'}` : `exit code ${code}`);
+      else resolve(code === null ? `it was terminated by ${ended ?? '?'}` : `exit code ${code}`);
     });
   });
   if (io.signal.aborted) {
@@ -42,15 +42,15 @@ export async function passwordOf(command: string, whose: string, io: Io): Promis
   if (deadline.aborted) throw failed(whose, `no answer within ${formatDuration(timeoutMs)}`);
   if (failure !== undefined) throw failed(whose, failure);
   const password = printed.split(/\r?\n/, 1)[0] ?? '';
-  if (password === '') throw failed(whose, 'its first line is empty');
+  if (password === '') throw failed(whose, 'its first output line is empty');
   return new Secret(password);
 }
 
 /** The command is not shown: a careless one has the password in it. */
 function failed(whose: string, why: string): UsageError {
-  return new UsageError(`the command that gives the password of ${whose} failed: ${why}`, {
+  return new UsageError(`the password command of ${whose} failed: ${why}`, {
     code: 'password-command',
-    hint: 'run it by hand, or give the password by --password-file or --ask-password',
+    hint: 'run the command manually to find the cause, or use --password-file or --ask-password',
     definite: true,
   });
 }

@@ -68,7 +68,7 @@ export async function passwordAt(place: PasswordPlace, whose: string, io: Io): P
     `the variable ${place.env}, which holds the password of ${whose}, is not set`,
     {
       code: 'password-variable',
-      hint: 'set it, or give the password by --password-file or --ask-password',
+      hint: 'set it, or use --password-file or --ask-password',
       definite: true,
     },
   );
@@ -81,7 +81,7 @@ async function readPasswordFile(file: string, whose = ''): Promise<Secret> {
       `cannot read the password file "${file}"${whose}: ${systemReason(cause)}`,
       {
         code: 'password-file',
-        hint: 'give a readable file that holds the password and nothing else',
+        hint: 'specify a readable file that contains only the password',
         cause,
         definite: true,
       },
@@ -92,7 +92,7 @@ async function readPasswordFile(file: string, whose = ''): Promise<Secret> {
   if (password === '') {
     throw new UsageError(`the password file "${file}"${whose} is empty`, {
       code: 'password-file',
-      hint: 'put the password into it, on one line',
+      hint: 'write the password to the file, on one line',
       definite: true,
     });
   }

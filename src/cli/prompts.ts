@@ -93,9 +93,9 @@ async function ask(
   stands: () => void = () => undefined,
 ): Promise<string> {
   if (!io.inIsTerminal) {
-    throw new UsageError('there is no terminal to ask on', {
+    throw new UsageError('cannot prompt without a terminal', {
       code: 'no-terminal',
-      hint: 'give the answer as an option; `--help` names it',
+      hint: 'pass the value as an option; see `--help`',
       definite: true,
     });
   }

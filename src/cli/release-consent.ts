@@ -57,7 +57,7 @@ function requireReason({ execute, reason }: ActOptions): Text | undefined {
   if (execute !== true || reason === undefined || given !== undefined) return given;
   throw new UsageError(`--reason "${stringToText(reason)}" gives no reason`, {
     code: 'no-reason',
-    hint: 'say why, or leave it out; nothing was touched',
+    hint: 'enter a ticket or an explanation, or omit --reason; nothing was changed',
     definite: true,
   });
 }
@@ -92,7 +92,7 @@ export async function openAuditLog({ auditLog, auditCopy }: ActOptions, io: Io):
   const log = await AuditLog.open(auditLog ?? auditLogFile(io.env), copyTo);
   if (log.brokenAt !== undefined) {
     io.err(
-      `fencepost: the audit log's chain is broken at line ${log.brokenAt}: it was edited or cut off\n`,
+      `fencepost: the audit log's chain is broken at line ${log.brokenAt}: it was edited or truncated\n`,
     );
   }
   return log;
@@ -109,9 +109,9 @@ export function mustType({ production }: PlanRequest, { confirm }: ActOptions, i
  */
 export function refusePattern(name: string): void {
   if (!/[*?]/.test(name)) return;
-  throw new UsageError(`"${name}" looks like a pattern: one lock at a time`, {
+  throw new UsageError(`"${name}" looks like a pattern, but this command takes one lock`, {
     code: 'no-patterns',
-    hint: 'name the lock exactly; a real * in a name is written \\x2a, a real ? \\x3f',
+    hint: 'use the exact name; write a literal * as \\x2a and a literal ? as \\x3f',
     definite: true,
   });
 }
@@ -141,10 +141,10 @@ export async function refuseTwoLocks(
   const { convention } = other.recognition;
   if (meant?.ref.name === other.ref.name && meant.recognition.convention === convention) return;
   throw new UsageError(
-    `"${own}" is a lock itself, and the name of a resource whose lock is ${made}`,
+    `"${own}" is ambiguous: it is a lock, and also a resource whose lock is ${made}`,
     {
       code: 'two-locks',
-      hint: `the first is named with --target ${backend.display} instead of the context, the second by ${made}`,
+      hint: `for the lock itself, use --target ${backend.display} instead of the context; for the resource, use the name ${made}`,
       definite: true,
     },
   );

@@ -43,16 +43,14 @@ export function addTargetOptions(command: Command): Command {
       ).argParser(listValue),
     )
     .addOption(
-      new Option('--context <name>', 'lock service by its name in the config file').argParser(
-        wordsValue,
-      ),
+      new Option('--context <name>', 'named connection from the config file').argParser(wordsValue),
     )
     .option(
       '--config <file>',
       'file of contexts (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
     )
     .option('--password-file <file>', 'read the password from a file')
-    .option('--ask-password', 'ask for the password (also: FENCEPOST_PASSWORD in the environment)');
+    .option('--ask-password', 'prompt for the password (also: FENCEPOST_PASSWORD)');
   return addTimeouts(chosen);
 }
 
@@ -62,12 +60,12 @@ const defaults = { connectTimeout: 1500, timeout: 5000 } as const;
 export function addTimeouts(command: Command): Command {
   return command
     .addOption(
-      new Option('--connect-timeout <duration>', 'give up connecting after this long')
+      new Option('--connect-timeout <duration>', 'connection timeout')
         .argParser(durationValue)
         .default(defaults.connectTimeout, '1500ms'),
     )
     .addOption(
-      new Option('--timeout <duration>', 'give up waiting for one answer after this long')
+      new Option('--timeout <duration>', 'timeout for each request')
         .argParser(durationValue)
         .default(defaults.timeout, '5s'),
     );
@@ -77,7 +75,7 @@ export function addTimeouts(command: Command): Command {
 export function addConventionsOption(command: Command): Command {
   return command.option(
     '--conventions <file>',
-    'lock layouts of your own (also: FENCEPOST_CONVENTIONS, ~/.config/fencepost/conventions.yaml)',
+    'file of custom conventions (also: FENCEPOST_CONVENTIONS, ~/.config/fencepost/conventions.yaml)',
   );
 }
 
@@ -199,7 +197,7 @@ async function oneTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> 
   if (chosen !== undefined && more.length === 0) return chosen;
   throw new UsageError(`this command takes one target, not ${more.length + 1}`, {
     code: 'several-targets',
-    hint: 'name one with --target or --context',
+    hint: 'select one with --target or --context',
     definite: true,
   });
 }

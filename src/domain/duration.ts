@@ -63,7 +63,7 @@ export const longestTimerMs = 2 ** 31 - 1;
 export function parseWait(text: string): number {
   const ms = parseDuration(text);
   if (ms <= longestTimerMs) return ms;
-  throw new UsageError(`"${text}" is longer than anything here waits`, {
+  throw new UsageError(`duration "${text}" is too long`, {
     code: 'wait-too-long',
     hint: 'write 24d or less',
     definite: true,

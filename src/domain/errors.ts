@@ -129,13 +129,13 @@ export function systemCode(error: unknown, otherwise: string): string {
 /** What goes wrong with a disk or a folder outside of us, in words. */
 const systemWords: ReadonlyMap<string, string> = new Map([
   ['ENOSPC', 'no space left on device'],
-  ['EDQUOT', 'the disk quota is used up'],
-  ['EFBIG', 'a file may not become that large'],
+  ['EDQUOT', 'the disk quota is exceeded'],
+  ['EFBIG', 'the file size limit is exceeded'],
   ['EROFS', 'the file system is read-only'],
   ['EACCES', 'permission denied'],
   ['EPERM', 'not permitted'],
   ['EIO', 'input/output error'],
-  ['ENOTDIR', 'a part of the path is no folder'],
+  ['ENOTDIR', 'a part of the path is not a folder'],
   ['EISDIR', 'it is a folder'],
   ['ENAMETOOLONG', 'the name is too long'],
   ['EMFILE', 'too many open files'],
@@ -145,9 +145,9 @@ const systemWords: ReadonlyMap<string, string> = new Map([
 /** What is wrong with a name that was given: said in words, too, but no trouble of the system's. */
 const givenWords: ReadonlyMap<string, string> = new Map([
   ['ENOENT', 'no such file or folder'],
-  ['EEXIST', 'it exists already'],
-  ['ELOOP', 'a link leads to itself'],
-  ['EADDRINUSE', 'the port is taken'],
+  ['EEXIST', 'it already exists'],
+  ['ELOOP', 'too many levels of symbolic links'],
+  ['EADDRINUSE', 'the port is in use'],
   ['EADDRNOTAVAIL', 'this machine has no such address'],
 ]);
 

@@ -77,7 +77,7 @@ function splitScheme(url: string, schemes: readonly UrlScheme[]): SchemeMatch {
     laterWords.some((word) => findScheme(schemePrefix.exec(word)?.[1] ?? '', schemes) !== undefined)
   ) {
     throw bad(
-      `"${redactUrl(url)}" names several targets`,
+      `"${redactUrl(url)}" contains several targets`,
       'write --target URL --target URL, or separate the URLs in FENCEPOST_TARGET with spaces; for the servers of one service, write SCHEME://HOST1,HOST2',
     );
   }
@@ -271,7 +271,7 @@ function parsePort(text: string, url: string): number {
   if (!isPort(text)) {
     // In `user:123456` without a host, the number is a password.
     const port = /^\d{6,}$/.test(text) ? 'an invalid port' : `port ${text}`;
-    throw bad(`"${redactUrl(url)}" has ${port}`, 'ports go from 1 to 65535');
+    throw bad(`"${redactUrl(url)}" has ${port}`, 'use a port from 1 to 65535');
   }
   return Number(text);
 }

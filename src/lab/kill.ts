@@ -50,7 +50,7 @@ export async function killLabProcesses(
     if (Date.now() > deadline) {
       throw new InternalError(`processes in "${folder}" survive SIGKILL`, {
         code: 'unkillable',
-        hint: 'they wait for a device or belong to another user: look at them with ps',
+        hint: 'they are blocked on I/O or belong to another user: check them with ps',
       });
     }
     for (const found of await processesOf(folder)) killNow(found);

@@ -31,7 +31,7 @@ function lookUp<T>(name: string, choices: ReadonlyMap<string, T>, verb: string):
   const names = [...choices.keys()];
   const nearest = nearestName(name, names);
   const all = `it can ${verb} ${names.join(', ')}`;
-  throw new UsageError(`"${name}" is nothing that the lab can ${verb}`, {
+  throw new UsageError(`the lab cannot ${verb} "${name}"`, {
     code: 'unknown-system',
     hint: nearest === undefined ? all : `did you mean ${nearest}? ${all}`,
     definite: true,
@@ -86,7 +86,7 @@ function parseOption(recipe: LabRecipe, text: string): readonly [name: string, v
     );
   }
   if (recipe.reservedOptions.test(name)) {
-    throw badOption(`option "${name}" is set by the lab itself`, 'leave it out');
+    throw badOption(`option "${name}" is set by the lab itself`, 'remove the option');
   }
   const allowed = new Map(Object.entries(recipe.optionValues ?? {})).get(name);
   if (allowed?.includes(value) === false) {

@@ -61,7 +61,7 @@ export async function chooseLabs(
   if (all || own.length <= 1) return own;
   throw new UsageError(`${own.length} labs run`, {
     code: 'which-lab',
-    hint: `name one, or use --all: ${own.join(', ')}`,
+    hint: `specify a lab, or use --all: ${own.join(', ')}`,
     definite: true,
   });
 }
@@ -105,7 +105,9 @@ function findRecord(records: readonly LabRecord[], id: string): LabRecord {
   throw new UsageError(`there is no lab "${id}"`, {
     code: 'unknown-lab',
     hint:
-      nearest === undefined ? 'see what runs: fencepost lab status' : `did you mean ${nearest}?`,
+      nearest === undefined
+        ? 'list the running labs: fencepost lab status'
+        : `did you mean ${nearest}?`,
     definite: true,
   });
 }

@@ -43,8 +43,8 @@ export async function tidyLabs(env: Environment): Promise<readonly string[]> {
   const abandoned = await removeAbandonedLabs(env);
   const folders = await removeLeftovers(env);
   return [
-    ...abandoned.map(({ id }) => `removed lab ${id}, whose run is gone`),
-    ...folders.map((folder) => `removed ${folder}, whose run is gone`),
+    ...abandoned.map(({ id }) => `removed lab ${id}, whose run has ended`),
+    ...folders.map((folder) => `removed ${folder}, whose run has ended`),
   ];
 }
 

@@ -32,7 +32,7 @@ export async function reservePorts(
   }
   throw new TargetError(`no free port between ${lowest} and ${highest} on 127.0.0.1`, {
     code: 'no-free-port',
-    hint: 'see what runs: fencepost lab status',
+    hint: 'list the running labs: fencepost lab status',
     definite: true,
   });
 }

@@ -73,7 +73,7 @@ export async function waitUntilReady(
   const deadline = Date.now() + readyDeadlineMs;
   for (;;) {
     throwIfAborted(signal);
-    if (hasEnded(child)) throw notReady(plan, 'ended before it was ready');
+    if (hasEnded(child)) throw notReady(plan, 'exited before it was ready');
     const ready = await plan.isReady().catch(() => false);
     // Asked again after the answer: it may have come from a stranger on the port of a dead child.
     if (ready && !hasEnded(child)) return;
@@ -97,8 +97,8 @@ export async function waitUntilTogether(
     throwIfAborted(signal);
     if (Date.now() > deadline) {
       throw new TargetError(
-        `${plan.servers.map(({ name }) => name).join(', ')} did not find each other within ${readyDeadlineMs / 1000} s`,
-        { code: 'lab-not-ready', hint: 'is the machine very busy? try again', definite: true },
+        `${plan.servers.map(({ name }) => name).join(', ')} did not form a cluster within ${readyDeadlineMs / 1000} s`,
+        { code: 'lab-not-ready', hint: 'the machine may be overloaded; try again', definite: true },
       );
     }
     await delay(pollMs);

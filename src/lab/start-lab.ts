@@ -181,7 +181,7 @@ class RunningLab implements Lab {
   async start(name: string, how: { readonly empty?: boolean } = {}): Promise<void> {
     const server = this.#planOf(name);
     if (this.#isRunning(name)) {
-      throw new UsageError(`${name} of lab ${this.id} runs already`, {
+      throw new UsageError(`${name} of lab ${this.id} is already running`, {
         code: 'lab-server-runs',
         hint: 'kill it first',
         definite: true,

@@ -38,7 +38,7 @@ export function httpGet(
       let size = 0;
       reply.on('data', (chunk: Buffer) => {
         size += chunk.length;
-        if (size > maxBodyBytes) call.destroy(new Error('answer too large'));
+        if (size > maxBodyBytes) call.destroy(new Error('response too large'));
         else chunks.push(chunk);
       });
       // Without it a connection that ends within the body would leave the caller waiting for ever.

@@ -24,7 +24,7 @@ export function readTlsFiles({ caFile, certFile, keyFile }: TlsOptions): TlsFile
   const cert = read('cert', certFile, toCertificate);
   const key = read('key', keyFile, createPrivateKey);
   if (!cert.parsed.checkPrivateKey(key.parsed)) {
-    throw bad(`the key in "${keyFile}" is not that of the certificate in "${certFile}"`);
+    throw bad(`the key in "${keyFile}" does not match the certificate in "${certFile}"`);
   }
   return { ...ca, cert: cert.bytes, key: key.bytes };
 }
@@ -54,9 +54,9 @@ function read<T>(
   try {
     return { bytes, parsed: parse(bytes) };
   } catch (cause) {
-    if (option !== 'key') throw wrong('it holds no certificate in PEM form', cause);
+    if (option !== 'key') throw wrong('it contains no PEM certificate', cause);
     const encrypted = bytes.includes('ENCRYPTED');
-    throw wrong(encrypted ? 'its key needs a passphrase' : 'it holds no key in PEM form', cause);
+    throw wrong(encrypted ? 'its key needs a passphrase' : 'it contains no PEM key', cause);
   }
 }
 
@@ -68,7 +68,7 @@ function bytesOf(file: string): Buffer {
 
 /** TLS leaves out in silence what is not in PEM form. */
 function toCertificate(bytes: Buffer): X509Certificate {
-  if (!bytes.includes('-----BEGIN')) throw new Error('not in PEM form');
+  if (!bytes.includes('-----BEGIN')) throw new Error('not in PEM format');
   return new X509Certificate(bytes);
 }
 

@@ -87,7 +87,7 @@ export class ProxyFaults {
   delay(direction: Direction, delayMs: number): void {
     this.#state.delayMs[direction] = delayMs;
     if (delayMs > 0) {
-      this.#note(`every frame ${direction} waits ${delayMs} ms`, 'a delay was on', true);
+      this.#note(`every frame ${direction} waits ${delayMs} ms`, 'a delay was active', true);
     }
   }
 
@@ -202,7 +202,7 @@ export class ProxyFaults {
     const { rule, requestBytesForwarded: request, replyBytesReceived: reply } = hit;
     const what = rule.action ?? 'any';
     if (rule.what === 'request') {
-      this.#note(`one ${what} request dropped`, 'the server never got it', true);
+      this.#note(`one ${what} request dropped`, 'the server never received the request', true);
     } else {
       const fact = `one ${what} exchange: ${request} request bytes forwarded, ${reply} reply bytes received, 0 forwarded`;
       this.#note(fact, 'the request arrived and its reply was lost', request > 0 && reply > 0);
@@ -250,7 +250,7 @@ export class ProxyFaults {
       proves:
         cut.direction === 'both'
           ? 'nothing passed'
-          : `nothing passed ${cut.direction}, the other way was open`,
+          : `nothing passed ${cut.direction}, the other direction was open`,
       holds: stopped && tried && passed,
     };
   }

@@ -92,7 +92,7 @@ describe('fencepost audit', () => {
     const wrong = await fencepost(['audit', 'explain', 'R4040']);
     expect({ code: wrong.code, stderr: wrong.stderr }).toMatchObject({
       code: 2,
-      stderr: expect.stringMatching(/^fencepost: there is no check "R4040"/) as string,
+      stderr: expect.stringMatching(/^fencepost: unknown check "R4040"/) as string,
     });
   });
 

@@ -36,7 +36,7 @@ describe('a listing kept in a file', () => {
     expect(await readFile(before, 'utf8')).not.toContain('hunter2');
     const again = await fencepost(['ls', '--target', redis.target, '--save', before]);
     expect(again).toMatchObject({ code: 2, stdout: '' });
-    expect(again.stderr).toContain('is there already');
+    expect(again.stderr).toContain('" already exists');
   });
 
   test('is read without a target in every form, and says what it is and how old', async () => {
@@ -64,10 +64,14 @@ describe('a listing kept in a file', () => {
     const rate = await fencepost(['ls', '--from', before, '--rate', '5']);
     expect(rate).toMatchObject({ code: 2, stdout: '' });
     const half = await fencepost(['ls', '--from', before, '--target', redis.target]);
-    expect(half.stderr).toContain('--target is for a target, and --from reads a file');
+    expect(half.stderr).toContain(
+      '--target cannot be used with --from, which reads a file instead of a server',
+    );
     const part = ['--save', join(folder, 'part.jsonl'), '--limit', '1'];
     const limited = await fencepost(['ls', '--target', redis.target, ...part]);
-    expect(limited.stderr).toContain('--limit would leave locks out of the capture');
+    expect(limited.stderr).toContain(
+      '--limit cannot be used with --save: the capture would be incomplete',
+    );
   });
 });
 

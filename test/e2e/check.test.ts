@@ -135,7 +135,7 @@ describe('the verdict of a history', () => {
 describe('bad input', () => {
   test.each([
     ['an empty file', '', 'the history is empty', 1],
-    ['a cut-off file', lines.slice(0, 3).join('\n').slice(0, -20), 'is cut off', 3],
+    ['a cut-off file', lines.slice(0, 3).join('\n').slice(0, -20), 'is truncated', 3],
     ['a line that is not JSON', `${lines[0] ?? ''}\n{nonsense\n`, 'is not JSON', 2],
     [
       'an unknown field',

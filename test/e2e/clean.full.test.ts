@@ -50,7 +50,7 @@ describe('cleaning a fair queue', () => {
     expect(command?.[1]).toMatch(/^clean import:eu --expect c1\.[0-9a-f]{8}$/);
     const plan = await clean(...(command?.[1] ?? '').split(' ').slice(1));
     expect(plan.stdout).toContain(
-      `Would delete ${waiter(0)} in ${queue} and ${times} if it still is at the head`,
+      `Would delete ${waiter(0)} in ${queue} and ${times} if it is still at the head`,
     );
     expect(plan.stdout).toContain(`Would delete ${waiter(3)} in ${times} if it is not in ${queue}`);
     expect(plan.stdout).not.toContain(`Would delete ${waiter(2)}`);
@@ -184,9 +184,12 @@ describe('where nothing is to be cleaned', () => {
   });
 
   test.each([
-    ['etcd', /ends with the lease of its waiter/],
-    ['zk', /ends with the session of its client/],
-    ['redlock', /left on each server by itself/],
+    ['etcd', /removes a waiter's key when its lease expires/],
+    [
+      'zk',
+      /ZooKeeper removes a waiter's node when its session ends; a Hadoop breadcrumb must remain for the next holder/,
+    ],
+    ['redlock', /each Redlock server has its own expired entries/],
   ])('%s is refused at once, with the reason', async (scheme, reason) => {
     const target = `${scheme}://127.0.0.1:${deadPort}`;
     const three = scheme === 'redlock' ? `${target},127.0.0.1:1,127.0.0.1:2` : target;

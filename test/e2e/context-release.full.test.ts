@@ -95,7 +95,7 @@ describe('a lock by its context', () => {
   test('has the links of its context, and says which cannot be made', async () => {
     const { stdout } = await run('show', 'prod/lock:job', '--observe', 'off');
     expect(stdout).toContain(`links      log   https://logs.internal/?q=${token}\n`);
-    expect(stdout).toContain('pod   none: the host of this owner is not known');
+    expect(stdout).toContain('pod   no link: the host of this holder is unknown');
   });
 
   test('has its history', async () => {
@@ -154,7 +154,9 @@ test('a name that is a lock’s, and that of the resource of another, names neit
   for (const act of ['release', 'clean']) {
     const { stderr, code } = await run(act, name, '--context', 'hashed');
     expect(code).toBe(2);
-    expect(stderr).toMatch(/"order\/lock-7" is a lock itself, .* whose lock is lock:[0-9a-f]{32}/);
+    expect(stderr).toMatch(
+      /"order\/lock-7" is ambiguous: it is a lock, .* whose lock is lock:[0-9a-f]{32}/,
+    );
     expect(stderr).toContain(`--target ${other.target}`);
   }
   const plan = await release(name, '--target', other.target);
@@ -167,7 +169,7 @@ describe('context test', () => {
     expect(code).toBe(4);
     expect(stdout).toMatch(/^prod {3}redis:\/\/inspector:\*\*\*@\S+ {3}Redis .* {3}PRODUCTION$/m);
     expect(stdout).toContain('locks        1 readable');
-    expect(stdout).toContain('release      yes, as far as can be asked, as releaser');
+    expect(stdout).toContain('release      yes, as far as can be checked, as releaser');
     expect(stdout).toContain('clients      yes');
     expect(stderr).toContain('context dead:\nfencepost: cannot reach redis://127.0.0.1:1');
   });
@@ -179,7 +181,7 @@ describe('context test', () => {
     await raw.call('ACL', 'SETUSER', 'bare', 'on', '>look', '~*', '+@read', '+info', '+ping');
     const { stdout } = await run('context', 'test', '--config', bare);
     expect(stdout).toContain('release      no: scripts were refused; needs +eval');
-    expect(stdout).toContain('clients      no: CLIENT LIST was refused; needs +client|list');
+    expect(stdout).toContain('clients      no: CLIENT LIST was refused; grant +client|list');
   });
 });
 

@@ -58,7 +58,7 @@ describe('a context', () => {
     ]);
     expect((await on('java', 'ls', '-o', 'name')).stdout).toBe('order:42\n');
     const shown = await on('java', 'show', 'lock:home-made', '--observe', 'off');
-    expect(shown.stdout).toContain('no lock layout recognised');
+    expect(shown.stdout).toContain('the lock format is not recognized');
     expect((await on('java', 'release', 'lock:home-made')).code).toBe(5);
   });
 
@@ -70,9 +70,9 @@ describe('a context', () => {
   });
 
   test.each([
-    [['--context', 'jav'], 'there is no context "jav"', 'did you mean "java"?'],
-    [['--context', 'wrong'], '"redison" fits no lock layout', 'did you mean "redisson"?'],
-    [['--context', 'all', '--target', 'redis://h'], 'not both', 'leave one of them out'],
+    [['--context', 'jav'], 'context "jav"', 'did you mean "java"?'],
+    [['--context', 'wrong'], '"redison" matches no ', 'did you mean "redisson"?'],
+    [['--context', 'all', '--target', 'redis://h'], 'not both', 'remove one of the two options'],
     [['--context', 'all', '--config', '/nowhere.yaml'], 'cannot read the config file', '--config'],
   ])('%s: nothing is asked, and it is said what to do', async (args, told, hint) => {
     const { stderr, code } = await fencepost(['ls', ...args], { FENCEPOST_CONFIG: config });
@@ -93,8 +93,8 @@ describe('a context', () => {
     expect(namesOfAll(stdout).sort()).toEqual(['all lock:home-made', 'all order:42']);
     expect(stderr).toContain('cannot reach redis://127.0.0.1:1');
     expect(stderr).toContain('the password of context "fails" failed: exit code 3');
-    expect(stderr).toContain('nothing of nowhere, or not all');
-    expect(stderr).toContain('nothing of fails, or not all');
+    expect(stderr).toContain('nothing of nowhere failed, so some or all');
+    expect(stderr).toContain('nothing of fails failed, so some or all');
   });
 
   test.each([['ls'], ['audit', '--check', 'R07', '--fail-on', 'crit']])(
@@ -114,7 +114,7 @@ describe('a context', () => {
     for (const more of [[], ['-o', 'name'], ['nothing:*']]) {
       const { stdout, stderr, code } = await on('nowhere,fails', 'ls', ...more);
       expect([stdout, code]).toEqual(['', 4]);
-      expect(stderr).toMatch(/^nothing could be read: /m);
+      expect(stderr).toMatch(/^no target could be read, so it is unknown /m);
       expect(stderr).not.toContain('no locks found');
     }
     const twice = ['ls', '--save', capture, '--target', 'redis://127.0.0.1:1'];
@@ -143,7 +143,7 @@ describe('a context', () => {
   test('its names of locks are those of every command', async () => {
     await raw.set('job/1', 'someone', 'PX', 600_000);
     const shown = (context: string) => on(context, 'show', 'job/1', '--observe', 'off');
-    expect((await shown('all')).stdout).toContain('no lock layout recognised');
+    expect((await shown('all')).stdout).toContain('the lock format is not recognized');
     expect((await shown('jobs')).stdout).toContain('plain');
     const watched = await on('jobs', 'watch', '-o', 'jsonl', '--for', '1500ms');
     expect(watched.stdout).toContain('"job/1"');
@@ -214,7 +214,9 @@ describe('the context command', () => {
   test('refuses a password in the URL, and says where it may be', async () => {
     const { stderr, code } = await context('add', 'mine', 'redis://me:hunter2@10.0.0.4');
     expect(code).toBe(2);
-    expect(stderr).toContain('"redis://me:***@10.0.0.4" has a password in it');
+    expect(stderr).toContain(
+      '"redis://me:***@10.0.0.4" contains a password, which cannot be stored in the',
+    );
     expect(stderr).toContain('--password-env VARIABLE, --password-file FILE');
     expect(stderr).not.toContain('hunter2');
   });
@@ -222,7 +224,7 @@ describe('the context command', () => {
   test('there is no file yet: that is said, and no error', async () => {
     const { stdout, stderr, code } = await context('ls');
     expect([code, stdout]).toEqual([0, '']);
-    expect(stderr).toContain('does not exist; `fencepost context add NAME URL` writes one');
+    expect(stderr).toContain('does not exist; `fencepost context add NAME URL` creates one');
   });
 
   test('a file that others may read is warned about, and runs no command when they may write it', async () => {
@@ -234,6 +236,6 @@ describe('the context command', () => {
     await chmod(loose, 0o662);
     const { stderr, code } = await fencepost(['ls', '--context', 'asks', '--config', loose]);
     expect(code).toBe(2);
-    expect(stderr).toContain('is not run: others may change');
+    expect(stderr).toContain('is not run: other users can change');
   });
 });

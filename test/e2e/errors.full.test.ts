@@ -69,7 +69,7 @@ describe.each(commands)('fencepost %s', (...command) => {
   test('tells a missing, a wrong and an insufficient account apart', async () => {
     const missing = await run('--target', redis.target);
     expect(missing.code).toBe(4);
-    expectOneSentence(missing, /wants a password and none was given/);
+    expectOneSentence(missing, /requires a password and none was given/);
     const wrong = await run('--target', url('app', 'wrongpw'));
     expect(wrong.code).toBe(4);
     expectOneSentence(wrong, /refused the user name or password/);
@@ -89,7 +89,9 @@ describe('an account with few rights', () => {
   test('sees the locks it may read, and how many records are hidden from it', async () => {
     const { stdout, stderr, code } = await fencepost(['ls', '--target', url('app')]);
     expect({ stdout, code }).toEqual({ stdout: '', code: 0 });
-    expect(stderr).toMatch(/no locks found · .*1 record hidden: this account may not read them/);
+    expect(stderr).toMatch(
+      /no locks found · .*1 record hidden: this account lacks read permission/,
+    );
   });
 
   test('is told which evidence it was refused and what would allow it', async () => {

@@ -61,9 +61,9 @@ describe('ls and show', () => {
       await queue();
       const { stdout, stderr } = await run('ls', typed, '-o', 'name');
       expect(stdout).toBe(`${name}\n`);
-      expect(stderr.includes("no lock has exactly that name: these are '/locks/*'")).toBe(
-        typed === '/locks',
-      );
+      expect(
+        stderr.includes("no lock has that exact name; showing the locks that match '/locks/*'"),
+      ).toBe(typed === '/locks');
     },
   );
 
@@ -80,7 +80,7 @@ describe('ls and show', () => {
       );
     }
     expect(stdout).toContain(`record ${a.key}`);
-    expect(stdout).toContain('Next: plan its release');
+    expect(stdout).toContain('Next: preview the release');
   });
 
   test('ls -o json has the same facts, with 64-bit numbers as text', async () => {
@@ -121,7 +121,7 @@ describe('ls and show', () => {
     expect(dead.stderr).toContain('connection refused');
     const path = await run('ls', '--target', `${lab.target}/prefix`);
     expect(path.code).toBe(2);
-    expect(path.stderr).toContain('give the prefix to the command');
+    expect(path.stderr).toContain('pass the prefix to the command');
   });
 });
 
@@ -169,10 +169,8 @@ describe('release', () => {
     await raw.put('/locks/by-hand').value('ops');
     for (const more of [[], ['--hold', '10m']]) {
       const { stdout } = await run('release', '/locks/by-hand', ...unwatched, ...more);
-      expect(stdout).toContain('on no lease');
-      expect(stdout).toMatch(
-        /warning +the holder is not notified, and has no lease whose end could/,
-      );
+      expect(stdout).toContain('without a lease');
+      expect(stdout).toMatch(/warning +the holder is not notified, and has no lease to revoke/);
       expect(stdout).not.toContain('lives on');
     }
   });
@@ -230,7 +228,7 @@ describe('release', () => {
       const done = await run('release', name, ...all, ...(await consent()));
       expect(done.code).toBe(0);
       expect(done.stdout).toMatch(
-        /session +lease [0-9a-f]+ was revoked; with it fell \/service\/a/,
+        /session +lease [0-9a-f]+ was revoked; this also deleted \/service\/a/,
       );
       expect(done.stdout).toContain('the holder can detect that its session ended');
     });

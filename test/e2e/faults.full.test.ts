@@ -17,7 +17,7 @@ describeFaultScenarios([
   ['lease-revoked', 'etcd', /A REVOKE-LEASE +lease [0-9a-f]+: TTL \d+ ms before, none after/],
   ['session-expired', 'zookeeper', /A EXPIRE-SESSION +session 0x[0-9a-f]+ is expired/],
   ['restarted-empty', 'redis', /A RESTART-EMPTY +run id is new/],
-  ['quorum-lost', 'zookeeper', /A LOSE-QUORUM .*knows no leader for 1000ms/],
+  ['quorum-lost', 'zookeeper', /A LOSE-QUORUM .*reports no leader for 1000ms/],
 ]);
 
 test('a fault that a protocol cannot have is refused with the reason before anything runs', async () => {
@@ -33,7 +33,7 @@ test('a fault that a protocol cannot have is refused with the reason before anyt
   const live = ['run', file, '--target', 'etcd://127.0.0.1:1', '--dry-run'];
   const refused = await fencepost(live, env);
   expect(refused.stderr).toMatch(
-    /revoke-lease: it acts on servers that are not ours: name a context marked/,
+    /revoke-lease: this fault affects live servers: use a context marked/,
   );
   expect(refused.code).toBe(2);
   rmSync(folder, { recursive: true });

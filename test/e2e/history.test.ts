@@ -84,7 +84,7 @@ describe('a lock with a history on the server', () => {
 test('a layout without a history says so, and why', async () => {
   const { stderr, code } = await history('lock:plain');
   expect(code).toBe(0);
-  expect(stderr).toMatch(/completeness unknown: Redis keeps no history of this layout/);
+  expect(stderr).toMatch(/completeness unknown: Redis stores no history for this convention/);
 });
 
 describe('a recording', () => {
@@ -132,7 +132,7 @@ describe('a recording', () => {
     const args = ['show', 'lock:plain', '--target', redis.target, '--observe', 'off'];
     const { stdout, code } = await fencepost([...args, '--recording', file]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/ {2}held +for [\d.]+m?s at least, first recorded at /);
+    expect(stdout).toMatch(/ {2}held +for [\d.]+m?s or longer \(first recorded at /);
     expect(stdout).toMatch(
       / {2}recording +lowest TTL: 4s of 30s before a renewal at .*, under a third/,
     );
@@ -152,8 +152,8 @@ test('events tell an incident, with the interval in which two attempts worked at
   expect(stdout).toMatch(
     /^at once 1: 1\.110 to 2\.061 s \(951ms\) {2}B \(fence 2\) and C \(fence 3\);/m,
   );
-  expect(stderr).toBe('3 grants · 1 interval in which two attempts worked at once\n');
+  expect(stderr).toBe('3 grants · 1 interval of overlapping work\n');
   const other = await fencepost(['history', 'nope', '--events', file]);
   expect(other).toMatchObject({ code: 2, stdout: '' });
-  expect(other.stderr).toMatch(/the events do not name the lock "nope"/);
+  expect(other.stderr).toMatch(/the events file has no events for the lock "nope"/);
 });

@@ -100,7 +100,7 @@ test('a recorded double holder is told with the interval, and with what the lock
   const told = await fencepost([...asked, '--events', file, '--recording', recording]);
   expect(told).toMatchObject({ code: 0 });
   expect(told.stderr).toContain(`the lock of "${resource}" is ${lock}`);
-  expect(told.stderr).toMatch(/2 grants · 1 interval in which two attempts worked at once/);
+  expect(told.stderr).toMatch(/2 grants · 1 interval of overlapping work/);
   const lines = told.stdout.trimEnd().split('\n');
   const placeOf = (part: RegExp): number => {
     const place = lines.findIndex((line) => part.test(line));
@@ -111,12 +111,12 @@ test('a recorded double holder is told with the interval, and with what the lock
     /granted to A \(fence 1\), lease 4000 ms/,
     /recording: the record of A \(fence 1\) is gone: its lease ended, or it was released/,
     /granted to B \(fence 2\), lease 4000 ms, after A \(fence 1\)/,
-    /A \(fence 1\) and B \(fence 2\) work at once from here/,
+    /A \(fence 1\) and B \(fence 2\) work concurrently from here/,
     /A: write o-42 with fence 1 REFUSED stale-token/,
-    /^at once 1: .* A \(fence 1\) and B \(fence 2\); of the older one’s work 0 accepted, 1 refused/,
+    /^at once 1: .* A \(fence 1\) and B \(fence 2\); writes by the older holder: 0 accepted, 1 refused/,
   ].map(placeOf);
   expect(story).toEqual([...story].sort((a, b) => a - b));
   // A look may end before the worker has its answer, or after.
-  placeOf(/recording: the record is that of A \(fence 1\)/);
-  placeOf(/recording: the record is that of B \(fence 2\)/);
+  placeOf(/recording: the lock is now held by A \(fence 1\)/);
+  placeOf(/recording: the lock is now held by B \(fence 2\)/);
 });

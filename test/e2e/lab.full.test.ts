@@ -81,7 +81,7 @@ describe('fencepost lab up, status and down', () => {
     const port = /^redis:\/\/127\.0\.0\.1:(\d+)\n$/.exec(stdout)?.[1];
     // What killed runs left behind is swept, and said, before.
     expect(stderr).toMatch(
-      /^(fencepost: removed .*\n)*fencepost: lab redis-\w+ runs; stop it: fencepost lab down redis-\w+\n$/,
+      /^(fencepost: removed .*\n)*fencepost: lab redis-\w+ is running; to stop it: fencepost lab down redis-\w+\n$/,
     );
     expect(await queryRedis(Number(port), [['PING']])).toBe('+PONG\r\n');
   });
@@ -128,7 +128,7 @@ describe('fencepost lab up, status and down', () => {
       const { stdout, stderr, code } = await lab(command);
       expect({ stdout, code }).toEqual({ stdout: '', code: 0 });
       // Before it there may be what a killed run of another test left on this machine.
-      expect(stderr).toMatch(/(?:^|\n)fencepost: no lab runs\n$/);
+      expect(stderr).toMatch(/(?:^|\n)fencepost: no lab is running\n$/);
     }
   });
 
@@ -176,15 +176,15 @@ describe('fencepost lab up, status and down', () => {
   });
 
   test.each([
-    [['up', 'reddis'], '"reddis" is nothing that the lab can start', 'did you mean redis?'],
+    [['up', 'reddis'], '"reddis "start', 'did you mean redis?'],
     [['up', 'redis', '--members', '4'], 'a redis lab cannot have "4" members', '--members 1 or 3'],
     [['up', 'redis', '--option', 'x'], 'option "x" has no "="', 'write --option name=value'],
-    [['install', 'etcdd'], '"etcdd" is nothing that the lab can install', 'did you mean etcd?'],
+    [['install', 'etcdd'], '"etcdd "install', 'did you mean etcd?'],
     [['down', 'redis-1'], 'there is no lab "redis-1"', 'fencepost lab status'],
     [
       ['down', 'redis-1', '--all'],
-      '"redis-1" and --all exclude each other',
-      'leave one of them out',
+      '"redis-1" and --all cannot be used together',
+      'remove one of the two options',
     ],
   ])('lab %j is refused in one sentence', async (args, sentence, hint) => {
     const { stdout, stderr, code } = await lab(...args);
@@ -271,7 +271,7 @@ describe('a lab of a run that is killed', () => {
     // Labs of other state folders are tidied as well: a command elsewhere may have been first.
     const left = existsSync(owner.folder);
     const { stderr } = await lab('status');
-    const removed = `removed lab ${owner.id}, whose run is gone`;
+    const removed = `removed lab ${owner.id}, whose run has ended`;
     if (left && !stderr.includes(removed))
       await until('another removed it', () => !existsSync(record));
     await expectNothingLeft(owner);
@@ -290,7 +290,7 @@ describe('a lab of a run that is killed', () => {
 
   test('its lab is left alone while it runs, by status and by down --all', async () => {
     const owner = await startOwner('redis', 1);
-    expect((await lab('down', '--all')).stderr).toMatch(/fencepost: no lab runs\n$/);
+    expect((await lab('down', '--all')).stderr).toMatch(/fencepost: no lab is running\n$/);
     expect((await status()).map(({ id }) => id)).toEqual([owner.id]);
     owner.child.kill('SIGKILL');
     await expectNothingLeft(owner);

@@ -86,7 +86,7 @@ describe('an etcd cluster of the user', () => {
     const marked = writeContext(own(), 'chaos: allowed');
     const byUrl = await run(marked, steps, '--target', own().target, '--allow', 'change-leader');
     expect(byUrl).toMatchObject({ code: 2 });
-    expect(byUrl.stderr).toContain('name a context marked `chaos: allowed`');
+    expect(byUrl.stderr).toContain('use a context marked `chaos: allowed`');
     const unasked = await run(marked, steps, '--context', 'staging');
     expect(unasked).toMatchObject({ code: 2 });
     expect(unasked.stderr).toContain('allow it with --allow change-leader');
@@ -108,7 +108,7 @@ describe('an etcd cluster of the user', () => {
     expect(dry).toMatchObject({ code: 0 });
     const ran = await run(marked, steps, ...allowed, ...override);
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-    expect(ran.stdout).toMatch(/CHANGE-LEADER +etcd-\d led before, then etcd-\d/);
+    expect(ran.stdout).toMatch(/CHANGE-LEADER +etcd-\d to etcd-\d/);
     expect(await upOf(own())).toEqual([true, true, true]);
   });
 
@@ -127,7 +127,7 @@ describe('an etcd cluster of the user', () => {
     await etcdDo('kv/deleterange', { key });
     const ran = await ended;
     expect(ran.code, ran.stdout + ran.stderr).toBe(3);
-    expect(ran.stdout).toContain('the permission to act on the servers is over or was taken back');
+    expect(ran.stdout).toContain('the permission to inject server faults expired or was revoked');
   });
 
   test('gets its members back when the run is killed while the quorum is lost', async () => {
@@ -166,8 +166,8 @@ describe('Redis behind a sentinel of the user', () => {
   const own = useOwnServers(ownSentinel);
 
   test.each([
-    ['failover-clean', 'failover', 'writes of others that are then lost'],
-    ['writes-paused', 'pause-writes', 'writes of others would be lost'],
+    ['failover-clean', 'failover', 'are lost'],
+    ['writes-paused', 'pause-writes', "other clients' writes would also be lost"],
     ['retry-herd', 'crash-primary', 'allow it with --allow retry-herd'],
   ])('is spared %s, whatever is allowed besides', async (name, fault, why) => {
     const config = writeContext(own(), 'chaos: allowed');

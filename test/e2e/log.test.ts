@@ -83,7 +83,11 @@ describe('fencepost log --verify', () => {
 
   test.each([
     ['edited', (text: string) => text.replace('INC-1', 'INC-2'), 2],
-    ['taken out', (text: string) => text.split('\n').toSpliced(1, 1).join('\n'), 2],
+    [
+      ': a line was edited, removed or truncated',
+      (text: string) => text.split('\n').toSpliced(1, 1).join('\n'),
+      2,
+    ],
     ['cut off', (text: string) => text.slice(0, -20), 3],
   ])('of one in which a line was %s exits 1 and names the line', async (_, change, line) => {
     await twoReleases();
@@ -91,13 +95,13 @@ describe('fencepost log --verify', () => {
     const { stdout, code } = await log('--verify', '-o', 'json');
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'broken', brokenAt: line });
-    expect((await log()).stderr).toContain(`line ${line} does not continue`);
+    expect((await log()).stderr).toContain(`line ${line}: a line was edited, removed or truncated`);
   });
 
   test('together with a name is refused: the chain is of all releases', async () => {
     await twoReleases();
     const { stderr, code } = await log('a', '--verify');
     expect(code).toBe(2);
-    expect(stderr).toContain('leave the name out');
+    expect(stderr).toContain('omit the name');
   });
 });

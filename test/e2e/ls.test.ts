@@ -55,7 +55,7 @@ describe('what is a lock, and until when', () => {
 
   test('an owner value that several locks share is called a weak guard', async () => {
     const { stdout } = await ls('lock:import', '-o', 'wide');
-    expect(stdout).toMatch(/a release guarded by it cannot tell one holder from the next/);
+    expect(stdout).toMatch(/a release cannot use it to distinguish one holder from the next/);
   });
 
   test('cache entries and lists are counted as other records, and shown on request', async () => {
@@ -77,7 +77,9 @@ describe('what is a lock, and until when', () => {
   test('a beginning stands for all that is below it, unless a lock is called so', async () => {
     const below = await ls('lock:sku', '-o', 'name');
     expect(below.stdout).toBe('lock:sku:12\n');
-    expect(below.stderr).toContain("no lock has exactly that name: these are 'lock:sku:*'");
+    expect(below.stderr).toContain(
+      "no lock has that exact name; showing the locks that match 'lock:sku:*'",
+    );
     expect((await ls('lock:sku:', '-o', 'name')).stdout).toBe('lock:sku:12\n');
     // Another lock, whose name only begins with the same letters.
     expect((await ls('lock:sku:1', '-o', 'name')).stdout).toBe('');
@@ -194,7 +196,7 @@ describe('forms', () => {
     const dead = ['--target', `zk://127.0.0.1:${deadPort}`];
     const { stdout, code } = await ls('--explain', ...dead);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^redis:\n[^]*^FENCE +The counter beside the lock/m);
+    expect(stdout).toMatch(/^redis:\n[^]*^FENCE +The lock's fencing counter/m);
     expect(stdout).toMatch(/^zookeeper:\n[^]*^FENCE +czxid of the holder's node/m);
   });
 
@@ -232,7 +234,9 @@ describe('several targets', () => {
     expect(stderr).toContain(`cannot reach ${dead}: connection refused`);
     expect(stdout).toMatch(/^TARGET +NAME /);
     expect(stdout).toContain(`${redis.target}  lock:import`);
-    expect(stderr).toContain(`incomplete: nothing of ${dead}, or not all: reading it failed`);
+    expect(stderr).toContain(
+      `incomplete: nothing of ${dead} failed, so some or all of its locks are missing`,
+    );
   });
 
   test('stand in one table, each column at one place', async () => {

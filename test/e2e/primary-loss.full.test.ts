@@ -51,7 +51,7 @@ describe('on servers that are not ours', () => {
   test('nothing is held and nothing is killed: refused before the run, with the reason', async () => {
     const ran = await run(shipped, '--target', server.target);
     expect(ran.code, ran.stdout).toBe(2);
-    expect(ran.stderr).toContain('writes of others would be lost, too');
+    expect(ran.stderr).toContain("other clients' writes would also be lost");
     const primary = server.lab.servers.find(({ name }) => name === 'redis')?.port ?? 0;
     expect(await queryRedis(primary, [['INFO', 'replication']])).toContain('connected_slaves:2');
   });

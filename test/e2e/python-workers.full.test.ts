@@ -43,14 +43,14 @@ test("kazoo's lock survives the classic, with the czxid of its node as the fence
   expect(ran.code, ran.stdout + ran.stderr).toBe(0);
   expect(ran.stdout).toMatch(/A goes on +REFUSED stale-token/);
   expect(ran.stdout).toMatch(/A releases +REFUSED not-owner/);
-  expect(ran.stdout).toMatch(/control resource-accepts-any +went red/);
-  expect(ran.stdout).toMatch(/control release-without-owner-check +prevented by layout/);
+  expect(ran.stdout).toMatch(/control resource-accepts-any +failed as expected/);
+  expect(ran.stdout).toMatch(/control release-without-owner-check +prevented by design/);
 });
 
 describe("redis-py's lock without a fence", () => {
   const server = useLab({ system: 'redis', tls: true });
   // Behind TLS it speaks TLS to its proxies, too, and trusts what the run gave it.
-  test.each(['in clear text', 'over TLS'])(
+  test.each(['traffic gets the credentials to acquire', 'over TLS'])(
     'lets the old owner write last, and is seen to, %s',
     async (how) => {
       const python = pythonWith({ module: 'redis', debian: 'python3-redis', pypi: 'redis' });
@@ -60,7 +60,7 @@ describe("redis-py's lock without a fence", () => {
       expect(ran.stdout).toMatch(/A goes on +accepted/);
       expect(ran.stdout).toMatch(/mutual-exclusion effect +violated, as expected/);
       expect(ran.stdout).toMatch(/no-foreign-release +held/);
-      expect(ran.stdout).toMatch(/control release-without-owner-check +went red/);
+      expect(ran.stdout).toMatch(/control release-without-owner-check +failed as expected/);
     },
   );
 });

@@ -101,7 +101,7 @@ describe('the HTML report of a run', () => {
       expect((await fencepost(init)).code).toBe(0);
       const signed = await fencepost(['checklist', list, '--runs', folder]);
       expect([signed.code, signed.stdout]).toEqual([3, '']);
-      expect(signed.stderr).toContain('cannot be believed');
+      expect(signed.stderr).toContain('cannot be trusted');
     } finally {
       writeFileSync(history, kept);
     }
@@ -131,7 +131,7 @@ describe('the HTML report of a run', () => {
       expect(text).toContain(part);
     }
     const control = page.locator('summary', { hasText: 'control resource-accepts-any' });
-    expect(await control.innerText()).toContain('went red');
+    expect(await control.innerText()).toContain('failed as expected');
     // A matrix of one column would say it twice.
     const verdict = page.locator('td:visible', { hasText: /^mutual-exclusion:service$/ });
     expect(await verdict.count()).toBe(1);

@@ -45,7 +45,7 @@ test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
     expect(code).toBe(3);
     const [{ verdict, results }] = judged.parse(JSON.parse(stdout)).histories;
     expect(verdict).toBe('inconclusive');
-    expect(results[0]?.note).toMatch(/^the run was cut short \(interrupted\)/);
+    expect(results[0]?.note).toMatch(/^the run was interrupted \(interrupted\)/);
     expect(results.map((one) => one.verdict)).not.toContain('held');
   },
 );

@@ -52,8 +52,8 @@ describe('fencepost run with the classic scenario', () => {
       /A releases +REFUSED not-owner$/m,
       /^ {2}no-stale-write-accepted +held$/m,
       /^ {2}takeover within lease \+ 2s +held$/m,
-      /^ {2}control resource-accepts-any +went red$/m,
-      /^ {2}control release-without-owner-check +went red$/m,
+      /^ {2}control resource-accepts-any +failed as expected$/m,
+      /^ {2}control release-without-owner-check +failed as expected$/m,
       /^every invariant as expected · every fault proven/m,
     ]) {
       expect(ran.stdout).toMatch(line);
@@ -115,7 +115,7 @@ describe('fencepost run with the classic scenario', () => {
     const ran = await run(classic, '--lab', '--no-controls', '--out', out);
     expect(ran.code).toBe(3);
     expect(ran.stdout).toContain('INCONCLUSIVE');
-    expect(ran.stderr).toContain('"latest" does not name this run');
+    expect(ran.stderr).toContain('the "latest" link was not updated');
   });
 
   test('cannot pass without its controls', async () => {
@@ -283,7 +283,7 @@ test('a shipped scenario is known by its name in every folder', async () => {
 
 describe('fencepost run with input that cannot work', () => {
   test.each([
-    { what: 'no servers', args: [classic], code: 2, says: 'a run needs servers' },
+    { what: 'no servers', args: [classic], code: 2, says: 'no servers were specified' },
     {
       what: 'a missing file',
       args: ['/nowhere.yaml', '--lab'],
@@ -300,7 +300,7 @@ describe('fencepost run with input that cannot work', () => {
       what: 'an unknown column',
       args: [classic, '--lab', '--matrix', 'reddis'],
       code: 2,
-      says: '"reddis" is not a column of the matrix',
+      says: '"reddis" is not a valid --matrix value',
     },
     {
       what: 'a place for a report that is not there',

@@ -31,15 +31,15 @@ describe('a lock in full', () => {
     const { stdout, stderr, code } = await show('lock:import', '--observe', '1s');
     expect({ stderr, code }).toEqual({ stderr: '', code: 0 });
     expect(stdout).toMatch(/^lock:import {3}NO-TTL {3}plain string/);
-    expect(stdout).toMatch(/lease +none: it stays until somebody removes it/);
-    expect(stdout).toMatch(/note +.*cannot tell one holder from the next/);
-    expect(stdout).toMatch(/fence +none: a paused owner can still write/);
+    expect(stdout).toMatch(/lease +none: the lock never expires/);
+    expect(stdout).toMatch(/note +.*to distinguish one holder from the next/);
+    expect(stdout).toMatch(/fence +none: without a fencing token, a stale holder can still write/);
   });
 
   test('with a TTL it says when it frees itself', async () => {
     const { stdout } = await show('lock:export', '--observe', 'off');
     expect(stdout).toMatch(/lease +1[45]m\d*s? left/);
-    expect(stdout).toContain('the lease was not watched (--observe off)');
+    expect(stdout).toContain('the lease was not observed (--observe off)');
   });
 
   test('two holds of one holder are told, and the waiters are counted', async () => {
@@ -82,11 +82,15 @@ describe('a lock in full', () => {
   });
 
   test.each([
-    ['went free', ['DEL', 'lock:ends'], 'nothing to release: it went free while it was watched'],
+    [
+      'the lock became free',
+      ['DEL', 'lock:ends'],
+      'nothing to release: the lock became free during the observation',
+    ],
     [
       'changed hands',
       ['SET', 'lock:ends', 'a0a1a2a3a4a5', 'KEEPTTL'],
-      'show it again: it changed hands while it was watched',
+      'run this command again: the holder changed during the observation',
     ],
   ])('that %s while it was watched is no lock to release', async (what, command, words) => {
     await redisDo(redis, ['SET', 'lock:ends', 'f0f1f2f3f4f5', 'PX', '600000']);
@@ -155,7 +159,7 @@ describe('what is not there, or not a lock', () => {
   test('a slip in the name is answered with the lock that was meant', async () => {
     const { stderr, code } = await show('import');
     expect(code).toBe(6);
-    expect(stderr).toContain('there is "lock:import": did you mean that one?');
+    expect(stderr).toContain('did you mean "lock:import"?');
   });
 
   test('a string where the forced layout wants a hash breaks that library: exit code 2', async () => {
@@ -167,9 +171,11 @@ describe('what is not there, or not a lock', () => {
   test('a cache entry and a list are not called locks and get no release command', async () => {
     for (const name of ['sku:12', 'queue:mail']) {
       const { stdout } = await show(name);
-      expect(stdout).toMatch(/UNKNOWN {3}no lock layout recognised/);
+      expect(stdout).toMatch(/UNKNOWN {3}the lock format is not recognized/);
       expect(stdout).not.toContain('fencepost release');
-      expect(stdout).toContain('Next: if it is a lock, say in which layout: --convention ID');
+      expect(stdout).toContain(
+        'Next: if this record is a lock, specify its convention with --convention ID',
+      );
     }
   });
 
@@ -218,7 +224,7 @@ describe('pointed at a replica', () => {
     const where = `this is a replica of 127.0.0.1:${redisPort(primary)}; it may lag by `;
     expect(shown.stdout).toContain(where);
     expect(shown.stdout).toContain(
-      `Next: release it on the primary, 127.0.0.1:${redisPort(primary)}`,
+      `Next: release the lock on the primary, 127.0.0.1:${redisPort(primary)}`,
     );
     expect(shown.stdout).not.toContain('fencepost release');
     const listed = await fencepost(['ls', ...args]);
@@ -231,7 +237,7 @@ describe('pointed at a replica', () => {
     const args = ['show', 'lock:a', '--observe', 'off', '--target', replica.target];
     await until('the replica notices', async () => {
       const { stdout } = await fencepost(args);
-      return /its link is down for \d+ s: what is shown may be out of date/.test(stdout);
+      return /its link is down for \d+ s: the data may be stale/.test(stdout);
     });
   }, 60_000);
 });

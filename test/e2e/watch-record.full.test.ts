@@ -109,8 +109,8 @@ describe('a recorder', () => {
     const [b, c, d] = stdout.trimEnd().split('\n').slice(1);
     expect(b).toMatch(/^2 +B +seen since /);
     expect(c).toMatch(/^3 +C +seen at \d/);
-    expect(d).toMatch(/^1 +D +.*fence fell from 3 of C to 1 of D/);
-    expect(stderr).toMatch(/nobody looked from .*: the recorder ended without a word/);
+    expect(d).toMatch(/^1 +D +.*fencing token decreased from 3 of C to 1 of D/);
+    expect(stderr).toMatch(/not recorded from .*: the recorder exited unexpectedly/);
   });
 
   test('a fence put back by hand is flagged by the look that shows its grant, and counted', async () => {
@@ -144,6 +144,6 @@ describe('a recorder', () => {
     const foreign = await fencepost(['watch', ...target, '--record', join(folder, '..')]);
     expect(foreign).toMatchObject({ code: 2, stdout: '' });
     const events = await fencepost(['watch', ...target, '--events', '-']);
-    expect(events.stderr).toMatch(/--events counts events for --metrics/);
+    expect(events.stderr).toMatch(/--events requires --metrics/);
   });
 });

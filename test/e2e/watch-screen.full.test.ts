@@ -59,26 +59,26 @@ describe('the live screen', () => {
     session.type('\r');
     await session.shows('Space or Enter: next');
     session.type(' ');
-    await session.shows('goes back to the watch');
+    await session.shows('to return to the lock list');
     expect(session.shown()).toContain('expect');
     session.type('\u001b');
     await until('the screen is back', () => session.shown().split(entered).length === 3);
     // What is typed ahead answers no question.
     session.type('rOPS-0\r');
     await session.shows(`release lock:s2:job on ${redis.target}`);
-    await session.shows('Why is it released');
+    await session.shows('Reason for the release');
     expect(session.shown().indexOf('Plan for lock:s2:job')).toBeLessThan(
-      session.shown().indexOf('Why is it released'),
+      session.shown().indexOf('Reason for the release'),
     );
     session.type('OPS-1\r');
-    await session.shows('Overrule a guard');
+    await session.shows('Safety check to override');
     session.type('owner-distinct=the pod list was checked\r');
     await session.shows("Type the lock's name to release it");
     expect(await redisDo(redis, ['EXISTS', 'lock:s2:job'])).toEqual([':1']);
     session.type('lock:s2:job\r');
     await session.shows('released   lock:s2:job');
     expect(await redisDo(redis, ['EXISTS', 'lock:s2:job'])).toEqual([':0']);
-    const asked = () => session.shown().split('goes back to the watch').length - 1;
+    const asked = () => session.shown().split('to return to the lock list').length - 1;
     await until('it asks to go back', () => asked() === 2, 20_000);
     session.type('\r');
     await until('the screen is back', () => session.shown().split(entered).length === 4);

@@ -92,7 +92,9 @@ describe('ls, show and history', () => {
     expect(stdout).toMatch(
       new RegExp(`1 +worker-b +${nodeOf(b)} +session +127\\.0\\.0\\.1:\\d+ +${nodeOf(a)}$`, 'm'),
     );
-    expect(stdout).toContain('Next: let its owner finish, or stop it');
+    expect(stdout).toContain(
+      'Next: the holder appears to be alive: wait for it or stop it, because a release would let two clients',
+    );
   });
 
   test('history has the present contenders and says that the server keeps no more', async () => {
@@ -101,7 +103,7 @@ describe('ls, show and history', () => {
     expect(code).toBe(0);
     expect(stdout).toMatch(/^\d+ +worker-a .* holding .*present contenders$/m);
     expect(stdout).toMatch(/^\? +worker-b .* waiting .*present contenders$/m);
-    expect(stderr).toMatch(/^1 grant, 1 waiting · .*ZooKeeper keeps no past holders/);
+    expect(stderr).toMatch(/^1 grant, 1 waiting · .*ZooKeeper stores no past holders/);
     expect(stderr).toContain("changes of its parent's children: 2");
   });
 
@@ -160,7 +162,9 @@ describe('release', () => {
     const czxid = (await first.read(a))?.czxid.toString() ?? '';
     const { code, stdout } = await run('release', name, '--observe', 'off');
     expect(code).toBe(5);
-    expect(stdout).toContain(`Would delete ${a} if its czxid is still ${czxid}, its parent’s is`);
+    expect(stdout).toContain(
+      `Would delete ${a} if its czxid is still ${czxid}, its parent’s czxid is`,
+    );
     expect(stdout).toContain('worker-b acquires it next (1 waiting)');
     expect(stdout).toMatch(/REFUSED +owner-connection +connected from 127\.0\.0\.1:/);
     expect(stdout).toMatch(/warning +the holder is not notified: its session lives on/);
@@ -176,9 +180,12 @@ describe('release', () => {
   });
 
   test.each([
-    [['--hold', '10m'], 'ZooKeeper cannot hold'],
-    [['--end-session'], 'cannot be ended from here: closing it needs its password'],
-    [['--fence-floor', '/floor'], 'ZooKeeper writes no fence floor'],
+    [
+      ['--hold', '10m'],
+      'ZooKeeper does not support --hold, because an ephemeral node cannot be transferred',
+    ],
+    [['--end-session'], 'without the session password'],
+    [['--fence-floor', '/floor'], 'on ZooKeeper, a fence floor'],
   ])('%j is refused for good, although everything else is granted', async (option, reason) => {
     const [a] = await queue();
     const all = [...overrides, '--override=session-may-hold-newer-grant=test', ...option];

@@ -95,7 +95,7 @@ export function facts({
 
 /** Everything refused, as an account without rights sees it. */
 export function refusedFacts(): AuditFacts<RedisFacts> {
-  const refused = unknown('it was refused (NOPERM)', 'needs +it');
+  const refused = unknown('if rejected (NOPERM)', 'needs +it');
   return facts({
     redis: {
       encrypted: false,
@@ -124,7 +124,11 @@ export function lock(name: string, ttlMs: number | undefined): LockSnapshot {
   const lease =
     ttlMs === undefined
       ? ({ kind: 'never' } as const)
-      : ({ kind: 'ttl', ttlMs, grantedMs: unknown('the record does not say') } as const);
+      : ({
+          kind: 'ttl',
+          ttlMs,
+          grantedMs: unknown('the record does not store the acquire time'),
+        } as const);
   return {
     ref: { name: stringToText(name) },
     state: ttlMs === undefined ? 'no-ttl' : 'held',
@@ -144,9 +148,9 @@ export function lock(name: string, ttlMs: number | undefined): LockSnapshot {
       },
     ]),
     lease,
-    waiters: { kind: 'unknown', reason: 'not kept' },
+    waiters: { kind: 'unknown', reason: 'not saved' },
     fence: { kind: 'token', token: 41n, source: 'counter' },
-    heldForMs: unknown('not kept'),
+    heldForMs: unknown('not saved'),
     helpers: [],
     notes: [],
     identity: undefined,

@@ -135,7 +135,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         expect(listed.stdout.split('\n').sort(), listed.stderr).toEqual(['', ...names]);
         const shown = await run('reader', 'show', 'order:1', '--observe', 'off');
         expect(shown.stdout).toMatch(/^ {2}server .*, primary/m);
-        expect(shown.stdout).toContain('needs +client|list');
+        expect(shown.stdout).toContain('grant +client|list');
       });
 
       test('workers take locks through their proxies', async () => {
@@ -152,7 +152,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         }
         const without = await run('inspector', 'ls', '-o', 'name');
         expect(without.code).toBe(4);
-        expect(without.stderr).toContain('wants a client certificate (cert= and key=)');
+        expect(without.stderr).toContain('requires a client certificate (cert= and key=)');
         const ca = new URL(handle.target.replace(/^[^?]*/, 'x://x')).searchParams.get('ca') ?? '';
         const [cert, key] = ['cert.pem', 'key.pem'].map((name) => join(dirname(ca), name));
         const url = `${asUser('inspector')}&cert=${cert}&key=${key}&servername=`;
@@ -162,7 +162,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         const misnamed = await fencepost(['ls', '--target', `${url}redis.internal`], env);
         expect([misnamed.code, misnamed.stderr]).toEqual([
           4,
-          expect.stringContaining('its certificate names another host'),
+          expect.stringContaining('its certificate is for another host'),
         ]);
       });
     },

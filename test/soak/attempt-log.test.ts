@@ -40,7 +40,9 @@ test('history joins it with the events, and metrics count it', async () => {
   const asked = ['history', 'orders:42', '--events', events, '--resource', postgres.url];
   const none = await fencepost(asked);
   expect(none).toMatchObject({ code: 2, stdout: '' });
-  expect(none.stderr).toMatch(/no log of attempts.*lock_attempts.*\n.*make a table or view/);
+  expect(none.stderr).toMatch(
+    /resource's lock_attempts log.*lock_attempts.*\n.*create a table or view/,
+  );
 
   const columns =
     'lock text, at timestamptz, accepted boolean, fence numeric, subject text, code text';

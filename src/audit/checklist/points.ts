@@ -121,7 +121,7 @@ export const decisionSeeds: readonly DecisionSeed[] = [
   {
     problem: 'a long task is taken over when its worker is lost',
     cost: 'overwritten results, repeated steps',
-    mechanism: 'lease + checkpoint + fence; results of old attempts are refused',
+    mechanism: 'lease + checkpoint + fence; results of old attempts are rejected',
     lock: 'selects the worker',
   },
   {

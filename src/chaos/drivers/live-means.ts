@@ -26,15 +26,15 @@ export function missingPermission(
 ): string | undefined {
   if (allowed === 'all') return undefined;
   if (context === undefined) {
-    return 'it acts on servers that are not ours: name a context marked `chaos: allowed`';
+    return 'this fault affects live servers: use a context marked `chaos: allowed`';
   }
   if (!allowed.includes(fault)) {
-    return `it acts on servers that are not ours: allow it with --allow ${fault}`;
+    return `this fault affects live servers: allow it with --allow ${fault}`;
   }
   const lacking = needed.filter(
     (hook) => servers.length === 0 || servers.some((one) => commandFor(one, hook) === undefined),
   );
   if (lacking.length === 0) return undefined;
   const which = lacking.map((hook) => `"${hook}"`).join(' and ');
-  return `it takes a ${which} command for each server, under \`servers\` of context ${context}`;
+  return `this fault requires a ${which} command for each server, under \`servers\` of context ${context}`;
 }

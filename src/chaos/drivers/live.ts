@@ -83,7 +83,7 @@ function notAmong(
   known: readonly string[],
 ): UsageError {
   return new UsageError(
-    `server "${name}" is at ${displayEndpoint(endpoint)}, which is no server of ${displayTarget(target)}`,
+    `server "${name}" is at ${displayEndpoint(endpoint)}, which is not a server of ${displayTarget(target)}`,
     {
       code: 'unknown-server',
       hint: `its servers: ${known.join(', ')}; correct the address in the config file`,
@@ -119,7 +119,7 @@ class LiveServers implements DeploymentServers {
     const start = this.#command(server, 'start');
     const kill = this.#command(server, 'kill');
     this.#signal.throwIfAborted();
-    const what = `server ${name} ended by the command of context ${this.#context}`;
+    const what = `server ${name} stopped by the command of context ${this.#context}`;
     const undo = { command: start, folder: process.cwd(), name, ...server.endpoint };
     this.#down.set(name, this.#journal.will(what, { type: 'start-server', ...undo }));
     await this.#whole(`"kill" command for server ${name}`, { down: server.endpoint }, () =>
@@ -128,7 +128,8 @@ class LiveServers implements DeploymentServers {
   }
 
   async start(name: string, { empty }: { readonly empty: boolean }): Promise<void> {
-    if (empty) throw notApplied(`${name} has data of others: it is not started without them`);
+    if (empty)
+      throw notApplied(`${name} is a live server and cannot be restarted without its data`);
     const server = this.#server(name);
     await startServer(this.#command(server, 'start'), server);
     const id = this.#down.get(name);
@@ -137,7 +138,7 @@ class LiveServers implements DeploymentServers {
   }
 
   moveAddress(from: Endpoint): Promise<void> {
-    const message = `${displayEndpoint(from)} is not ours: its address cannot be moved`;
+    const message = `${displayEndpoint(from)} is a live server, so its address cannot be moved`;
     return Promise.reject(notApplied(message));
   }
 
@@ -179,7 +180,7 @@ class LiveServers implements DeploymentServers {
 
   #server(name: string): Reached {
     const server = this.all.find((one) => one.name === name);
-    if (server === undefined) throw notApplied(`there is no server ${name}`);
+    if (server === undefined) throw notApplied(`unknown server ${name}`);
     return server;
   }
 

@@ -58,7 +58,7 @@ function requireDone(failure: string | undefined, server: CommandedServer): void
   if (failure === undefined) return;
   throw new FaultNotApplied(`the command for server ${server.name} failed: ${failure}`, {
     code: 'server-command',
-    hint: 'run it by hand; what it left undone or half done is undone now',
+    hint: 'run the command manually to find the cause; the fault is now being undone',
   });
 }
 
@@ -79,9 +79,9 @@ export async function startServer(
   const timeoutMs = failure === undefined ? servesWithinMs : 0;
   if (await untilTrue(() => letsIn(endpoint), timeoutMs, unabortable, 100)) return;
   const why = failure === undefined ? '' : `: its command failed: ${failure}`;
-  throw new UndoFailed(`server ${name} at ${displayEndpoint(endpoint)} is not back${why}`, {
+  throw new UndoFailed(`server ${name} at ${displayEndpoint(endpoint)} has not recovered${why}`, {
     code: 'server-not-back',
-    hint: 'start it by hand, then: fencepost heal',
+    hint: 'start the server manually, then run: fencepost heal',
   });
 }
 
@@ -110,7 +110,7 @@ async function run(
       });
       child.once('exit', (code, by) => {
         if (code === 0) resolve(undefined);
-        else resolve(code === null ? `it was ended by ${by ?? '?'}` : `exit code ${code}`);
+        else resolve(code === null ? `it was terminated by ${by ?? '?'}` : `exit code ${code}`);
       });
       timer = setTimeout(() => {
         if (killLate) killGroup(child.pid);

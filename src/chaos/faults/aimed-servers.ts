@@ -18,7 +18,7 @@ export function cannotAim(
   { servers }: FaultContext['options'],
 ): string | undefined {
   if (servers === undefined || support.independentKinds?.includes(kind) === true) return undefined;
-  return 'only a Redlock has servers that are independent of each other';
+  return 'only Redlock has independent servers';
 }
 
 /** The worker's proxies that it concerns: to the servers it names, or to all. */

@@ -24,7 +24,7 @@ export async function openCanaryClient(
 ): Promise<CanaryClient> {
   const { protocol, prefix, id, worker } = context;
   const notOpen = (cause: unknown): FaultNotApplied =>
-    new FaultNotApplied(`the way of worker ${worker.id} was not open before the fault`, {
+    new FaultNotApplied(`worker ${worker.id} could not reach the server before the fault`, {
       code: 'fault-not-applied',
       cause,
       definite: true,

@@ -42,14 +42,14 @@ export function createChangeLeader(
 ): ServerFault {
   return {
     name: 'change-leader',
-    title: 'end the leader of an ensemble; another one leads, and it comes back as a follower',
+    title: 'stop the leader, wait for an election, and restart it as a follower',
     options: z.strictObject({}),
     kind: 'instant',
     silences: false,
     needsServers: minMembers,
     unavailable: withoutMembers,
     live: ({ support }) => (support.members?.moveLeader === undefined ? ['kill', 'start'] : []),
-    undo: 'a killed member is started again with its data; the new leader stays it',
+    undo: 'restart the killed member with its data; the new leader remains',
     begin(context) {
       const { servers, support } = context;
       const handsOver = servers?.shared === true && support.members?.moveLeader !== undefined;
@@ -70,7 +70,7 @@ async function beginChange(
   const ensemble = openEnsemble(context);
   const before = leaderIn(await ensemble.roles());
   if (before === undefined) {
-    throw notApplied('the servers have no one leader');
+    throw notApplied('the members do not agree on a leader');
   }
   await context.willDo(`leader ${before} ended`, { type: 'ends-with-run' });
   return context.withoutPolling(async () => {
@@ -87,16 +87,16 @@ async function beginChange(
     const back = await untilTrue(follows, withinMs, signal);
     const evidence: readonly Evidence[] = [
       {
-        source: 'the members themselves',
+        source: 'member status',
         atNs: nowNs(),
-        fact: `${before} led before, then ${after ?? 'nobody'}`,
+        fact: `the leader changed from ${before} to ${after ?? 'nobody'}`,
         proves: 'the leader changed',
         holds: changed,
       },
       {
         source: before,
         atNs: nowNs(),
-        fact: back ? `${before} follows` : `${before} does not follow`,
+        fact: back ? `${before} follows` : `${before} is not a follower`,
         proves: 'the old leader is back',
         holds: back,
       },

@@ -30,7 +30,7 @@ const pingWithinMs = 2000;
 export function createClockJump(setter: ClockSetter = byMessage, withinMs = 5000): Fault {
   return {
     name: 'clock-jump',
-    title: "set a worker's wall clock forward or back, while its monotonic clock goes on",
+    title: "shift a worker's wall clock without changing its monotonic clock",
     options: z.strictObject({
       by: durationShape
         .refine((by) => by >= minMs && by <= maxMs, 'from 500ms to 365 days')
@@ -39,7 +39,7 @@ export function createClockJump(setter: ClockSetter = byMessage, withinMs = 5000
     }),
     kind: 'lasting',
     silences: false,
-    undo: 'the clock is right again; by the reaper: SIGKILL',
+    undo: 'restore the clock; after a crash: SIGKILL',
     capability: 'clock-jump',
     begin: (context) => beginJump(context, setter, withinMs),
   };
@@ -58,8 +58,8 @@ async function beginJump(
   const clock = new WallClock(worker);
   try {
     await untilTrue(() => clock.latestMs !== undefined, withinMs, signal);
-    const before = clock.evidence(context, 'was right before', 0);
-    await context.willDo(`clock of worker ${worker.id} set by ${byMs} ms`, {
+    const before = clock.evidence(context, 'was correct before', 0);
+    await context.willDo(`clock of worker ${worker.id} shifted by ${byMs} ms`, {
       type: 'ends-with-run',
     });
     clock.forget();
@@ -67,16 +67,16 @@ async function beginJump(
     // A heartbeat that was in flight tells the old time.
     await untilTrue(() => clock.isOffBy(byMs), withinMs, signal);
     if (clock.isOffBy(byMs)) clock.forgetAllButLatest();
-    const began = clock.evidence(context, `was set by ${byMs} ms`, byMs);
+    const began = clock.evidence(context, `was shifted by ${byMs} ms`, byMs);
     const steady = await monotonicEvidence(context);
     clock.forget();
     const end = async (): Promise<readonly Evidence[]> => {
       await untilTrue(() => clock.latestMs !== undefined, withinMs, signal);
-      const lasted = clock.evidence(context, `stayed set by ${byMs} ms`, byMs);
+      const lasted = clock.evidence(context, `stayed shifted by ${byMs} ms`, byMs);
       setter(worker, 0);
       await untilTrue(() => clock.isOffBy(0), withinMs, signal);
       if (clock.isOffBy(0)) clock.forgetAllButLatest();
-      const ended = clock.evidence(context, 'is right again', 0);
+      const ended = clock.evidence(context, 'is correct again', 0);
       clock.close();
       return [lasted, ended, await monotonicEvidence(context)];
     };
@@ -122,7 +122,7 @@ class WallClock {
     const [min, max] = [Math.min(...seen), Math.max(...seen)];
     const fact =
       seen.length === 0
-        ? 'no heartbeat told its wall clock'
+        ? 'no heartbeat reported its wall clock'
         : `wall clock off by ${min.toFixed(0)} to ${max.toFixed(0)} ms (heartbeats: ${seen.length})`;
     return {
       source: 'heartbeats',
@@ -160,8 +160,8 @@ async function monotonicEvidence({ worker, nowNs }: FaultContext): Promise<Evide
       check === undefined
         ? 'not answered'
         : check.shared
-          ? 'answered by the same monotonic clock'
-          : 'answered by another monotonic clock',
+          ? 'replied with the same monotonic clock'
+          : 'replied with a different monotonic clock',
     proves: `the monotonic clock of worker ${worker.id} did not jump`,
     holds: check?.shared === true,
   };

@@ -35,7 +35,7 @@ async function beginCrash(
   withinMs: number,
 ): Promise<ActiveFault> {
   if (!(await kill(worker))) {
-    throw notApplied(`worker ${worker.id} had ended before it could be killed`);
+    throw notApplied(`worker ${worker.id} exited before it could be killed`);
   }
   const waited = new AbortController();
   const exit = await Promise.race([
@@ -51,7 +51,7 @@ async function beginCrash(
       atNs: nowNs(),
       fact:
         exit === undefined
-          ? `still there after ${withinMs} ms`
+          ? `still running after ${withinMs} ms`
           : `ended by ${exit.signal ?? `exit code ${exit.code ?? 'unknown'}`}`,
       proves: `worker ${worker.id} was killed`,
       holds: exit?.signal === 'SIGKILL',
@@ -60,7 +60,7 @@ async function beginCrash(
       source: reader.source,
       atNs: nowNs(),
       fact: `${left.length} processes of its group are left`,
-      proves: `nothing of worker ${worker.id} lives on`,
+      proves: `no process of worker ${worker.id} is running`,
       holds: left.length === 0,
     },
   ];

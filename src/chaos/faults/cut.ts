@@ -57,7 +57,7 @@ export function createCut(
     silences: false,
     needsProxies: true,
     unavailable: cannotAim,
-    undo: 'bytes pass again, connections that lost some are closed; by the reaper: SIGKILL',
+    undo: 'resume forwarding and close connections that lost data; after a crash: SIGKILL',
     begin: (context) => beginCut(context, cutter, timeouts),
   };
 }
@@ -191,7 +191,7 @@ class Counts {
           source: `counters of proxy ${name}`,
           atNs: nowNs(),
           fact: `${one}: ${forwarded} bytes forwarded, ${dropped} dropped`,
-          proves: isCutDirection ? `nothing passed ${one}` : `the way ${one} was open`,
+          proves: isCutDirection ? `nothing passed ${one}` : `direction ${one} was open`,
           holds,
         };
       }),
@@ -264,13 +264,13 @@ async function usedEvidence({ worker, observer, nowNs }: FaultContext): Promise<
   const strangers = seen === undefined ? [] : ours.filter((address) => !seen.includes(address));
   const reported =
     seen === undefined
-      ? 'the server does not tell its clients'
+      ? 'the server does not list its clients'
       : `the server sees ${ours.length - strangers.length} of its ${ours.length} connections`;
   return {
     source: `proxies of ${worker.id}`,
     atNs: nowNs(),
     fact: `${bytes} bytes from it before; ${reported}`,
-    proves: `worker ${worker.id} goes by its proxies`,
+    proves: `worker ${worker.id} connects through its proxies`,
     holds: bytes > 0 && strangers.length === 0,
   };
 }
@@ -291,9 +291,11 @@ async function healedEvidence(
   let answered = await isBack();
   while (!answered && performance.now() < deadline) answered = await isBack();
   return {
-    source: `probe by the proxies of ${worker.id}`,
+    source: `probe through the proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: answered ? 'answered again' : `no answer within ${withinMs} ms of the healing`,
+    fact: answered
+      ? 'answered again'
+      : `no reply within ${withinMs} ms after the network was restored`,
     proves: 'the cut was undone',
     holds: answered,
   };

@@ -45,7 +45,7 @@ const byDefault: DelayTimeouts = { beginMs: 2000, healMs: 10_000 };
 export function createDelay(delayer: Delayer = byProxy, timeouts = byDefault): Fault {
   return {
     name: 'delay',
-    title: 'hold up what goes between a worker and the lock service, one way or both',
+    title: 'delay traffic between a worker and the lock service, in one or both directions',
     options: z.strictObject({
       by: waitShape
         .refine((by) => by >= minMs && by <= maxMs, 'from 50ms to 60s')
@@ -57,7 +57,7 @@ export function createDelay(delayer: Delayer = byProxy, timeouts = byDefault): F
     silences: false,
     needsProxies: true,
     unavailable: cannotAim,
-    undo: 'what comes from then on passes at once; by the reaper: SIGKILL',
+    undo: 'remove the delay; after a crash: SIGKILL',
     begin: (context) => beginDelay(context, delayer, timeouts),
   };
 }
@@ -82,7 +82,7 @@ async function beginDelay(
   const canary = new CanaryLoop(probe, service);
   const traffic = trackTraffic(context, late);
   try {
-    await context.willDo(`what goes ${late.join(' and ')} of worker ${worker.id} held up`, {
+    await context.willDo(`traffic ${late.join(' and ')} of worker ${worker.id} delayed`, {
       type: 'ends-with-run',
     });
     for (const proxy of service) for (const direction of late) delayer(proxy, direction, byMs);
@@ -177,10 +177,8 @@ class CanaryLoop {
       return {
         source: 'counters of the proxies',
         atNs: nowNs(),
-        fact: `${direction}: ${bytes === 0 ? 'nothing was ever seen to wait' : `${bytes} bytes seen to wait`}`,
-        proves: isLate
-          ? `what goes ${direction} is held up`
-          : `what goes ${direction} is not held up`,
+        fact: `${direction}: ${bytes === 0 ? 'no delayed data was observed' : `${bytes} bytes delayed`}`,
+        proves: isLate ? `traffic ${direction} is delayed` : `traffic ${direction} is not delayed`,
         holds: bytes > 0 === isLate,
       };
     });
@@ -224,13 +222,13 @@ function slowEvidence(
   const fastestMs = Math.min(...tookMs);
   const reported =
     tookMs.length === 0
-      ? 'no question was answered'
-      : `each of ${tookMs.length} questions took ${fastestMs.toFixed(0)} ms or more`;
+      ? 'no probe was answered'
+      : `each of ${tookMs.length} probes took ${fastestMs.toFixed(0)} ms or more`;
   return {
-    source: `probe by the proxies of ${worker.id}`,
+    source: `probe through the proxies of ${worker.id}`,
     atNs: nowNs(),
     fact: reported,
-    proves: `the way there and back takes ${minTookMs} ms longer`,
+    proves: `a round trip takes ${minTookMs} ms longer`,
     holds: tookMs.length > 0 && fastestMs >= minTookMs - earlyMs,
   };
 }
@@ -249,9 +247,9 @@ async function healedEvidence(
   let tookMs = await request();
   while (!isQuick(tookMs, byMs) && performance.now() < deadline) tookMs = await request();
   return {
-    source: `probe by the proxies of ${worker.id}`,
+    source: `probe through the proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: tookMs === undefined ? 'no answer' : `a question took ${tookMs.toFixed(0)} ms again`,
+    fact: tookMs === undefined ? 'no answer' : `a probe took ${tookMs.toFixed(0)} ms afterwards`,
     proves: 'the delay was undone',
     holds: isQuick(tookMs, byMs),
   };

@@ -54,16 +54,16 @@ export function createDrop(
     kind: 'lasting',
     silences: false,
     needsProxies: true,
-    undo: 'the next ones pass; by the reaper: SIGKILL',
+    undo: 'forward later messages; after a crash: SIGKILL',
     unavailable: notAimed,
     begin: (context) => beginDrop(context, what, dropper),
   };
 }
 
 function notAimed({ protocol, kind, support }: FaultPlace): string | undefined {
-  if (protocol.wire === undefined) return 'its requests cannot be told apart on the wire';
+  if (protocol.wire === undefined) return "the proxy cannot distinguish this protocol's requests";
   if (support.independentKinds?.includes(kind) !== true) return undefined;
-  return 'an operation is a request to each of its servers, and one of them decides nothing';
+  return 'each operation goes to several servers, so losing one message has no effect';
 }
 
 async function beginDrop(
@@ -163,7 +163,7 @@ function neverCame({ worker, nowNs }: FaultContext, operation: Operation): Evide
   return {
     source: `proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: `no such ${operation} of ${worker.id} came by`,
+    fact: `worker ${worker.id} sent no matching ${operation}`,
     proves: 'one exchange was lost',
     holds: false,
   };
@@ -182,7 +182,10 @@ function exchangeEvidence(
     source: `proxies of ${worker.id}`,
     atNs: nowNs(),
     fact: `one ${operation}: ${passed}; ${framesLost} lost ${directionOf(what)}`,
-    proves: what === 'request' ? 'its request never arrived' : 'it arrived, its reply was lost',
+    proves:
+      what === 'request'
+        ? 'its request never arrived'
+        : 'the request arrived and its reply was lost',
     holds: isRight && replyBytesForwarded === 0 && framesLost === 1,
   };
 }
@@ -200,19 +203,22 @@ function stateEvidence(
   const about = {
     source: 'observer connection',
     atNs: nowNs(),
-    proves: what === 'request' ? 'the server never got it' : 'the server did it',
+    proves:
+      what === 'request'
+        ? 'the server never received the request'
+        : 'the server executed the request',
   };
   if (after === undefined) return [{ ...about, fact: 'the server did not answer', holds: false }];
   const { state } = after;
   const held = state.kind === 'held' && state.owner === owner;
   if (operation !== 'renew') {
     const done = operation === 'acquire' ? held : !held;
-    const fact = held ? `the lock is held by ${state.owner}` : 'the lock is not held by it';
+    const fact = held ? `the lock is held by ${state.owner}` : 'the worker does not hold the lock';
     return [{ ...about, fact, holds: done === (what === 'reply') }];
   }
   const grown = grownMs(before, after, context);
   if (grown === undefined) return [];
-  const fact = `the lease is ${grown.byMs.toFixed(0)} ms longer than without it`;
+  const fact = `the lease was extended by ${grown.byMs.toFixed(0)} ms`;
   return [{ ...about, fact, holds: grown.isLonger === (what === 'reply') }];
 }
 
@@ -266,13 +272,13 @@ class Answers {
       await delay(pollIntervalMs);
     }
     this.close();
-    const ended = this.#exited ? `worker ${this.#worker.id} ended before an answer` : undefined;
+    const ended = this.#exited ? `worker ${this.#worker.id} exited before it replied` : undefined;
     const reported = this.#outcomes.length === 0 ? 'no answer' : this.#outcomes.join(', ');
     return {
       source: `worker ${this.#worker.id}`,
       atNs: nowNs(),
       fact: this.#unknown ?? ended ?? `${this.#operation}: ${reported}`,
-      proves: 'the worker does not know what became of it',
+      proves: 'the worker does not know the outcome',
       holds: this.#unknown !== undefined || ended !== undefined,
     };
   }
@@ -289,16 +295,16 @@ class Answers {
 /** A client that takes the same route is answered: nothing more is lost. */
 async function openEvidence(context: FaultContext): Promise<Evidence> {
   const { worker, nowNs } = context;
-  let fact = 'the next one was answered';
+  let fact = 'the next request was answered';
   let holds = true;
   try {
     const probe = await openCanaryClient(context, probeTimeoutMs);
     await probe.close();
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
-    fact = 'the next one was not answered either';
+    fact = 'the next request was not answered either';
     holds = false;
   }
-  const source = `probe by the proxies of ${worker.id}`;
-  return { source, atNs: nowNs(), fact, proves: 'no more than one was lost', holds };
+  const source = `probe through the proxies of ${worker.id}`;
+  return { source, atNs: nowNs(), fact, proves: 'only one message was lost', holds };
 }

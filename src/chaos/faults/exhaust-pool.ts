@@ -32,13 +32,12 @@ const freeWithinMs = 2000;
 export function createExhaustPool(setExhausted: PoolExhauster = byMessage): Fault {
   return {
     name: 'exhaust-pool',
-    title:
-      'use up the connections of a worker to its lock service: its requests wait in the process',
+    title: "exhaust a worker's connection pool, so that its lock requests queue",
     options: z.strictObject({}),
     kind: 'lasting',
     silences: false,
     needsProxies: true,
-    undo: 'connections are free again; by the reaper: SIGKILL',
+    undo: 'free the connections; after a crash: SIGKILL',
     capability: 'exhaust-pool',
     unavailable,
     begin: (context) => beginExhaustion(context, setExhausted),
@@ -49,7 +48,7 @@ export const exhaustPool: Fault = createExhaustPool();
 
 function unavailable({ support }: FaultPlace): string | undefined {
   return support.renewsInBackground === true
-    ? 'the client keeps its session on a connection of its own, whatever waits beside it'
+    ? 'the client has a dedicated session connection, so it has no pool to exhaust'
     : undefined;
 }
 
@@ -85,8 +84,8 @@ async function beginExhaustion(
         source: `proxies of ${worker.id}`,
         atNs: nowNs(),
         fact:
-          `it began ${wanted} requests to the lock service and sent ${bytes} bytes; ` +
-          (freed ? 'then they went on' : 'they waited afterwards, too'),
+          `the worker started ${wanted} requests to the lock service and sent ${bytes} bytes; ` +
+          (freed ? 'the requests then completed' : 'the requests remained blocked afterwards'),
         proves: 'its requests waited for a connection until the end',
         holds: wanted > 0 && bytes === 0 && freed,
       },
@@ -94,7 +93,7 @@ async function beginExhaustion(
         source: 'heartbeats',
         atNs: nowNs(),
         fact: `${lived} in ${lastedMs.toFixed(0)} ms`,
-        proves: `worker ${worker.id} lived and worked meanwhile`,
+        proves: `worker ${worker.id} kept running`,
         holds: lived >= (lastedMs / heartbeatEveryMs) * minBeats,
       },
     ];

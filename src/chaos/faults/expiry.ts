@@ -13,7 +13,7 @@ export function expiryEvidence(
   end: ObservedEnd | undefined,
   atNs: bigint,
 ): readonly Evidence[] {
-  const left = hold?.ttlMs === undefined ? '' : `, ${hold.ttlMs} ms left at the last look`;
+  const left = hold?.ttlMs === undefined ? '' : `, ${hold.ttlMs} ms left at the last poll`;
   return [
     {
       source: 'observer connection',
@@ -25,8 +25,11 @@ export function expiryEvidence(
     {
       source: 'lock service',
       atNs,
-      fact: end === undefined ? 'how it ended was not seen' : `${end.cause}: ${end.witness}`,
-      proves: `the lease of ${holder} ran out, nobody removed it`,
+      fact:
+        end === undefined
+          ? 'the end of the grant was not observed'
+          : `${end.cause}: ${end.witness}`,
+      proves: `the lease of ${holder} expired and was not deleted`,
       holds: end?.cause === 'expired' || end?.cause === 'session-ended',
     },
   ];

@@ -28,12 +28,12 @@ const seenWithinMs = 2000;
 export function createHalfOpen(broken: Partial<Halver> = {}): Fault {
   return {
     name: 'half-open',
-    title: 'break the connections of a worker to the lock service without telling it',
+    title: "silently break a worker's connections to the lock service",
     options: z.strictObject({}),
     kind: 'lasting',
     silences: false,
     needsProxies: true,
-    undo: 'what is left of them is closed: the worker is told; by the reaper: SIGKILL',
+    undo: 'close the remaining connections; after a crash: SIGKILL',
     begin: (context) => beginHalfOpen(context, { ...byProxy, ...broken }),
   };
 }
@@ -61,9 +61,9 @@ async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<Act
         source: `proxies of ${worker.id}`,
         atNs: nowNs(),
         fact:
-          `${left} were open until now, ${itself} the worker had given up itself` +
-          (reported === 0 ? '' : `, of ${reported} it was told before`),
-        proves: 'nobody else told the worker',
+          `${left} stayed open, ${itself} were closed by the worker` +
+          (reported === 0 ? '' : `, ${reported} were reported closed early`),
+        proves: 'the worker was not notified',
         holds: reported === 0 && count('open') === 0,
       },
     ]);
@@ -72,8 +72,8 @@ async function beginHalfOpen(context: FaultContext, halver: Halver): Promise<Act
     {
       source: `proxies of ${worker.id}`,
       atNs: nowNs(),
-      fact: `${open} of ${before.length} connections are open on the side of the worker alone`,
-      proves: `worker ${worker.id} does not know`,
+      fact: `${open} of ${before.length} connections are open only on the worker's side`,
+      proves: `worker ${worker.id} has not detected the failure`,
       holds: open >= before.length,
     },
     await closedEvidence(context, before),
@@ -98,7 +98,7 @@ async function closedEvidence(
     source: seen === undefined ? 'proxies' : 'server',
     atNs: nowNs(),
     fact: holds ? `${who} none of them any more` : `${who} some of them still`,
-    proves: 'they are broken',
+    proves: 'the connections are broken',
     holds,
   };
 }

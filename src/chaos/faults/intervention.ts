@@ -28,7 +28,7 @@ export function createIntervention(kind: InterventionKind, broken?: Intervention
     options: z.strictObject({}),
     kind: 'instant',
     silences: false,
-    undo: 'nothing to undo: the record is gone with its hold',
+    undo: 'nothing to undo: the lock record was removed',
     // It reaches the run's own hold alone, and the service has a command for it.
     live: () => [],
     unavailable({ protocol }) {
@@ -46,12 +46,12 @@ async function intervene(
   const { worker, owner, lock, observer, target, nowNs } = context;
   const held = await observer.state(lock);
   if (act === undefined || owner === undefined || held.kind !== 'held' || held.owner !== owner) {
-    throw notApplied(`${worker.id} does not hold the lock: there is nothing to do ${name} to`);
+    throw notApplied(`${worker.id} does not hold the lock, so ${name} cannot be applied`);
   }
-  await context.willDo(`${name} of the hold of worker ${worker.id}`, { type: 'ends-with-run' });
+  await context.willDo(`${name} of the grant of worker ${worker.id}`, { type: 'ends-with-run' });
   const clientName = 'fencepost-operator';
   const shown = await act({ target, requestTimeoutMs, clientName }, lock, owner);
-  if (shown === undefined) throw notApplied(`the server shows no hold of ${worker.id} any more`);
+  if (shown === undefined) throw notApplied(`the server no longer shows a grant for ${worker.id}`);
   const after = await observer.state(lock);
   const end = await observer.end(lock, owner);
   const evidence: readonly Evidence[] = [
@@ -60,7 +60,7 @@ async function intervene(
       source: 'observer connection',
       atNs: nowNs(),
       fact: `${end.cause}: ${end.witness}`,
-      proves: `the hold of ${worker.id} ended by it`,
+      proves: `the fault ended the grant of ${worker.id}`,
       holds: !(after.kind === 'held' && after.owner === owner) && causes.includes(end.cause),
     },
   ];

@@ -35,7 +35,7 @@ export function createLoseQuorum(
 ): Fault {
   return {
     name: 'lose-quorum',
-    title: 'kill all members of an ensemble but one for a while: nothing can be decided',
+    title: 'temporarily kill all members but one, so that the cluster has no quorum',
     options: z.strictObject({
       for: waitShape
         .refine((span) => span >= 100 && span <= 60_000, 'from 100ms to 60s')
@@ -46,7 +46,7 @@ export function createLoseQuorum(
     needsServers: minMembers,
     unavailable: withoutMembers,
     live: () => ['kill', 'start'],
-    undo: 'the killed members are started again with their data',
+    undo: 'restart the killed members with their data',
     begin: (context) => beginLoss(context, { ...byKilling, ...broken }, withinMs),
   };
 }
@@ -79,15 +79,18 @@ async function beginLoss(
       {
         source: survivor ?? 'the survivor',
         atNs: nowNs(),
-        fact: lost && stillLost ? `knows no leader for ${String(options['for'])}` : 'has a leader',
+        fact:
+          lost && stillLost ? `reports no leader for ${String(options['for'])}` : 'has a leader',
         proves: 'the quorum was lost',
         holds: lost && stillLost,
       },
       {
-        source: 'the members themselves',
+        source: 'member status',
         atNs: nowNs(),
-        fact: back ? 'one leads, all others follow' : 'they are not all back',
-        proves: 'the quorum is there again',
+        fact: back
+          ? 'one leader; all other members are followers'
+          : 'some members have not recovered',
+        proves: 'the quorum is restored',
         holds: back,
       },
     ];

@@ -34,8 +34,8 @@ export function openEnsemble({ servers, support, target }: ServerFaultContext): 
   const members = servers?.all ?? [];
   if (servers === undefined || access === undefined || members.length < minMembers) {
     throw notApplied(
-      `there is no ensemble of ${minMembers} servers to act on`,
-      'name every member in the target, or run it on throwaway servers: --lab',
+      `this fault requires a cluster of ${minMembers} members`,
+      'list every member in the target, or use --lab',
     );
   }
   return {

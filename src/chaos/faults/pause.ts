@@ -25,11 +25,11 @@ type SendSignal = (worker: Participant, name: 'SIGSTOP' | 'SIGCONT') => Promise<
 export function createPause(send: SendSignal): Fault {
   return {
     name: 'pause',
-    title: 'stop a worker as a whole process (SIGSTOP), timers and all',
+    title: "pause a worker's process, including its timers (SIGSTOP)",
     options: z.strictObject({}),
     kind: 'lasting',
     silences: true,
-    undo: 'SIGCONT; by the reaper: SIGKILL, a resumed orphan would write',
+    undo: 'SIGCONT; after a crash: SIGKILL, so that the worker cannot write',
     begin: (context) => beginPause(context, send),
   };
 }
@@ -41,7 +41,7 @@ async function beginPause(context: FaultContext, send: SendSignal): Promise<Acti
     group: worker.group,
   });
   if (!(await send(worker, 'SIGSTOP'))) {
-    throw notApplied(`worker ${worker.id} had ended before it could be paused`);
+    throw notApplied(`worker ${worker.id} exited before it could be paused`);
   }
   const subject = `worker ${worker.id}`;
   const before = await waitUntilStopped(await openProcessReader().readGroup(worker.group.pid));

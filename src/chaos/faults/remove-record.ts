@@ -3,9 +3,9 @@ import { createIntervention, type InterventionKind } from './intervention.ts';
 
 export const removingRecord: InterventionKind = {
   name: 'remove-record',
-  title: "delete a holder's lock record by hand, before its time",
+  title: "delete a holder's lock record before its lease expires",
   causes: ['removed-early'],
-  needs: 'this protocol has no one record that could be deleted',
+  needs: 'this protocol has no single record to delete',
 };
 
 export const removeRecord = createIntervention(removingRecord);

@@ -18,7 +18,7 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
     `scenario ${scenario.name} cannot run with protocol ${place.protocol.id}: ${reasons.join('; ')}`,
     {
       code: 'fault-unavailable',
-      hint: 'run it on another target, or leave these steps out',
+      hint: 'use another target, or remove these steps',
       definite: true,
     },
   );

@@ -58,9 +58,9 @@ const withinMsByDefault = 5000;
 export function createRetryHerd(insist = again, withinMs = withinMsByDefault): Fault {
   return {
     name: 'retry-herd',
-    title: 'let many clients try for the lock again and again without a pause',
+    title: 'make many clients retry the lock without backoff',
     unavailable: ({ protocol }) =>
-      protocol.excludes === false ? 'whoever asks is let in at once' : undefined,
+      protocol.excludes === false ? 'this protocol never refuses an acquire' : undefined,
     options: z.strictObject({
       clients: z.int().min(2).max(50).optional(),
       jitter: durationShape
@@ -72,7 +72,7 @@ export function createRetryHerd(insist = again, withinMs = withinMsByDefault): F
     silences: false,
     // Nothing of the servers is touched, but they have the load.
     live: () => [],
-    undo: 'they stop, and release what they have; by the reaper: they end with the run',
+    undo: 'stop the clients and release their locks; after a crash: they exit with the run',
     begin: (context) => beginHerd(context, insist, withinMs),
   };
 }
@@ -186,10 +186,10 @@ function triesEvidence(
     source: 'answers of the lock service',
     atNs: nowNs(),
     fact:
-      `${size} clients: ${tally.refused} tries refused and ${tally.granted} granted in ` +
+      `${size} clients: ${tally.refused} attempts refused and ${tally.granted} granted in ` +
       `${seconds.toFixed(1)} s, ${perSecond} a second; ${tally.unknown} without an answer` +
       (lasted ? '' : '; none at the end'),
-    proves: 'a herd tried for the lock all the time',
+    proves: 'the clients retried throughout the fault',
     holds: lasted && tally.refused >= size && (often || tally.granted === size),
   };
 }
@@ -198,8 +198,11 @@ function goneEvidence(left: number, { nowNs }: FaultContext): Evidence {
   return {
     source: 'answers of the lock service',
     atNs: nowNs(),
-    fact: left === 0 ? 'none came after the end' : `${left} clients tried after the end, too`,
-    proves: 'the herd is gone',
+    fact:
+      left === 0
+        ? 'no attempts after the fault ended'
+        : `${left} clients still retried after the fault ended`,
+    proves: 'the retrying clients stopped',
     holds: left === 0,
   };
 }

@@ -44,12 +44,12 @@ export function createStarve(broken: Partial<Starver> = {}, beginMs = 2000): Fau
   const starver = { ...byFile, ...broken };
   return {
     name: 'starve',
-    title: "keep a worker's event loop busy, so that it renews nothing while it runs",
+    title: "block a worker's event loop, so that it cannot renew its lease",
     options: z.strictObject({}),
     kind: 'lasting',
     silences: true,
     needsProxies: true,
-    undo: 'the event loop is let go; by the reaper: SIGKILL',
+    undo: 'unblock the event loop; after a crash: SIGKILL',
     capability: 'starve',
     begin: (context) => beginStarve(context, starver, beginMs),
   };
@@ -77,7 +77,7 @@ async function beginStarve(
     {
       source: 'heartbeats',
       atNs: nowNs(),
-      fact: silent ? `none for ${silenceMs} ms` : 'they go on',
+      fact: silent ? `none for ${silenceMs} ms` : 'heartbeats continue',
       proves: `the event loop of worker ${worker.id} is blocked`,
       holds: silent,
     },

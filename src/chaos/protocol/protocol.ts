@@ -30,7 +30,7 @@ export const splitSteps: Readonly<Partial<Record<MutationRole, 'acquire' | 'rele
 };
 
 /** The reason why a protocol without fencing tokens has no fence mutations. */
-export const noFence = { prevented: 'the layout has no fence at all' } as const;
+export const noFence = { prevented: 'this protocol has no fencing token' } as const;
 
 /** The `mutations` of a protocol that implements all of them. */
 export const everyVariant = {

@@ -78,7 +78,7 @@ export async function heal(
 }
 
 function notRead(file: string): HealResult {
-  const what = `what ${file} says: it is damaged, or of another version of fencepost`;
+  const what = `the entries of ${file}: the file is damaged, or is from another version of fencepost`;
   return { runId: basename(file, '.jsonl'), undone: [], left: [what] };
 }
 
@@ -91,10 +91,13 @@ export async function endStopped(journal: JournalState): Promise<string> {
   const deadline = performance.now() + endsWithinMs;
   while ((await ownerOf(journal)) !== 'gone') {
     if (performance.now() > deadline) {
-      throw new UndoFailed(`run ${journal.runId} (pid ${pid}) is stopped and cannot be ended`, {
-        code: 'run-not-ended',
-        hint: `end it: kill -KILL ${pid}`,
-      });
+      throw new UndoFailed(
+        `run ${journal.runId} (pid ${pid}) is stopped and cannot be terminated`,
+        {
+          code: 'run-not-ended',
+          hint: `terminate it: kill -KILL ${pid}`,
+        },
+      );
     }
     await delay(pollIntervalMs);
   }
@@ -140,7 +143,7 @@ export async function requireCleanJournals(env: Environment): Promise<void> {
       continue;
     }
     throw new UndoFailed(
-      `run ${journal.runId} was cut short and left ${journal.pending.length} things to undo`,
+      `run ${journal.runId} was interrupted and left ${journal.pending.length} changes to undo`,
       { code: 'dirty-journal', hint: 'undo them first: fencepost heal', definite: true },
     );
   }
@@ -150,17 +153,17 @@ export async function requireCleanJournals(env: Environment): Promise<void> {
 function requireKnownJournals(env: Environment): void {
   const [file] = unknownJournals(env);
   if (file === undefined) return;
-  throw new UndoFailed(`what an earlier run left is not known: ${file} cannot be read`, {
+  throw new UndoFailed(`the undo journal of an earlier run, ${file}, cannot be read`, {
     code: 'dirty-journal',
-    hint: 'heal with the version of fencepost that wrote it; if it is damaged, look for stopped workers and\nkeys that begin with fencepost-run, and remove the file',
+    hint: 'run heal with the version of fencepost that wrote it; if it is damaged, look for stopped workers and\nkeys that begin with fencepost-run, and remove the file',
     definite: true,
   });
 }
 
 function stoppedRun({ runId, owner: { pid } }: JournalState): UndoFailed {
-  return new UndoFailed(`run ${runId} (pid ${pid}) is stopped, and so are its undos`, {
+  return new UndoFailed(`run ${runId} (pid ${pid}) is suspended and cannot undo its faults`, {
     code: 'dirty-journal',
-    hint: `let it go on (fg, or kill -CONT ${pid}), or end and undo it: fencepost heal`,
+    hint: `resume it (fg, or kill -CONT ${pid}), or terminate and undo it: fencepost heal`,
     definite: true,
   });
 }
@@ -237,9 +240,12 @@ async function stopContainer(stop: ContainerCommand): Promise<void> {
 }
 
 function unknownUndo(): UndoFailed {
-  return new UndoFailed('another version of fencepost did it: heal with that one', {
-    code: 'undo-not-known',
-  });
+  return new UndoFailed(
+    'another version of fencepost made this change: run heal with that version',
+    {
+      code: 'undo-not-known',
+    },
+  );
 }
 
 type ServerChange = Extract<Undo, { target: string; host: string }>;

@@ -73,7 +73,7 @@ export function countStaleRefusals(
         [since ?? null],
       );
       const [time] = times;
-      if (time === undefined) throw badLog('it tells no time');
+      if (time === undefined) throw badLog('the database did not report its time');
       const first = since === undefined;
       const { rows } = await client.query<Record<'lock' | 'count' | 'old', string>>(
         `SELECT lock, count(*) AS count, count(*) FILTER (WHERE at < $2) AS old
@@ -131,12 +131,11 @@ function asText(value: string): string {
 function attemptOf(row: Row): LoggedAttempt {
   const { at_epoch_s: atS, accepted, fence } = row;
   if (typeof atS !== 'string') throw badLog('"at" is empty in a row');
-  if (!['t', 'f'].includes(String(accepted))) throw badLog('"accepted" is no boolean');
+  if (!['t', 'f'].includes(String(accepted))) throw badLog('"accepted" is not a boolean');
   const text = (value: unknown): string | undefined =>
     typeof value === 'string' ? value : undefined;
   const number = text(fence);
-  if (number !== undefined && !/^\d{1,20}$/.test(number))
-    throw badLog('"fence" is no whole number');
+  if (number !== undefined && !/^\d{1,20}$/.test(number)) throw badLog('"fence" is not an integer');
   return {
     atMs: Number(atS) * 1000,
     accepted: accepted === 't',
@@ -159,16 +158,16 @@ function failure(url: string, error: unknown): Error {
   if (error instanceof pg.DatabaseError && missing.has(error.code)) return badLog(reason, error);
   return new TargetError(`the resource ${redactUrl(url)} cannot be read: ${reason}`, {
     code: 'resource-unreachable',
-    hint: 'it is a PostgreSQL URL; the password may be in PGPASSWORD or ~/.pgpass',
+    hint: 'use a PostgreSQL URL; the password can be in PGPASSWORD or ~/.pgpass',
     cause: error,
     definite: true,
   });
 }
 
 function badLog(reason: string, cause?: Error): UsageError {
-  return new UsageError(`the resource has no log of attempts that can be read: ${reason}`, {
+  return new UsageError(`cannot read the resource's lock_attempts log: ${reason}`, {
     code: 'no-attempt-log',
-    hint: 'make a table or view lock_attempts (lock text, at timestamptz, accepted boolean, and what there is of fence, owner, worker, action, subject, operation_id, code)',
+    hint: 'create a table or view lock_attempts (lock text, at timestamptz, accepted boolean, and optionally fence, owner, worker, action, subject, operation_id, code)',
     cause,
     definite: true,
   });

@@ -85,7 +85,7 @@ function portOf(child: ChildProcessWithoutNullStreams, url: string | undefined):
       reject(new TargetError(message, { code: 'resource-unreachable', definite: true }));
     };
     const timer = setTimeout(() => {
-      fail(`did not serve within ${startTimeoutMs} ms`);
+      fail(`was not ready within ${startTimeoutMs} ms`);
     }, startTimeoutMs);
     const lines = new LineSplitter();
     child.stderr.setEncoding('utf8').on('data', (chunk: string) => {

@@ -93,7 +93,7 @@ export class CellRunner {
           cell,
           deployment,
           'inconclusive',
-          'not begun: another run failed before it',
+          'not started because an earlier run failed',
         );
       }
       deployment = await this.#open(cell);

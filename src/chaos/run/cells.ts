@@ -109,7 +109,7 @@ export async function onColumn(
 
 function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
   if (worker?.targets?.includes(kind) !== false) return;
-  throw new UsageError(`the worker of ${name} does not speak to ${kind}`, {
+  throw new UsageError(`the worker of ${name} does not support ${kind}`, {
     code: 'protocol-target',
     hint: `its scenario names ${worker.targets.join(', ')}`,
     definite: true,
@@ -118,7 +118,7 @@ function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
 
 function requireRunDatabase({ name, worker }: Scenario, live: boolean): void {
   if (worker === undefined && !live) return;
-  const why = live ? 'only --lab has it' : 'its worker cannot reach it';
+  const why = live ? 'it requires --lab' : 'its worker cannot reach it';
   throw new UsageError(`scenario ${name} cannot use the run's own database: ${why}`, {
     code: 'protocol-target',
     hint: 'run it on a lock server',

@@ -75,8 +75,8 @@ export class CustomChecks {
       if (wrong !== undefined) return { ...about, verdict: 'violated', note: wrong };
       if (unchecked !== undefined) return { ...about, verdict: 'inconclusive', note: unchecked };
       return runs === 0
-        ? { ...about, verdict: 'not-exercised', note: 'it was not asked after anything was done' }
-        : { ...about, verdict: 'held', note: `asked ${runs}x, as it must be each time` };
+        ? { ...about, verdict: 'not-exercised', note: 'the check did not run after any operation' }
+        : { ...about, verdict: 'held', note: `checked ${runs}x, and passed each time` };
     });
   }
 

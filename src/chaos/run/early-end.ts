@@ -54,15 +54,14 @@ export class EarlyEnd {
   get result(): ReportedEnd | undefined {
     if (!this.signal.aborted) return undefined;
     if (this.signal.reason === 'permission') {
-      const problem =
-        'not finished: the permission to act on the servers is over or was taken back';
+      const problem = 'not finished: the permission to inject server faults expired or was revoked';
       return { outcome: 'inconclusive', problem };
     }
     if (this.signal.reason !== 'deadline') return interrupted;
     const after = formatDuration(this.#deadlineMs ?? 0);
     return {
       outcome: 'inconclusive',
-      problem: `not finished: the run's deadline of ${after} was over`,
+      problem: `not finished: the run's deadline of ${after} passed`,
     };
   }
 

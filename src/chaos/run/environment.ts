@@ -300,7 +300,7 @@ async function steadyState(
       return ['no steady state: the observer did not see a lock that was granted'];
     }
     if (released.outcome !== 'ok') return [`no steady state: release ended ${released.code}`];
-    return after.kind === 'absent' ? [] : ['no steady state: a lock that was released stayed'];
+    return after.kind === 'absent' ? [] : ['no steady state: a released lock is still held'];
   } finally {
     await client.close();
   }

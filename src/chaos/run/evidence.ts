@@ -83,7 +83,7 @@ function operationProblems({
     const some = performed.some(
       ({ step, result }) => step.kind === kind && result.outcome === 'ok',
     );
-    if (!some && !refusedOnly.has(kind)) problems.push(`no ${kind} was ever answered ok`);
+    if (!some && !refusedOnly.has(kind)) problems.push(`no ${kind} operation succeeded`);
   }
   if (ledger === undefined) return problems;
   for (const { step, result } of performed) {

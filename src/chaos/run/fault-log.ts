@@ -63,7 +63,7 @@ export class FaultLog {
     const { recorder, journal, findFault, context: logContext, signal, bypass } = this.#options;
     const fault = findFault(step.fault);
     if (fault === undefined) {
-      throw new FencepostError(`there is no fault "${step.fault}"`, { code: 'unknown-fault' });
+      throw new FencepostError(`unknown fault "${step.fault}"`, { code: 'unknown-fault' });
     }
     const journalIds: number[] = [];
     const beginning = new Beginning(signal);
@@ -204,7 +204,7 @@ export class FaultLog {
         source: 'runner',
         atNs: this.#options.recorder.nowNs(),
         fact: `ended after its lifetime of ${lifetimeMs} ms, before the step that ends it`,
-        proves: 'it lasted as long as the script wanted',
+        proves: 'the fault lasted as long as the scenario requires',
         holds: false,
       },
     ]);

@@ -122,19 +122,24 @@ function keyFinding(key: PermissionKey, support: ChaosSupport): LiveFinding {
   const inAnHour = `${new Date(nowMs + 3_600_000).toISOString().slice(0, 19)}Z`;
   const write =
     support.permissionCommand?.(permissionKey, inAnHour) ?? `write ${inAnHour} to ${permissionKey}`;
-  const remedy = `who answers for the target allows it for an hour: ${write}`;
+  const remedy = `the target's administrator can allow faults for an hour with: ${write}`;
   if (value === undefined) {
     return { guard, state: 'refused', text: `there is no key ${permissionKey}`, remedy };
   }
   if (until === undefined) {
-    return { guard, state: 'refused', text: `${permissionKey} has no time: "${value}"`, remedy };
+    return {
+      guard,
+      state: 'refused',
+      text: `${permissionKey} does not contain a timestamp: "${value}"`,
+      remedy,
+    };
   }
   const leftMs = leftMsOf(key);
   if (leftMs <= 0) {
     return { guard, state: 'refused', text: `${permissionKey} ended at ${value}`, remedy };
   }
   if (leftMs > longestMs) {
-    const text = `${permissionKey} allows it until ${value}: more than a day is a key forgotten`;
+    const text = `${permissionKey} allows faults until ${value}, which exceeds the limit of one day`;
     return { guard, state: 'refused', text, remedy };
   }
   return { guard, state: 'ok', text: `allowed until ${value}` };
@@ -145,20 +150,20 @@ type Seen = LiveFinding & { readonly guard: LiveGuard };
 function clientsOf({ clients }: Surroundings): Seen {
   const guard = 'other-clients';
   if (clients === undefined) {
-    return { guard, state: 'unknown', text: 'the service does not tell who else uses it' };
+    return { guard, state: 'unknown', text: 'the service does not list its clients' };
   }
   const { count, as } = clients;
-  if (count === 0) return { guard, state: 'ok', text: `no ${as} of others` };
+  if (count === 0) return { guard, state: 'ok', text: `no other ${as}` };
   return { guard, state: 'refused', text: `${count} ${as} of others` };
 }
 
 function recordsOf({ records }: Surroundings): Seen {
   const guard = 'many-records';
   if (records === undefined) {
-    return { guard, state: 'unknown', text: 'the service does not tell how much it holds' };
+    return { guard, state: 'unknown', text: 'the service does not report its number of records' };
   }
   const state = records > manyRecords ? 'refused' : 'ok';
-  return { guard, state, text: `${records} records are there` };
+  return { guard, state, text: `the service stores ${records} records` };
 }
 
 const ofProduction = /(?:^|[^a-z])(?:prod|production|prd|live)(?:[^a-z]|$)/i;
@@ -167,13 +172,13 @@ function nameOf({ endpoints, path }: Target, context: string): Seen {
   const guard = 'production-name';
   const names = [context, path, ...endpoints.map(displayEndpoint)];
   const found = names.find((name) => ofProduction.test(name));
-  if (found === undefined) return { guard, state: 'ok', text: 'no name says production' };
-  return { guard, state: 'refused', text: `"${found}" reads like production` };
+  if (found === undefined) return { guard, state: 'ok', text: 'no name suggests production' };
+  return { guard, state: 'refused', text: `"${found}" looks like a production name` };
 }
 
 function overridden(seen: Seen, overrides: ReadonlyMap<string, string>): LiveFinding {
   if (seen.state === 'ok') return seen;
   const reason = overrides.get(seen.guard);
   if (reason !== undefined) return { ...seen, state: 'overridden', reason };
-  return { ...seen, remedy: `if that is all right: --override ${seen.guard}="why"` };
+  return { ...seen, remedy: `to proceed anyway, add --override ${seen.guard}="why"` };
 }

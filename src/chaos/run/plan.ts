@@ -106,10 +106,10 @@ export function planCell(
 
 function fencedTwice(scenario: string, protocol: string): UsageError {
   return new UsageError(
-    `scenario ${scenario}: "fence: resource" with protocol "${protocol}", which has a fence of its own`,
+    `scenario ${scenario}: "fence: resource" with protocol "${protocol}", which already has a fencing token`,
     {
       code: 'fenced-twice',
-      hint: 'leave lock.fence out, or name a protocol without a fence (protocol: unfenced)',
+      hint: 'remove lock.fence, or use a protocol without a fence (protocol: unfenced)',
       definite: true,
     },
   );

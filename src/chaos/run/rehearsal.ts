@@ -33,7 +33,7 @@ export async function rehearse(
     await readTarget(cell, target, `${prefix}/nothing`);
     const hasCustomWorker = cell.scenario.worker !== undefined;
     if (hasCustomWorker) await queryOnce(cell, request, target, prefix, env, signal);
-    const worker = hasCustomWorker ? ', and the worker honours what it needs' : '';
+    const worker = hasCustomWorker ? ', and the worker supports the required features' : '';
     found.push(`${cell.scenario.name}: ${displayTarget(target)} can be read${worker}`);
   }
   return found;

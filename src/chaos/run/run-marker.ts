@@ -106,7 +106,7 @@ async function inUse(protocol: LockProtocol, target: Target): Promise<TargetErro
     const who = state.kind === 'held' ? `run ${state.owner}` : 'another run, which is just ending,';
     return new TargetError(`${who} is on ${displayTarget(target)}`, {
       code: 'target-in-use',
-      hint: `wait until it is over; one that was killed lets go after ${leaseMs / 1000} s`,
+      hint: `wait for that run to finish; the marker of a killed run expires after ${leaseMs / 1000} s`,
       definite: true,
     });
   } finally {
@@ -146,7 +146,7 @@ class HeldMarker implements RunMarker {
   async #renew(): Promise<void> {
     const reply = await this.#client.renew(markerName, this.#grant, leaseMs);
     if (reply.outcome !== 'fail') return;
-    this.#doubt ??= `the marker of this run was lost (${reply.code}): another run may have been on the target`;
+    this.#doubt ??= `the marker of this run was lost (${reply.code}): another run may have used the target`;
   }
 
   async #end(): Promise<void> {

@@ -262,7 +262,7 @@ class Script {
   async #endFault(step: Step & { kind: 'end-fault' }): Promise<Outcome> {
     const { faults } = this.#context;
     const begun = findBegun(faults.active, step);
-    if (begun === undefined) return { status: 'failed', note: `${step.fault} is not on` };
+    if (begun === undefined) return { status: 'failed', note: `${step.fault} is not active` };
     const report = await faults.end(begun.id);
     const lastedMs = (report.endedAtMs ?? 0) - report.beganAtMs;
     return faultOutcome(report, `after ${(lastedMs / 1000).toFixed(2)} s`);

@@ -34,7 +34,7 @@ export function invariantReports(
       because: scenario.reasons[invariant],
       reportOnly,
       exercised: mine.reduce((sum, { exercised }) => sum + exercised, 0),
-      note: worst?.note ?? 'the judge gave no result',
+      note: worst?.note ?? 'the checker returned no result',
       witness,
       witnessLines: witness.map(describe),
     };
@@ -89,14 +89,16 @@ export function controlProblems(
     ({ verdict, expected }) => verdict === 'violated' && expected === 'violated',
   );
   if (red || seen === true || broken.length > 0) return broken;
-  return ['no control went red: nothing shows that a violation would be seen'];
+  return [
+    'no control run failed as expected, so the run does not show that a violation would be detected',
+  ];
 }
 
 /** How a control's result is said. */
 export const controlWords: Readonly<Record<ControlReport['result'], string>> = {
-  'went-red': 'went red',
+  'went-red': 'failed as expected',
   'stayed-green': 'stayed green',
-  prevented: 'prevented by layout',
+  prevented: 'prevented by design',
   'not-run': 'was not run',
   inconclusive: 'is inconclusive',
 };

@@ -21,7 +21,7 @@ const shapes = {
       value: z.union([z.string(), z.number(), z.null()]).optional(),
     })
     .refine(({ rows, value }) => (rows === undefined) !== (value === undefined), {
-      error: 'write rows (how many the query must give) or value (its first), one of them',
+      error: 'specify either rows (the expected row count) or value (the expected first value)',
     }),
   command: z.strictObject({
     ...common,

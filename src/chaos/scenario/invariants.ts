@@ -65,7 +65,7 @@ function parseInvariant(
     const problem = unknownWord(
       name,
       [...Object.keys(known), ...customCheckKinds],
-      'there is no invariant',
+      'unknown invariant',
     );
     problems.push({ path: place, atKey: true, ...problem });
     return undefined;
@@ -94,8 +94,8 @@ function customInvariant(
   if (custom === undefined || !Object.hasOwn(known, custom.name)) {
     return custom === undefined ? undefined : { ...custom, options: {} };
   }
-  const message = `"${custom.name}" is an invariant that comes with this program`;
-  problems.push({ path: [...place.path, 'name'], message, hint: 'give yours another name' });
+  const message = `"${custom.name}" is a built-in invariant`;
+  problems.push({ path: [...place.path, 'name'], message, hint: 'choose another name' });
   return undefined;
 }
 

@@ -193,10 +193,10 @@ function checkWorkers(
   for (const [index, worker] of workers.entries()) {
     const path = ['workers', index];
     if (workers.indexOf(worker) !== index) {
-      problems.push({ path, message: `worker "${worker}" is there twice` });
+      problems.push({ path, message: `worker "${worker}" is listed twice` });
     }
     if (reserved.includes(worker)) {
-      problems.push({ path, message: `"${worker}" is a word of the step language` });
+      problems.push({ path, message: `"${worker}" is a reserved step keyword` });
     }
   }
 }
@@ -224,7 +224,7 @@ function checkExpectations(
   check(file.expect ?? {}, ['expect']);
   for (const [name, value] of Object.entries(file.expect ?? {})) {
     if (value !== 'violated') continue;
-    const message = `"${name}" is expected to be violated, and nobody says why`;
+    const message = `"${name}" is expected to be violated, but no reason is given`;
     const hint = `write ${name}: { verdict: violated, because: … }`;
     problems.push({ path: ['expect', name], message, hint });
   }
@@ -232,7 +232,7 @@ function checkExpectations(
     const path: Path = ['controls', index, 'expect'];
     check(expect, path);
     if (!Object.values(expect).includes('violated')) {
-      const message = `control "${mutate}" expects no violation: it could not go red`;
+      const message = `control "${mutate}" must expect at least one violation`;
       problems.push({ path, message });
     }
   }

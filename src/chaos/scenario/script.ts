@@ -54,7 +54,7 @@ function workerStep(
     const hint = forGood
       ? 'use another worker'
       : `end it first: - ${fault === 'pause' ? `resume: ${worker}` : `end: ${id}`}`;
-    complain(`${worker} is under "${fault}" since step ${id}`, hint);
+    complain(`${worker} is affected by "${fault}" since step ${id}`, hint);
   }
   if (step.kind === 'go') {
     if (life.parkedBy === undefined) complain(`${worker} is not parked`);
@@ -62,7 +62,7 @@ function workerStep(
     return;
   }
   if (life.parkedBy !== undefined) {
-    complain(`${worker} is parked by step ${life.parkedBy}`, `let it go on: - ${worker}: go`);
+    complain(`${worker} is parked by step ${life.parkedBy}`, `resume it: - ${worker}: go`);
   }
   if ('park' in step || ('later' in step && step.later)) life.parkedBy = step.id;
 }
@@ -78,7 +78,7 @@ function beginFault(
   if (fault?.silences !== true || step.worker === undefined) return;
   const life = lifeOf(lives, step.worker);
   if (life.silencedBy !== undefined) {
-    complain(`${step.worker} is under "${life.silencedBy.fault}" already`);
+    complain(`${step.worker} is already affected by "${life.silencedBy.fault}"`);
   }
   life.silencedBy = { id: step.id, fault: step.fault, forGood: fault.kind === 'instant' };
 }
@@ -93,7 +93,7 @@ function endFault(
   if (began === undefined) {
     complain(
       step.worker === undefined
-        ? `no fault was begun by a step "${step.fault}"`
+        ? `no step with the ID "${step.fault}" started a fault`
         : `${step.worker} is not paused`,
     );
     return;

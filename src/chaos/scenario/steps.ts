@@ -96,7 +96,7 @@ function parseStep(
 ): Draft | undefined {
   const entries = entriesOf(raw);
   if (entries === undefined) {
-    problems.push({ path, message: 'a step is a map', hint: 'such as `- A: acquire`' });
+    problems.push({ path, message: 'a step must be a mapping', hint: 'such as `- A: acquire`' });
     return undefined;
   }
   const head = headOf(entries, path, names, problems);
@@ -109,7 +109,7 @@ function parseStep(
   const expect = readExpectation(entries, path, problems);
   if (draft === undefined || expect === undefined) return draft;
   if (hasReply(draft)) return { ...draft, expect };
-  const message = 'only a step of a worker has a reply to expect something of';
+  const message = '`expect` is allowed only in a worker step';
   problems.push({ path: [...path, 'expect'], atKey: true, message });
   return undefined;
 }
@@ -128,12 +128,13 @@ function headOf(
     problems.push({
       path: [...path, key],
       atKey: true,
-      ...unknownWord(key, known, 'there is no worker or fault'),
+      ...unknownWord(key, known, 'unknown worker or fault'),
     });
   }
   if (unknown.length > 0) return undefined;
   if (heads.length === 1) return heads[0];
-  const message = heads.length === 0 ? 'this step does nothing' : 'a step does one thing';
+  const message =
+    heads.length === 0 ? 'this step does nothing' : 'a step must have exactly one action';
   problems.push({ path, message, hint: 'write one worker, fault or `wait` per step' });
   return undefined;
 }
@@ -155,7 +156,7 @@ function workerStep(worker: string, value: unknown, at: At): Draft | undefined {
   if (verb !== undefined) return { kind: verb, worker };
   if (typeof value === 'string') {
     const known = [...lockVerbs, ...businessActions];
-    at.problems.push({ path: at.path, ...unknownWord(value, known, 'a worker has no action') });
+    at.problems.push({ path: at.path, ...unknownWord(value, known, 'unknown worker action') });
     return undefined;
   }
   const parsed = checkShape(actionShape, value, at.path, at.problems);
@@ -164,7 +165,11 @@ function workerStep(worker: string, value: unknown, at: At): Draft | undefined {
   const [action, more] = actions;
   if (more !== undefined || (action === undefined) === (parsed.do === undefined)) {
     const hint = `one of do, ${businessActions.join(', ')}`;
-    at.problems.push({ path: at.path, message: 'a worker step does one thing', hint });
+    at.problems.push({
+      path: at.path,
+      message: 'a worker step must have exactly one action',
+      hint,
+    });
     return undefined;
   }
   if (parsed.do !== undefined) return lockStep(worker, parsed.do, parsed, at);
@@ -201,7 +206,10 @@ function refuseLockKeys(
 ): void {
   for (const [key, value] of Object.entries({ wait, later, lock })) {
     if (value === undefined || allowed.includes(key)) continue;
-    const message = key === 'lock' ? 'only acquire and release name a lock' : 'only acquire waits';
+    const message =
+      key === 'lock'
+        ? '`lock` is allowed only with acquire and release'
+        : '`wait` is allowed only with acquire';
     at.problems.push({ path: [...at.path, key], atKey: true, message });
   }
 }
@@ -238,7 +246,7 @@ const otherSteps: Readonly<Record<string, OtherStep>> = {
     const { lock, worker, within, cause } = parsed;
     if (worker !== undefined) needWorker(worker, [...at.path, 'worker'], at);
     if ((lock === 'absent') !== (worker === undefined)) {
-      const message = `${lock} ${worker === undefined ? 'names the worker' : 'names no worker'}`;
+      const message = `${lock} ${worker === undefined ? 'requires a worker' : 'does not take a worker'}`;
       at.problems.push({ path: at.path, message });
     }
     return {
@@ -255,7 +263,10 @@ const otherSteps: Readonly<Record<string, OtherStep>> = {
   },
   end(value, at) {
     if (typeof value === 'string') return { kind: 'end-fault', fault: value };
-    at.problems.push({ path: at.path, message: '`end` names the id of the step that began it' });
+    at.problems.push({
+      path: at.path,
+      message: '`end` requires the ID of the step that started the fault',
+    });
     return undefined;
   },
 };
@@ -296,7 +307,11 @@ function needWorker(value: unknown, path: Path, at: At): string | undefined {
   if (typeof value === 'string' && at.names.workers.includes(value)) return value;
   if (typeof value === 'string') at.problems.push({ path, ...unknownWorker(value, at.names) });
   else
-    at.problems.push({ path, message: 'this names a worker', hint: at.names.workers.join(', ') });
+    at.problems.push({
+      path,
+      message: 'a worker name is required here',
+      hint: at.names.workers.join(', '),
+    });
   return undefined;
 }
 
@@ -338,7 +353,7 @@ function stepId(
     if (typeof customId !== 'string' || !idShape.test(customId)) {
       problems.push({ ...at, message: 'an id is made of letters, digits, ".", "-" and "_"' });
     } else if (taken.has(customId))
-      problems.push({ ...at, message: `the id "${customId}" is taken` });
+      problems.push({ ...at, message: `the id "${customId}" is already used` });
     else return customId;
   }
   const base = defaultId(draft);

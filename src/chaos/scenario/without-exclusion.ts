@@ -16,7 +16,7 @@ export function withoutExclusion(scenario: Scenario): Scenario {
   if (why !== undefined) {
     throw new UsageError(`scenario ${scenario.name} needs a lock: ${why}`, {
       code: 'protocol-target',
-      hint: 'run it on a column that has one',
+      hint: 'run it on a --matrix column that uses a lock',
       definite: true,
     });
   }
@@ -28,12 +28,12 @@ export function withoutExclusion(scenario: Scenario): Scenario {
 }
 
 function needsLock({ protocol, worker, invariants, steps }: Scenario): string | undefined {
-  if (protocol !== 'fenced' && protocol !== 'none') return `it is about ${protocol}`;
-  if (worker !== undefined) return 'its worker is a program with a lock of its own';
-  if (invariants.every(exclusion)) return 'it asks for nothing else';
-  if (invariants.some(({ level }) => level === 'callerDeadline')) return 'it is about a long wait';
+  if (protocol !== 'fenced' && protocol !== 'none') return `it tests ${protocol}`;
+  if (worker !== undefined) return 'its custom worker uses its own lock';
+  if (invariants.every(exclusion)) return 'all its invariants concern the lock';
+  if (invariants.some(({ level }) => level === 'callerDeadline')) return 'it tests a long wait';
   const step = steps.find(isKeptOut);
-  return step === undefined ? undefined : `line ${step.line} wants somebody kept out`;
+  return step === undefined ? undefined : `line ${step.line} expects a worker to be blocked`;
 }
 
 function isKeptOut(step: Step): boolean {

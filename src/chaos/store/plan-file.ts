@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { systemReason, UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import type { Column, RunPlan } from '../run/plan.ts';
+import { planRun, type CellPlan, type Column, type RunPlan } from '../run/plan.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { Shard } from '../../domain/run/shard.ts';
@@ -20,6 +20,14 @@ export interface ScenarioSource {
   readonly text: string;
 }
 
+/** Descriptions that come from fencepost, not from the scenario. They can differ between versions. */
+const wordingShape = z.object({
+  protocolTitle: z.string(),
+  steps: z.array(z.object({ undo: z.string().optional() })),
+  controls: z.array(z.object({ reason: z.string().optional() })),
+});
+type CellWording = z.output<typeof wordingShape>;
+
 const fileShape = z.object({
   schemaVersion: z.literal(1),
   hash: z.string(),
@@ -27,6 +35,7 @@ const fileShape = z.object({
   repeat: z.int().positive(),
   varySeed: z.boolean().optional(),
   shard: shardShape.optional(),
+  cells: z.array(wordingShape).catch([]),
   columns: z.array(
     z.object({ name: z.string(), kind: z.string(), protocol: z.string().optional() }),
   ),
@@ -41,6 +50,7 @@ export interface PlayedPlan {
   readonly varySeed: boolean;
   readonly shard?: Shard | undefined;
   readonly columns: readonly Column[];
+  readonly wording: readonly CellWording[];
   readonly scenarios: readonly ScenarioSource[];
 }
 
@@ -71,13 +81,14 @@ export function readPlanFile(
   const parsed = fileShape.safeParse(readJson(file));
   if (!parsed.success || parsed.data.columns.some(({ kind }) => !kinds.includes(kind)))
     throw badPlan(`"${file}" is not the plan of a run`);
-  const { hash, seed, repeat, varySeed, shard, columns, sources } = parsed.data;
+  const { hash, seed, repeat, varySeed, shard, columns, sources, cells } = parsed.data;
   return {
     hash,
     seed,
     repeat,
     varySeed: varySeed ?? false,
     shard,
+    wording: cells,
     columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
     scenarios: sources.map(({ name, text, folder = '.' }) => ({
       text,
@@ -94,10 +105,24 @@ export function readPlanSources(file: string): readonly PlanSource[] {
   return existsSync(file) ? (fileShape.safeParse(readJson(file)).data?.sources ?? []) : [];
 }
 
-/** @throws {UsageError} `bad-plan`: what would be run is not what the file's hash stands for */
-export function requireSamePlan(file: string, played: PlayedPlan, plan: RunPlan): void {
-  if (played.hash === plan.hash) return;
-  throw new UsageError(`"${file}" gives another plan than the one of its hash`, {
+function withWording(cell: CellPlan, { protocolTitle, steps, controls }: CellWording): CellPlan {
+  return {
+    ...cell,
+    protocolTitle,
+    steps: cell.steps.map((step, at) => ({ ...step, undo: steps[at]?.undo })),
+    controls: cell.controls.map((control, at) => ({ ...control, reason: controls[at]?.reason })),
+  };
+}
+
+/**
+ * Returns `plan` with the file's descriptions, so that a replay keeps its hash in later versions.
+ * @throws {UsageError} `bad-plan`: the plan differs in anything else
+ */
+export function requireSamePlan(file: string, played: PlayedPlan, plan: RunPlan): RunPlan {
+  const cells = plan.cells.map((cell, at) => withWording(cell, played.wording[at] ?? cell));
+  const stored = planRun(plan, cells, plan.notApplicable);
+  if (played.hash === stored.hash) return stored;
+  throw new UsageError(`the plan in "${file}" does not match its hash`, {
     code: 'bad-plan',
     hint: 'it was edited, or another version of fencepost made it: run its scenarios instead',
     definite: true,
@@ -122,7 +147,7 @@ function readJson(file: string): unknown {
 function badPlan(message: string): UsageError {
   return new UsageError(message, {
     code: 'bad-plan',
-    hint: 'give the plan.json of a run’s folder',
+    hint: 'specify the plan.json file in a run folder',
     definite: true,
   });
 }

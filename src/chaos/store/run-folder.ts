@@ -28,7 +28,7 @@ export function makeRunFolder(out: string, runId: string): string {
   } catch (cause) {
     throw new UsageError(`cannot write the run's folder "${folder}"`, {
       code: 'bad-out',
-      hint: 'name another one with --out',
+      hint: 'choose another folder with --out',
       cause,
       definite: true,
     });
@@ -76,7 +76,7 @@ export function keepLogs(folder: string, name: string, logs: readonly ServerLog[
 function readTail(file: string, bytes: number): string | undefined {
   const whole = readText(file);
   if (whole === undefined || whole.length <= bytes) return whole;
-  return `… ${whole.length - bytes} characters before this are left out\n${whole.slice(-bytes)}`;
+  return `… ${whole.length - bytes} characters omitted\n${whole.slice(-bytes)}`;
 }
 
 /** The faults alone, one event a line. */
@@ -124,15 +124,15 @@ export function readRun(run: string, out: string): StoredRun {
   }
   const begun = [join(out, run), run].find((place) => existsSync(join(place, 'plan.json')));
   if (begun !== undefined) {
-    throw new UsageError(`the run in "${begun}" still goes on, or was killed`, {
+    throw new UsageError(`the run in "${begun}" is still running, or was killed`, {
       code: 'no-run',
-      hint: 'a killed run has no report; `fencepost heal` undoes what it left',
+      hint: 'a killed run has no report; `fencepost heal` undoes its faults',
       definite: true,
     });
   }
   throw new UsageError(`there is no finished run "${run}"`, {
     code: 'no-run',
-    hint: `give the folder of a run, an id in ${out}, or latest`,
+    hint: `specify a run folder, a run ID in ${out}, or latest`,
     definite: true,
   });
 }

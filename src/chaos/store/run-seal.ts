@@ -42,7 +42,7 @@ export function checkSeal(folder: string, report: RunReport): void {
   const { seal } = report;
   if (seal === undefined) throw lost(`${folder} has no digests of its files`);
   if (digestOf(report) !== seal.report) {
-    throw lost(`${join(folder, 'run.json')} is not as the run left it`);
+    throw lost(`${join(folder, 'run.json')} was modified after the run`);
   }
   for (const path of filesOf(report)) {
     const file = join(folder, path);
@@ -55,14 +55,14 @@ export function checkSeal(folder: string, report: RunReport): void {
     }
     const bytes = readOrUndefined(file);
     if (bytes === undefined || sha256(bytes) !== then.sha256)
-      throw lost(`${file} is not as the run left it`);
+      throw lost(`${file} was modified after the run`);
   }
 }
 
 function lost(what: string): EvidenceLost {
-  return new EvidenceLost(`${what}: what this run shows cannot be believed`, {
+  return new EvidenceLost(`${what}: the run's results cannot be trusted`, {
     code: 'run-changed',
-    hint: 'run it again, or bring the files of the run back as they were; `check FILE` judges a history by itself',
+    hint: 'repeat the run, or restore its files; `fencepost check FILE` checks a single history',
     definite: true,
   });
 }

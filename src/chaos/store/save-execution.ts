@@ -55,9 +55,7 @@ function withEnd({ header, events }: History, why: string): History {
     phase: 'begin',
     fault: cutShortFault,
     faultId: cutShortFault,
-    evidence: [
-      { source: 'runner', fact: why, proves: 'the script was played to its end', holds: false },
-    ],
+    evidence: [{ source: 'runner', fact: why, proves: 'all steps were executed', holds: false }],
   };
   return { header, events: [...events, end] };
 }

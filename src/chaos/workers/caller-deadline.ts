@@ -30,7 +30,7 @@ export class CallerDeadline {
   /** Why nothing may be begun; undefined: there is time. */
   doubt(nowNs: bigint): string | undefined {
     if (this.#caller === undefined) return undefined;
-    if (nowNs > this.#untilNs) return 'its caller has given up';
+    if (nowNs > this.#untilNs) return "the caller's deadline has passed";
     return this.#enough ? undefined : 'too little time is left for the work';
   }
 }

@@ -91,7 +91,7 @@ function wrongRoutes(
     if (foreign.length === addresses.length && foreign.length <= here.length) return [];
     return foreign.map(
       (address) =>
-        `worker ${worker} went round its proxies: ${server} sees its connection from ${address}, which is none of theirs`,
+        `worker ${worker} bypassed its proxies: ${server} sees its connection from ${address}, which is not a proxy address`,
     );
   });
 }

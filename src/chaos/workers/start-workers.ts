@@ -54,12 +54,12 @@ export async function queryWorker(execution: WorkersOfExecution): Promise<void> 
   const id = scenario.workers[0] ?? 'worker';
   const origin = process.hrtime.bigint();
   const proxies = await startWorkerProxies(id, target, protocol, noResource, origin, route);
-  undoing.push('proxies of the asked worker', () => proxies.close());
+  undoing.push('proxies of the validation worker', () => proxies.close());
   const pool = createWorkerPool();
   const init = initMessage(id, execution, proxies);
   try {
     const { ready } = await pool.start(init, commandOf(scenario), readyTimeoutMs, (group) => {
-      undoing.announce(`asked worker (pid ${group.pid})`, { type: 'kill-group', group }, () =>
+      undoing.announce(`validation worker (pid ${group.pid})`, { type: 'kill-group', group }, () =>
         pool.close(),
       );
       context.adopt(group);

@@ -32,11 +32,11 @@ export function requireCapabilities(
   if (lacking.length === 0) return;
   const reasons = lacking.map(
     ({ capability, neededBy }) =>
-      `${neededBy} needs "${capability}", which the worker does not honour`,
+      `${neededBy} needs "${capability}", which the worker does not support`,
   );
   throw new UsageError(`scenario ${scenario.name}: ${reasons.join('; ')}`, {
     code: 'worker-lacks',
-    hint: 'leave these out, or let the worker do them and name them in "honours" of its ready',
+    hint: 'remove these steps, or implement them and list them in "honours" of the worker\'s ready message',
     definite: true,
   });
 }

@@ -134,7 +134,7 @@ export class WorkerProcess implements WorkerHandle {
     // Ours lacks nothing but a server that it can reach.
     throw new (this.#isCustom ? UsageError : TargetError)(`worker ${this.id} ${how}`, {
       code: 'worker-not-ready',
-      hint: stderr === '' ? 'it wrote nothing on stderr' : `its last words:\n${stderr}`,
+      hint: stderr === '' ? 'it wrote nothing on stderr' : `its last output:\n${stderr}`,
       definite: true,
     });
   }
@@ -231,7 +231,7 @@ export class WorkerProcess implements WorkerHandle {
       try {
         for (const line of lines.push(chunk)) take(line, true);
       } catch (cause) {
-        this.#problem('a line without an end', cause);
+        this.#problem('an unterminated line', cause);
       }
     });
     stream.on('end', () => {
@@ -295,11 +295,11 @@ export class WorkerProcess implements WorkerHandle {
   }
 
   #problem(what: string, cause?: unknown): void {
-    const message = `worker ${this.id} broke the worker protocol: ${what}`;
+    const message = `worker ${this.id} violated the worker protocol: ${what}`;
     // A fault of every heartbeat is one fault.
     if (!this.#problems.some((known) => known.message === message)) {
       const hint =
-        'its stdout carries messages of the worker protocol only, logs go to stderr; ' +
+        'write only protocol messages to stdout, and logs to stderr; ' +
         'fencepost run --worker-schema prints the messages';
       this.#problems.push(new FencepostError(message, { code: 'worker-protocol', hint, cause }));
     }
@@ -345,7 +345,7 @@ export class WorkerProcess implements WorkerHandle {
 
 /** Who was ended by a signal, as when memory ran out, has no last words. */
 function endText({ code, signal }: WorkerExit): string {
-  return signal === null ? `ended at once with code ${code}` : `was ended by ${signal}`;
+  return signal === null ? `exited immediately with code ${code}` : `was terminated by ${signal}`;
 }
 
 /** Helpers that outlive the leader keep its group, so its number cannot belong to others yet. */

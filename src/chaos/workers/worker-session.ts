@@ -154,7 +154,7 @@ export class WorkerSession {
     }
     const grant = this.#others.get(lock);
     if (grant === undefined) {
-      this.#notSent(op, 'no-grant', 'this worker never had a grant of it');
+      this.#notSent(op, 'no-grant', 'this worker never acquired that lock');
       return;
     }
     const invokedAtNs = this.#invoked(op.id, op.action, false, grant);

@@ -29,9 +29,12 @@ export async function checkConventionNames(
   const wrong = ids.find((id) => !known.includes(id));
   if (wrong === undefined) return;
   const near = nearestName(wrong, known);
-  throw new UsageError(`"${wrong}" is no lock layout that is known`, {
+  throw new UsageError(`unknown convention "${wrong}"`, {
     code: 'unknown-convention',
-    hint: near === undefined ? '`fencepost conventions` lists them all' : `did you mean "${near}"?`,
+    hint:
+      near === undefined
+        ? '`fencepost conventions` lists the conventions'
+        : `did you mean "${near}"?`,
     definite: true,
   });
 }

@@ -76,7 +76,11 @@ export function parseChecklist(
     const path = ['points', name];
     const id = pointIds.find((one) => one === name);
     if (id === undefined) {
-      problems.push({ path, atKey: true, ...unknownWord(name, pointIds, 'there is no point') });
+      problems.push({
+        path,
+        atKey: true,
+        ...unknownWord(name, pointIds, 'unknown checklist point'),
+      });
       continue;
     }
     const point = checkShape(pointShape, value, path, problems);
@@ -114,7 +118,7 @@ function checkIds(
   const ids = checks.map(({ id }) => id);
   for (const [at, id] of named.entries()) {
     if (ids.includes(id)) continue;
-    problems.push({ path: [...base, 'checks', at], ...unknownWord(id, ids, 'there is no check') });
+    problems.push({ path: [...base, 'checks', at], ...unknownWord(id, ids, 'unknown check') });
   }
 }
 
@@ -136,6 +140,9 @@ function checkDays(
   }
   if (expires <= when) {
     const path = [...base, 'answer', 'expires'];
-    problems.push({ path, message: `"${expires}" is not after "${when}", when it was signed` });
+    problems.push({
+      path,
+      message: `the expiry date "${expires}" is not after the signing date "${when}"`,
+    });
   }
 }

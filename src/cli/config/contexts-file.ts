@@ -70,9 +70,9 @@ export function contextNamed(name: string, { byName, file }: ContextsFile): Cont
   const near = nearestName(name, known);
   const all =
     known.length === 0
-      ? `write it into ${file} with \`fencepost context add\`, or name a file with --config`
+      ? `add it to ${file} with \`fencepost context add\`, or choose another file with --config`
       : `known: ${known.join(', ')}`;
-  throw new UsageError(`there is no context "${name}"`, {
+  throw new UsageError(`unknown context "${name}"`, {
     code: 'unknown-context',
     hint: near === undefined ? all : `did you mean "${near}"?`,
     definite: true,
@@ -93,9 +93,12 @@ export async function checkPatterns(
   const wrong = patterns.find((one) => !ids.map(stringToText).some(globMatcher([one])));
   if (wrong === undefined) return;
   const near = nearestName(wrong, ids);
-  throw new UsageError(`the context’s "${wrong}" fits no lock layout that is known`, {
+  throw new UsageError(`the context’s "${wrong}" matches no known convention`, {
     code: 'unknown-convention',
-    hint: near === undefined ? '`fencepost conventions` lists them all' : `did you mean "${near}"?`,
+    hint:
+      near === undefined
+        ? '`fencepost conventions` lists the conventions'
+        : `did you mean "${near}"?`,
     definite: true,
   });
 }

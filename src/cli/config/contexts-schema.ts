@@ -62,7 +62,7 @@ export interface Contexts {
   readonly current: string | undefined;
 }
 
-const configFile: FileKind = { code: 'bad-config', consequence: 'nothing was asked' };
+const configFile: FileKind = { code: 'bad-config', consequence: 'no server was contacted' };
 
 const placeHint = '{ env: NAME }, { file: PATH } or { command: COMMAND }';
 
@@ -70,8 +70,8 @@ const targetShape = z.string().transform((url, context): Target => {
   try {
     const target = parseTarget(url);
     if (target.password === undefined) return target;
-    const params = { hint: `say where it is: password: ${placeHint}` };
-    context.addIssue({ code: 'custom', message: 'the URL has a password in it', params });
+    const params = { hint: `specify its source: password: ${placeHint}` };
+    context.addIssue({ code: 'custom', message: 'the URL contains a password', params });
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const { message, hint } = error;
@@ -94,7 +94,11 @@ const passwordShape = z.unknown().transform((value, context): PasswordPlace => {
   const place = placeShape.safeParse(value);
   if (place.success) return place.data;
   const params = { hint: placeHint };
-  context.addIssue({ code: 'custom', message: 'only where the password is stands here', params });
+  context.addIssue({
+    code: 'custom',
+    message: "specify the password's source, not the password",
+    params,
+  });
   return z.NEVER;
 });
 
@@ -132,7 +136,7 @@ const addressShape = z.string().transform((text, context): Endpoint => {
   const port = Number(digits);
   if (host !== undefined && port >= 1 && port <= 65_535) return { host, port };
   const params = { hint: 'write HOST:PORT, as the target or its Sentinel or Cluster names it' };
-  context.addIssue({ code: 'custom', message: `"${text}" is no address of a server`, params });
+  context.addIssue({ code: 'custom', message: `"${text}" is not a server address`, params });
   return z.NEVER;
 });
 
@@ -184,8 +188,12 @@ export function parseContexts(text: string, file: string): Contexts {
   }
   const current = parsed?.current;
   if (current !== undefined && parsed?.contexts?.[current] === undefined) {
-    const message = `the current context "${current}" is not among the contexts`;
-    problems.push({ path: ['current'], message, hint: 'name another, or take the line out' });
+    const message = `the current context "${current}" is not defined`;
+    problems.push({
+      path: ['current'],
+      message,
+      hint: 'choose a defined context, or remove the line',
+    });
   }
   throwProblems(problems, source, configFile);
   return { byName, current };
@@ -199,7 +207,7 @@ export function checkContext(
 ): Context | undefined {
   const path = ['contexts', key];
   if (!contextName.test(key)) {
-    const message = `"${key}" is no name for a context`;
+    const message = `"${key}" is not a valid context name`;
     problems.push({ path, atKey: true, message, hint: 'letters, digits, ".", "_" and "-"' });
   }
   const found = checkShape(contextShape, value, path, problems);

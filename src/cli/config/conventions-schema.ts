@@ -11,7 +11,10 @@ import {
   type Problem,
 } from '../../platform/files/yaml-source.ts';
 
-const conventionsFile: FileKind = { code: 'bad-conventions', consequence: 'nothing was asked' };
+const conventionsFile: FileKind = {
+  code: 'bad-conventions',
+  consequence: 'no server was contacted',
+};
 
 const fileShape = z.strictObject({
   version: z.literal(1),
@@ -35,7 +38,7 @@ export function parseConventions(
     const convention = catalog?.parseCustom(value, entry);
     if (catalog === undefined || convention === undefined) continue;
     const hasSameId = ({ id }: ConventionInfo): boolean => id === convention.id;
-    if (conventions.some(hasSameId)) entry.report(['name'], `"${convention.id}" is there twice`);
+    if (conventions.some(hasSameId)) entry.report(['name'], `"${convention.id}" is defined twice`);
     else if (catalog.builtIn.some(hasSameId)) {
       entry.report(['name'], `"${convention.id}" is a built-in convention`, 'choose another name');
     }

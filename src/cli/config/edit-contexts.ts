@@ -37,7 +37,7 @@ export async function addContext(
   checkEntry(name, entry);
   await edit(file, (document, known) => {
     if (known.includes(name) && !how.replace) {
-      throw new UsageError(`there is a context "${name}" already`, {
+      throw new UsageError(`context "${name}" already exists`, {
         code: 'context-exists',
         hint: 'add --force to replace it, or choose another name',
         definite: true,
@@ -74,9 +74,9 @@ export async function useContext(file: string, name: string): Promise<void> {
 /** Checked again here: between the look at the file and its change another may have changed it. */
 function requireKnown(name: string, known: readonly string[]): void {
   if (known.includes(name)) return;
-  throw new UsageError(`there is no context "${name}" any more`, {
+  throw new UsageError(`context "${name}" no longer exists`, {
     code: 'unknown-context',
-    hint: '`fencepost context ls` lists those there are',
+    hint: '`fencepost context ls` lists the contexts',
     definite: true,
   });
 }
@@ -118,7 +118,7 @@ async function edit(
     if (error instanceof FencepostError || systemCode(error, '') === '') throw error;
     throw new UsageError(`cannot change the config file "${file}": ${systemReason(error)}`, {
       code: 'unwritable-config',
-      hint: 'nothing was changed; --config names another file',
+      hint: 'nothing was changed; choose another file with --config',
       cause: error,
       definite: true,
     });
@@ -138,7 +138,7 @@ function contextsIn(document: Document): YAMLMap {
 /** In one line where it is short, as people write it. */
 function entryNode(document: Document, entry: ContextEntry): YAMLMap {
   const node = document.createNode(plain(entry));
-  if (!isMap(node)) throw new TypeError('an entry is a map');
+  if (!isMap(node)) throw new TypeError('an entry must be a mapping');
   for (const short of ['password', 'release', 'conventions', 'patterns']) {
     const field: unknown = node.get(short, true);
     if (isCollection(field)) field.flow = true;

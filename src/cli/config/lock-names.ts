@@ -19,10 +19,11 @@ const placeholder = /\{(name|sha256|sha1|md5)(?::([1-9]\d?))?\}/g;
 
 /** Why it cannot be used, or undefined. */
 export function problemOf({ resources, lock }: LockNames): string | undefined {
-  if (/[{}]/.test(lock.replace(placeholder, ''))) return `"${lock}" has an unknown { }`;
+  if (/[{}]/.test(lock.replace(placeholder, '')))
+    return `"${lock}" contains an unknown placeholder`;
   const many = /[*?[]/.test(resources);
   return many && lock.search(placeholder) < 0
-    ? `"${lock}" is one lock for all resources "${resources}"`
+    ? `"${lock}" has no placeholder, so all resources "${resources}" would share one lock`
     : undefined;
 }
 

@@ -23,7 +23,7 @@ import {
 import { combineChecks } from '../../audit/registry.ts';
 import type { AuditSuite } from '../../audit/suite.ts';
 
-const profileFile: FileKind = { code: 'bad-profile', consequence: 'nothing was asked' };
+const profileFile: FileKind = { code: 'bad-profile', consequence: 'no server was contacted' };
 
 const groupShape = (sources: readonly FenceSource[]): z.ZodType<LockGroup> =>
   z
@@ -52,7 +52,7 @@ const shareShape = z.union([z.string(), z.number()]).transform((value, context) 
   const share = percent === undefined ? Number(value) : Number(percent) / 100;
   if (share > 0 && share <= 1) return share;
   const params = { hint: 'write 85%, or 0.85' };
-  context.addIssue({ code: 'custom', message: `"${value}" is no share`, params });
+  context.addIssue({ code: 'custom', message: `"${value}" is not a valid percentage`, params });
   return z.NEVER;
 });
 
@@ -60,7 +60,7 @@ const versionShape = z.union([z.string(), z.number()]).transform((value, context
   const number = versionNumber(String(value));
   if (!Number.isNaN(number)) return number;
   const params = { hint: "write '7.2', in quotes" };
-  context.addIssue({ code: 'custom', message: `"${value}" is no version`, params });
+  context.addIssue({ code: 'custom', message: `"${value}" is not a version`, params });
   return z.NEVER;
 });
 
@@ -105,7 +105,7 @@ function readThresholds(
       problems.push({
         path,
         atKey: true,
-        ...unknownWord(id, known, 'no threshold can be moved of'),
+        ...unknownWord(id, known, 'no configurable thresholds exist for'),
       });
     } else readValues(values, check.thresholds ?? [], path, problems, overrides);
   }

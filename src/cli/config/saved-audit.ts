@@ -36,7 +36,7 @@ export async function readSavedAudits(file: string): Promise<readonly SavedAudit
     throw wrong(`cannot read the audit "${file}": ${systemReason(cause)}`, cause);
   });
   const parsed = fileShape.safeParse(parseJson(text));
-  if (!parsed.success) throw wrong(`"${file}" is not an audit as JSON`, parsed.error);
+  if (!parsed.success) throw wrong(`"${file}" is not a JSON audit report`, parsed.error);
   return parsed.data.map(({ checks, ...audit }) => ({
     ...audit,
     checks: checks.map((check) => ({ ...check, text: words(check) })),

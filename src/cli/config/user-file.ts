@@ -41,7 +41,7 @@ export async function readUserFile(
     if (requested === undefined && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined;
     throw new UsageError(`cannot read the ${kind.what} "${file}": ${systemReason(cause)}`, {
       code: kind.code,
-      hint: `name a readable file with ${kind.flag}, or leave it out (also: ${kind.variable})`,
+      hint: `specify a readable file with ${kind.flag}, or omit the option (also: ${kind.variable})`,
       cause,
       definite: true,
     });

@@ -14,7 +14,7 @@ import {
   type Problem,
 } from '../../platform/files/yaml-source.ts';
 
-const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'nothing was asked' };
+const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'no server was contacted' };
 
 /** What is excused for longer is no exception, but how things are. */
 const maxDays = 180;
@@ -52,7 +52,7 @@ export function parseWaivers(
     const waiver = checkShape(waiverShape, value, path, problems);
     if (waiver === undefined) return [];
     if (!ids.includes(waiver.id)) {
-      problems.push({ path: [...path, 'id'], ...unknownWord(waiver.id, ids, 'there is no check') });
+      problems.push({ path: [...path, 'id'], ...unknownWord(waiver.id, ids, 'unknown check') });
     }
     const wrong = wrongExpiry(waiver.expires, nowMs);
     if (wrong !== undefined) problems.push({ path: [...path, 'expires'], ...wrong });
@@ -64,12 +64,12 @@ export function parseWaivers(
 
 function wrongExpiry(expires: string, nowMs: number): Omit<Problem, 'path'> | undefined {
   if (dayStartMs(expires) === undefined) {
-    return { message: `"${expires}" is no day`, hint: 'write it as 2027-01-31' };
+    return { message: `"${expires}" is not a date`, hint: 'write it as 2027-01-31' };
   }
   const days = daysUntil(expires, nowMs);
   if (days <= maxDays) return undefined;
   return {
     message: `"${expires}" is ${days} days from now`,
-    hint: `a waiver lasts ${maxDays} days at most: mend it, or look at it again by then`,
+    hint: `a waiver can last at most ${maxDays} days: choose an earlier date`,
   };
 }

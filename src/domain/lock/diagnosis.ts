@@ -87,7 +87,7 @@ export function diagnoseHolder<L extends LockSnapshot>(
     return withNotes(lock, [warning('dead-holder', 'the holder has probably stopped')]);
   if (sample?.outcome !== 'renewed' || !blocksForUnknownTime(lock)) return lock;
   return withNotes(lock, [
-    warning('still-renewed', 'renewed while others wait; its age is unknown'),
+    warning('still-renewed', 'renewed while other clients wait; the hold time is unknown'),
   ]);
 }
 
@@ -101,7 +101,10 @@ function leaseNote(lock: LockSnapshot): LockNote | undefined {
   const heldMs = valueOf(lock.heldForMs) ?? 0;
   if (heldMs < hourMs || isElection(lock)) return undefined;
   return heldMs > 10 * (valueOf(lease.grantedMs) ?? lease.ttlMs)
-    ? warning('long-held', `held for ${formatDuration(heldMs)}; it may be renewed without end`)
+    ? warning(
+        'long-held',
+        `held for ${formatDuration(heldMs)}; the holder may be renewing it indefinitely`,
+      )
     : undefined;
 }
 

@@ -22,19 +22,22 @@ export type FilledLink =
 export function checkOwnerLink({ name, template }: OwnerLink): void {
   const [, authority] = /^https?:\/\/([^/?#]*)/.exec(template) ?? [];
   if (authority === undefined || authority === '' || /[\s\p{C}]/u.test(template)) {
-    throw bad(`the link "${name}" is no web address`, 'write https://HOST/…');
+    throw bad(
+      `the owner link "${name}" is not a valid HTTP or HTTPS URL`,
+      'use the form https://HOST/…',
+    );
   }
   if (/[{}@]/.test(authority)) {
     throw bad(
-      `the link "${name}" has a placeholder or an @ in the name of its server`,
-      'whoever holds the lock would choose the server: put {host}, {pid} and {owner} behind it',
+      `the owner link "${name}" has a placeholder or an @ in its host name`,
+      "move {host}, {pid} and {owner} to the path or query, so that a lock holder cannot choose the link's host",
     );
   }
   const wrong = /\{[^{}]*\}?|\}/.exec(template.replace(/\{(?:host|pid|owner)\}/g, ''));
   if (wrong === null) return;
   throw bad(
     `the link "${name}" has an unknown placeholder ${wrong[0]}`,
-    'known: {host}, {pid}, {owner}; a brace of the address itself is written %7B or %7D',
+    'use {host}, {pid} or {owner}; write a literal brace as %7B or %7D',
   );
 }
 

@@ -61,7 +61,7 @@ export function parseJson(line: Line): unknown {
     const hint = layoutHint(line.text);
     throw new InputFileError(
       cut && hint === undefined
-        ? 'the history is cut off in its last line'
+        ? 'the last line of the history is truncated'
         : 'this line is not JSON',
       { file: line.file, line: line.number, column: syntaxColumn(reason, line.text) },
       {

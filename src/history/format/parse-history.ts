@@ -90,7 +90,7 @@ export class HistoryParser {
     throw new InputFileError(
       `this line is longer than ${longestLineMib} MiB`,
       { file: this.#file, line: this.#lines + 1, column: 1 },
-      { code: 'bad-history-line', hint: 'one JSON object a line; see --schema' },
+      { code: 'bad-history-line', hint: 'use one JSON object per line; see --schema' },
     );
   }
 
@@ -102,13 +102,13 @@ export class HistoryParser {
       throw new InputFileError(
         'the history is empty',
         { file: this.#file, line: 1, column: 1 },
-        { code: 'empty-history', hint: 'a history begins with a header line; see --schema' },
+        { code: 'empty-history', hint: 'a history must begin with a header line; see --schema' },
       );
     }
     if (this.#unnumbered !== undefined && this.#numbered) {
       const message = 'this event has no seq, but others have';
       failAt(this.#unnumbered, 'seq', 'bad-history-line', message, {
-        hint: 'give every event a seq, or none',
+        hint: 'add seq to every event, or remove it from all',
       });
     }
     const inputNotes = this.#parser.finish(this.#table.length);

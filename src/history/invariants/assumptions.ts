@@ -75,14 +75,14 @@ export class AssumptionsCheck {
 function brokenSequence(table: EventTable): string | undefined {
   for (let row = 0; row < table.length; row += 1) {
     const seq = table.seq(row);
-    if (seq !== row) return `seq is not dense: event ${row} carries seq ${seq}`;
+    if (seq !== row) return `seq has a gap: event ${row} carries seq ${seq}`;
   }
   return undefined;
 }
 
 function tooLong({ lastNs }: EventTable): string | undefined {
   return [...lastNs.values()].some((atNs) => atNs >= longestNs)
-    ? 'the history spans more than 104 days: cut it'
+    ? 'the history spans more than 104 days: split it'
     : undefined;
 }
 
@@ -140,7 +140,7 @@ function sharedPermitOwner({ grants }: LockHistory): string | undefined {
     const owner = grant.owner ?? grant.worker;
     const before = last.get(owner);
     if (before !== undefined && before.endNs > grant.grantedNs) {
-      return `event ${grant.proof.invoke.seq}: ${owner} took a permit before it gave the last one back: each needs an owner of its own`;
+      return `event ${grant.proof.invoke.seq}: ${owner} acquired a second permit; use a separate owner token for each permit`;
     }
     last.set(owner, grant);
   }
@@ -160,7 +160,7 @@ function notRetired(operations: readonly Operation[]): Break | undefined {
     const before = uncertain.get(worker);
     const settles = action === 'confirm' || action === 'release';
     if (before !== undefined && !settles && action !== 'renew') {
-      const reason = `event ${invoke.seq}: worker ${worker} went on after an unknown outcome (event ${before.invoke.seq})`;
+      const reason = `event ${invoke.seq}: worker ${worker} continued after an unknown outcome (event ${before.invoke.seq})`;
       return { seq: invoke.seq, reason };
     }
     if (action === 'confirm' && outcome !== 'unknown') uncertain.delete(worker);

@@ -33,7 +33,7 @@ export function perLock(
 ): readonly CheckResult[] {
   const invariant = invariantName(spec);
   if (history.locks.size === 0) {
-    const note = 'the history names no lock';
+    const note = 'the history mentions no lock';
     return [{ invariant, verdict: 'not-exercised', witness: [], exercised: 0, note }];
   }
   return [...history.locks.values()].map((lock) => ({

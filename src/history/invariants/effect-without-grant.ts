@@ -8,7 +8,7 @@ type Violation = NonNullable<Findings['violation']>;
 
 export const noEffectWithoutGrant: Checker = {
   name: 'no-effect-without-grant',
-  title: 'work counts only under a grant that was given and not released',
+  title: 'a write is accepted only between acquiring and releasing the lock',
   check: (history, spec) => perLock(history, spec, judge),
 };
 
@@ -62,7 +62,8 @@ function ungranted({ operation, seq, fate }: Attempt): Violation | undefined {
   if (fate !== 'counted' && fate !== 'maybe') return undefined;
   const { grant, invoke, startNs } = operation;
   const what = `${invoke.worker}'s ${invoke.business ?? invoke.action}`;
-  if (grant === undefined) return { witness: [seq], note: `${what} counted without any grant` };
+  if (grant === undefined)
+    return { witness: [seq], note: `${what} was accepted without any grant` };
   if (startNs < grant.startNs) {
     return { witness: [seq, grant.proof.invoke.seq], note: `${what} began before its grant` };
   }

@@ -19,7 +19,7 @@ interface Counted {
 
 export const effectAtMostOnce = onceChecker(
   'effect-at-most-once',
-  'each effect id counts at most once',
+  'each effect ID is applied at most once',
   { noun: 'effect', field: fields.effectId },
 );
 
@@ -83,7 +83,7 @@ function judgeOnce(lock: LockHistory, what: Counted): Findings {
     doubt,
     onlyUnobserved: true,
     exercised,
-    held: `${count(subjects.size, noun)}, ${count(exercised, 'further attempt')}, none counted twice`,
+    held: `${count(subjects.size, noun)}, ${count(exercised, 'further attempt')}, none applied twice`,
     idle:
       subjects.size === 0
         ? `the history has no ${noun} of this kind`
@@ -165,7 +165,7 @@ function unsettled(noun: string, key: string, subject: Mentions): string | undef
     return `${noun} "${key}": no ledger was read after its last attempt`;
   }
   if (attempts.some(({ fate }) => fate === 'maybe')) {
-    return `possible violation: ${noun} "${key}" has an attempt that nobody settled`;
+    return `possible violation: ${noun} "${key}" has an attempt with an unknown outcome`;
   }
   const counted = attempts.filter(({ fate }) => fate === 'counted').length;
   return counted > 1 ? `${noun} "${key}": replies and ledger disagree` : undefined;

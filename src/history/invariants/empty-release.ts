@@ -11,7 +11,8 @@ import { lastSeq } from './witness.ts';
 
 export const noRerunAfterEmptyRelease: Checker = {
   name: 'no-rerun-after-empty-release',
-  title: 'a release that matched nothing has a cause, and its work is not done again for it',
+  title:
+    'a release that finds no lock has a known cause, and does not make the worker repeat its work',
   onRequest: true,
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock)),
 };
@@ -28,7 +29,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
   return {
     violation: secondRun(lock, empty),
     exercised: empty.length,
-    held: `${count(empty.length, 'release')} matched nothing, and no work was done again for it`,
+    held: `${count(empty.length, 'release')} matched nothing, and no work was repeated`,
     idle: 'every release found its record',
     remarks: empty.length === 0 ? [] : [`causes: ${summary}`],
   };
@@ -91,7 +92,7 @@ function causeOf(
 
 const removals: Readonly<Record<string, string>> = {
   evict: 'evicted',
-  'remove-record': 'deleted by hand',
+  'remove-record': 'deleted manually',
   'revoke-lease': 'its lease was revoked',
   'expire-session': 'its session was ended',
 };

@@ -25,7 +25,7 @@ export const fairness: Checker = {
 function option({ options }: InvariantSpec, name: string, otherwise: number): number {
   const value = options[name] ?? otherwise;
   if (typeof value === 'number' && value >= 0) return value;
-  throw new UsageError(`fairness: ${name} is ${String(value)}, and must be a number from 0 up`, {
+  throw new UsageError(`fairness: ${name} is ${String(value)}, and must be a number of 0 or more`, {
     code: 'bad-option',
     hint: `e.g. fairness: { ${name}: ${otherwise} }`,
     definite: true,
@@ -53,7 +53,7 @@ function judge(history: HistoryIndex, lock: LockHistory, bound: number, graceNs:
     doubt,
     exercised: waits.length,
     held: `${count(waits.length, 'waiter')}, overtaken at most ${count(worst, 'time')}`,
-    idle: 'nobody waited long enough to be overtaken',
+    idle: 'no worker waited long enough to be overtaken',
   };
 }
 
@@ -119,7 +119,7 @@ function disturbance(history: HistoryIndex, { operation, untilNs }: Wait): strin
       (one.target === undefined || one.target === worker || one.target === process) &&
       history.timeOf(one) < untilNs,
   );
-  if (fault !== undefined) return `the fault ${fault.fault} may have held up its request`;
+  if (fault !== undefined) return `the fault ${fault.fault} may have delayed its request`;
   return operation.outcome === 'unknown' ? 'its request may never have arrived' : undefined;
 }
 

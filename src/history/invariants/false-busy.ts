@@ -12,7 +12,7 @@ import { bothSeqs } from './witness.ts';
 
 export const noFalseBusy: Checker = {
   name: 'no-false-busy',
-  title: 'an acquire is refused only while somebody may hold the lock',
+  title: 'an acquire is refused only while another worker may hold the lock',
   onRequest: true,
   check: (history, spec) => perLock(history, spec, judge),
 };
@@ -57,7 +57,7 @@ function judge(lock: LockHistory): Findings {
   return {
     violation: unexplained && {
       witness: bothSeqs(unexplained),
-      note: `${unexplained.invoke.worker} was refused although nobody can have held the lock`,
+      note: `${unexplained.invoke.worker} was refused although the lock was free`,
     },
     doubt:
       late.length === 0

@@ -34,13 +34,13 @@ function judge(lock: LockHistory): Findings {
       (rise(fenced) ? undefined : againstOrder(fenced)) ??
       againstServiceOrder(observed) ??
       changedByRenewal(fenced),
-    doubt: missing ? 'some grants carry a token and others none' : undefined,
+    doubt: missing ? 'some grants have a fencing token and others do not' : undefined,
     exercised: Math.max(0, grants - 1),
     held: `${count(grants, 'token')}, each larger than the one before`,
     idle:
       grants === 0
         ? `no ${lock.shared ? 'exclusive ' : ''}grant carries a token`
-        : 'one token only: nothing to compare it with',
+        : 'only one token was issued, so there is nothing to compare',
   };
 }
 
@@ -127,7 +127,7 @@ function changedByRenewal(grants: readonly Grant[]): Violation | undefined {
     if (changed === undefined) continue;
     return {
       witness: [lastSeq(grant.proof), lastSeq(changed)],
-      note: `a renewal of ${grantName(grant)} came back with token ${changed.complete?.fence ?? ''}`,
+      note: `a renewal of ${grantName(grant)} returned token ${changed.complete?.fence ?? ''}`,
     };
   }
   return undefined;

@@ -35,7 +35,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
     const pair = `${release.invoke.worker}'s release while ${grantName(victim)} held the lock`;
     if (loss === undefined || isOwnDoing(victim, release, loss)) {
       if (!survived(victim, release, seen)) {
-        doubt ??= `nobody looked at the record after ${pair}`;
+        doubt ??= `the record was not read after ${pair}`;
       }
       continue;
     }
@@ -55,8 +55,8 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
     doubt,
     onlyUnobserved: !releases.some(({ release, victim }) => isSuspect(release, victim, lock)),
     exercised,
-    held: `${count(exercised, 'release')} by somebody else, and the holder's record stayed`,
-    idle: 'nobody released the lock while another held it',
+    held: `${count(exercised, 'release')} by a non-holder, and the holder kept the lock`,
+    idle: 'no worker released the lock while another held it',
   };
 }
 
@@ -216,7 +216,7 @@ function lossShownBy(
   const gone = fact.absent === true || (fact.owner !== undefined && !own);
   // A first reading may have been answered before the grant: only a later one shows the loss.
   return gone && lookedBefore.has(fact.process)
-    ? `the record of ${grantName(victim)} was seen gone`
+    ? `the record of ${grantName(victim)} disappeared`
     : undefined;
 }
 

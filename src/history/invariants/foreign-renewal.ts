@@ -12,7 +12,7 @@ type Violation = NonNullable<Findings['violation']>;
 
 export const noForeignRenewal: Checker = {
   name: 'no-foreign-renewal',
-  title: "no renewal prolongs or re-creates a record that is not the renewer's",
+  title: "no renewal extends or re-creates another holder's lock",
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock)),
 };
 
@@ -29,11 +29,13 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
   return {
     violation: (taken && accepted(taken)) ?? prolonged(history, lock) ?? recreated(lock),
     doubt:
-      unknown === 0 ? undefined : `${count(unknown, 'renewal')} inside another's hold got no reply`,
+      unknown === 0
+        ? undefined
+        : `${count(unknown, 'renewal')} during another worker's grant got no reply`,
     onlyUnobserved: true,
     exercised: foreign.length,
-    held: `${count(foreign.length, 'renewal')} by somebody else, each refused`,
-    idle: 'nobody renewed while another held the lock',
+    held: `${count(foreign.length, 'renewal')} by a non-holder, each refused`,
+    idle: 'no worker renewed while another held the lock',
   };
 }
 
@@ -88,7 +90,7 @@ function prolonged(history: HistoryIndex, lock: LockHistory): Violation | undefi
     if (foreign === undefined) continue;
     return {
       witness: [before.seq, foreign.invoke.seq, now.seq],
-      note: `the time left to ${owner} rose with ${foreign.invoke.worker}'s renewal`,
+      note: `the TTL of ${owner} increased with ${foreign.invoke.worker}'s renewal`,
     };
   }
   return undefined;
@@ -128,7 +130,7 @@ function recreated(lock: LockHistory): Violation | undefined {
     if (since === undefined || renewal === undefined) continue;
     return {
       witness: [since, renewal.invoke.seq, fact.seq],
-      note: `a renewal brought the record of ${now} back after it had gone`,
+      note: `a renewal re-created the removed record of ${now}`,
     };
   }
   return undefined;

@@ -10,7 +10,7 @@ import { grantName, lastSeq } from './witness.ts';
 
 export const holdCount: Checker = {
   name: 'hold-count',
-  title: "a reentrant lock counts its owner's acquires and releases right",
+  title: "a reentrant lock counts its owner's acquires and releases correctly",
   onRequest: true,
   check: (history, spec) => perLock(history, spec, judge),
 };
@@ -43,7 +43,7 @@ function judge(lock: LockHistory): Findings {
   return {
     violation,
     exercised: nested,
-    held: `${nested} counts of nested acquires and releases, each right`,
+    held: `${nested} counts of nested acquires and releases, all correct`,
     idle: 'no owner took the lock a second time, or the replies carry no hold count',
   };
 }
@@ -62,7 +62,7 @@ function miscounted(
   if (said === undefined || (said >= expected.min && said <= expected.max)) return undefined;
   return {
     witness: [before?.seq ?? lastSeq(grant.proof), lastSeq(operation)],
-    note: `after its ${operation.invoke.action} ${grantName(grant)} held the lock ${times(expected)}, but the service said ${said}`,
+    note: `after its ${operation.invoke.action} ${grantName(grant)} held the lock ${times(expected)}, but the service reported ${said}`,
   };
 }
 

@@ -10,7 +10,7 @@ import { grantName, lastSeq } from './witness.ts';
 
 export const noWorkAfterKnownLoss: Checker = {
   name: 'no-work-after-known-loss',
-  title: 'no step is begun after the lease was known lost or past its deadline',
+  title: 'no step starts after the worker knows that its lease is lost or expired',
   check: (history, spec) => perLock(history, spec, judge),
 };
 
@@ -27,7 +27,7 @@ function judge(lock: LockHistory): Findings {
   return {
     violation,
     exercised: actedAfterLoss.size,
-    held: `${count(actedAfterLoss.size, 'holder')} went on after a loss it knew of, and began no work`,
+    held: `${count(actedAfterLoss.size, 'holder')} resumed after a known loss of the lock, and started no work`,
     idle:
       overrun === 0
         ? 'no holder learned of a loss or outlived its lease'
@@ -48,7 +48,7 @@ function begunTooLate(operation: Operation, grant: Grant): Findings['violation']
   if (startNs > grant.lossNs && grant.lossSeq !== undefined) {
     return {
       witness: [grant.lossSeq, invoke.seq],
-      note: `${invoke.worker} began ${what} ${formatNs(startNs - grant.lossNs)} after it was told of its loss`,
+      note: `${invoke.worker} began ${what} ${formatNs(startNs - grant.lossNs)} after it was notified that it had lost the lock`,
     };
   }
   if (startNs <= grant.validUntilNs) return undefined;
@@ -75,8 +75,8 @@ function overruns(lock: LockHistory): { overrun: number; remarks: readonly strin
 function overrunNote(lock: LockHistory, grant: Grant, endNs: number): string {
   const next = lock.grants[grant.index + 1];
   const outlived = `${grantName(grant)} outlived its lease by ${formatNs(endNs - grant.validUntilNs)}`;
-  if (next === undefined || next.grantedNs >= endNs) return `${outlived}, with nobody else holding`;
+  if (next === undefined || next.grantedNs >= endNs) return `${outlived}, with no other holder`;
   const alone = Math.max(0, next.grantedNs - grant.validUntilNs);
   const together = endNs - Math.max(next.grantedNs, grant.validUntilNs);
-  return `${outlived}: ${formatNs(alone)} without a lease, then ${formatNs(together)} beside ${grantName(next)}`;
+  return `${outlived}: ${formatNs(alone)} without a lease, then ${formatNs(together)} concurrently with ${grantName(next)}`;
 }

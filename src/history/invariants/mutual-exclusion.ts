@@ -33,7 +33,7 @@ type Judge = (lock: LockHistory, history: HistoryIndex) => Findings;
 
 export const mutualExclusion: Checker = {
   name: 'mutual-exclusion',
-  title: 'no two holders at once, as the service, the accepted effects or the workers saw it',
+  title: 'no two holders overlap, according to the service, the accepted writes or the workers',
   levels: ['service', 'effect', 'belief'],
   check(history, spec) {
     const level = spec.level ?? 'service';
@@ -51,31 +51,33 @@ export const mutualExclusion: Checker = {
 
 /** The service's promise: a grant counts until its release, its loss, or its lease's end. */
 function judgeService(lock: LockHistory, history: HistoryIndex): Findings {
-  if (lock.shared) return judgeShared(lock, ({ endNs }) => endNs, 'were granted the lock at once');
+  if (lock.shared)
+    return judgeShared(lock, ({ endNs }) => endNs, 'were granted the lock at the same time');
   const pair = areApart(lock.grants)
     ? undefined
     : findOverlap(lock.grants.map((grant) => holdOf(grant, grant.endNs)));
   const unbounded = lock.grants.some((grant) => grant.validUntilNs === Infinity);
   return {
-    violation: pair && overlapOf(pair, 'were granted the lock at once'),
+    violation: pair && overlapOf(pair, 'were granted the lock at the same time'),
     doubt: sightedOverlap(lock, history),
     exercised: contested(lock),
-    held: `${count(lock.grants.length, 'grant')}, never two at once`,
-    idle: `${count(lock.grants.length, 'grant')}, and nobody competed for the lock`,
+    held: `${count(lock.grants.length, 'grant')}, none overlapping`,
+    idle: `${count(lock.grants.length, 'grant')}, and no workers competed for the lock`,
     remarks: unbounded ? ['a grant without a known lease counts until its release'] : [],
   };
 }
 
 /** What workers thought: from the reply until they released or were notified of the loss. */
 function judgeBelief(lock: LockHistory): Findings {
-  if (lock.shared) return judgeShared(lock, beliefEnd, 'believed that they held the lock at once');
+  if (lock.shared)
+    return judgeShared(lock, beliefEnd, 'believed that they held the lock at the same time');
   const beliefs = lock.grants.map((grant) => holdOf(grant, beliefEnd(grant)));
   const pair = findOverlap(beliefs);
   return {
-    violation: pair && overlapOf(pair, 'believed that they held the lock at once'),
+    violation: pair && overlapOf(pair, 'believed that they held the lock at the same time'),
     exercised: contested(lock),
-    held: `${count(lock.grants.length, 'grant')}, never two believers at once`,
-    idle: `${count(lock.grants.length, 'grant')}, and nobody competed for the lock`,
+    held: `${count(lock.grants.length, 'grant')}, none overlapping from the workers' point of view`,
+    idle: `${count(lock.grants.length, 'grant')}, and no workers competed for the lock`,
   };
 }
 
@@ -95,7 +97,7 @@ function judgeShared(lock: LockHistory, endOf: (grant: Grant) => number, what: s
   const last = crowd.holds.at(-1);
   const tested = contested(lock) + (limit === Infinity ? 0 : crowd.timesFull);
   const kind =
-    limit === Infinity ? 'a writer never beside another' : `never above ${limit} permits`;
+    limit === Infinity ? 'no writer overlapped another holder' : `never above ${limit} permits`;
   return {
     violation:
       (pair && overlapOf(pair, what)) ??
@@ -153,7 +155,9 @@ function sightedOverlap(lock: LockHistory, history: HistoryIndex): string | unde
     holdOf(grant, grant.endNs, recordIdentity(grant.owner, grant.fence)),
   );
   const pair = findOverlap([...cores, ...seen]);
-  return pair && `possible violation: ${overlapOf(pair, 'seem to have been there at once').note}`;
+  return (
+    pair && `possible violation: ${overlapOf(pair, 'appear to have existed at the same time').note}`
+  );
 }
 
 /** Accepted work of an older grant after accepted work of a newer one. */
@@ -183,7 +187,7 @@ function judgeEffect(lock: LockHistory): Findings {
     onlyUnobserved:
       found === undefined && possible !== undefined && !sentOutOfOrder(ranked, rankOf),
     exercised: Math.max(0, grants.size - 1),
-    held: `work of ${count(grants.size, 'grant')} arrived; what counted follows the order of the grants`,
+    held: `work of ${count(grants.size, 'grant')} arrived; accepted writes follow the order of the grants`,
     idle: `work of fewer than two ${lock.shared ? 'exclusive ' : ''}grants arrived at the resource`,
   };
 }

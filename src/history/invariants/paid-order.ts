@@ -42,7 +42,7 @@ function judge(lock: LockHistory): Findings {
     doubt,
     exercised,
     held: `${count(exercised, 'order')} to be both paid and closed, and one step was refused`,
-    idle: 'no order was both paid and closed by anybody',
+    idle: 'no order had both a payment attempt and a close attempt',
   };
 }
 

@@ -13,7 +13,8 @@ import { bothSeqs } from './witness.ts';
 
 export const noStepPastDeadline: Checker = {
   name: 'no-step-past-deadline',
-  title: 'no step is begun past the lease as counted from the request that got it, less a margin',
+  title:
+    'no step starts after the lease deadline, measured from the acquire or renew request, minus a margin',
   // Much the same as no-work-after-known-loss where holders count well, and not where they do not.
   onRequest: true,
   check: (history, spec) =>

@@ -37,15 +37,15 @@ export function judgeServiceDown(
   return {
     violation: first && {
       witness: [first.seq],
-      note: `${nameOf(first)} counted without a grant in force while the lock service was out of reach`,
+      note: `${nameOf(first)} was accepted without a valid grant while the lock service was unreachable`,
     },
-    doubt: open && `possible violation: nobody knows what became of ${nameOf(open)}`,
+    doubt: open && `possible violation: the outcome of ${nameOf(open)} is unknown`,
     exercised: refused.length + bare.length,
-    held: `${count(refused.length, 'acquire')} without an answer and ${count(bare.length, 'step')} without a grant in force: nothing counted`,
+    held: `${count(refused.length, 'acquire')} without a reply and ${count(bare.length, 'step')} without a valid grant: no write was accepted`,
     idle:
       outages.length === 0
-        ? 'the lock service was never out of reach'
-        : 'nobody wanted anything while the lock service was out of reach',
+        ? 'the lock service was never unreachable'
+        : 'no request was made while the lock service was unreachable',
   };
 }
 
@@ -55,8 +55,8 @@ function degraded(counted: readonly Attempt[], endOf: (one: Operation) => number
   }, 0);
   return {
     exercised: counted.length,
-    held: `degraded for ${formatNs(timeNs)}: ${count(counted.length, 'step')} counted by the resource's word alone`,
-    idle: 'no work went on while the lock service was out of reach',
+    held: `degraded for ${formatNs(timeNs)}: ${count(counted.length, 'step')} accepted without the lock`,
+    idle: 'no work continued while the lock service was unreachable',
   };
 }
 

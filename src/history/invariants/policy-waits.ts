@@ -61,8 +61,8 @@ export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: num
     violation: late && { witness: bothSeqs(late.operation), note: words(late, 'waited') },
     doubt: maybe && `possible violation: ${words(maybe, 'may have waited')}`,
     exercised: waits.length,
-    held: `${count(waits.length, 'acquire')} found it busy and waited ${formatNs(longest)} at most`,
-    idle: 'nobody found the lock busy',
+    held: `${count(waits.length, 'acquire')} found the lock busy and waited ${formatNs(longest)} at most`,
+    idle: 'no worker found the lock busy',
   };
 }
 
@@ -73,15 +73,15 @@ export function judgeWaiters(history: HistoryIndex, lock: LockHistory, max: numb
   return {
     violation: sure.tooMany && {
       witness: [sure.tooMany.invoke.seq],
-      note: `${sure.tooMany.invoke.worker} is one more than the ${max} declared: ${sure.peak} waited at once`,
+      note: `${sure.tooMany.invoke.worker} exceeds the declared limit of ${max} waiters: ${sure.peak} waited concurrently`,
     },
     doubt:
       peak > max
-        ? `possible violation: ${peak} may have waited at once; declared are ${max}`
+        ? `possible violation: ${peak} may have waited concurrently; the declared limit is ${max}`
         : undefined,
     exercised: waits.length,
-    held: `${peak} waited at once, of ${max} declared`,
-    idle: 'nobody waited for the lock',
+    held: `${peak} waited concurrently; the declared limit is ${max}`,
+    idle: 'no worker waited for the lock',
     remarks: [`at most ${count(herdOf(lock).max, 'acquire')} within 100 ms after a release`],
   };
 }
@@ -116,12 +116,12 @@ export function judgeHerd(history: HistoryIndex, lock: LockHistory, bound: numbe
       after !== undefined && max > bound
         ? {
             witness: bothSeqs(after),
-            note: `${count(max, 'acquire')} within 100 ms after a release; declared are ${bound}`,
+            note: `${count(max, 'acquire')} within 100 ms after a release; the declared limit is ${bound}`,
           }
         : undefined,
     exercised: after === undefined ? 0 : triesOf(history, lock).length,
     held: `at most ${count(max, 'acquire')} within 100 ms after a release`,
-    idle: 'nobody released a lock that others had found busy',
+    idle: 'no contended lock was released',
   };
 }
 
@@ -161,12 +161,12 @@ export function judgeBusy(history: HistoryIndex, lock: LockHistory, declared: Bu
     violation: breaches[0],
     doubt:
       open &&
-      `possible violation: ${open.operation.invoke.worker} got it after ${formatNs(open.tookNs)}, and may have waited`,
+      `possible violation: ${open.operation.invoke.worker} acquired the lock after ${formatNs(open.tookNs)}, and may have waited`,
     exercised: tries.length,
     held:
-      `${count(tries.length, 'acquire')} met a holder, ${refused} refused, the slowest after ${formatNs(slowest)}; ` +
+      `${count(tries.length, 'acquire')} found the lock held, ${refused} refused, the slowest after ${formatNs(slowest)}; ` +
       `at most ${count(maxTries(lock), 'attempt')} for a grant`,
-    idle: 'nobody found the lock busy',
+    idle: 'no worker found the lock busy',
   };
 }
 
@@ -194,18 +194,18 @@ function breach(declared: BusyRule, one: Try, next: Operation | undefined): stri
   if (declared === 'retry') {
     return next === undefined ? `${worker} was refused and did not try again` : undefined;
   }
-  return one.tookNs <= promptNs ? `${worker} was refused at once and did not queue` : undefined;
+  return one.tookNs <= promptNs ? `${worker} was refused immediately and did not queue` : undefined;
 }
 
 function notSkipped(one: Try, next: Operation | undefined): string | undefined {
   const { operation, tookNs, holder } = one;
   const { worker } = operation.invoke;
   if (isAnswered(one) && tookNs > requestNs) {
-    return `${worker} waited ${formatNs(tookNs)}; declared is to skip`;
+    return `${worker} waited ${formatNs(tookNs)}; the declared policy is to skip`;
   }
   if (!isBusy(operation) || holder === undefined || next === undefined) return undefined;
   return next.startNs < holder.endNs
-    ? `${worker} asked again while ${holder.worker} held it; declared is to skip`
+    ? `${worker} retried while ${holder.worker} held the lock; the declared policy is to skip`
     : undefined;
 }
 
@@ -255,7 +255,7 @@ export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): F
     violation,
     exercised: late + onTime,
     held: `${count(onTime, 'grant')} in time, ${late} too late for the work, which was not begun`,
-    idle: 'nobody got the lock',
+    idle: 'no worker acquired the lock',
   };
 }
 
@@ -296,17 +296,17 @@ export function judgeWork({ grants }: LockHistory, boundNs: number): Findings {
     )
     .sort((a, b) => a.tookNs - b.tookNs);
   const p99 = done[Math.ceil(done.length * 0.99) - 1];
-  const few = done.length < 100 ? ' (the longest: fewer than 100)' : '';
+  const few = done.length < 100 ? ' (the maximum, because there are fewer than 100)' : '';
   return {
     violation:
       p99 !== undefined && p99.tookNs > boundNs
         ? {
             witness: [lastSeq(p99.grant.proof), p99.release.invoke.seq],
-            note: `${p99.grant.worker} held it for ${formatNs(p99.tookNs)}; declared are ${formatNs(boundNs)}`,
+            note: `${p99.grant.worker} held the lock for ${formatNs(p99.tookNs)}; the declared limit is ${formatNs(boundNs)}`,
           }
         : undefined,
     exercised: done.length,
-    held: `99 of 100 holds took ${formatNs(p99?.tookNs ?? 0)} at most${few}`,
-    idle: 'nobody released the lock',
+    held: `the p99 hold time is ${formatNs(p99?.tookNs ?? 0)}${few}`,
+    idle: 'no worker released the lock',
   };
 }

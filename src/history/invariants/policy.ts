@@ -31,7 +31,7 @@ export type PolicyWord = (typeof policyWords)[number];
 
 export const declaredPolicy: Checker = {
   name: 'policy',
-  title: `workers do what is declared: ${policyWords.join(', ')}`,
+  title: `workers follow the declared policy: ${policyWords.join(', ')}`,
   levels: policyWords,
   onRequest: true,
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock, spec)),
@@ -69,7 +69,7 @@ const judges: Readonly<Record<PolicyWord, Judge>> = {
 function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): Findings {
   const boundNs = spec.within === undefined ? undefined : spanNs(spec.within, longestLease(lock));
   if (spec.within !== undefined && boundNs === undefined) {
-    return { exercised: 0, held: '', idle: 'no grant tells how long a lease is' };
+    return { exercised: 0, held: '', idle: 'no grant reports its lease length' };
   }
   const word = policyWords.find((known) => known === spec.level);
   const found = word && judges[word](history, lock, spec.options, boundNs);

@@ -9,7 +9,7 @@ import type { HistoryIndex, LockHistory, Operation } from '../model/history.ts';
 
 export const progress: Checker = {
   name: 'progress',
-  title: 'after the last fault, somebody gets on within the bound',
+  title: 'after the last fault, an operation succeeds within the time limit',
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock, spec)),
 };
 
@@ -24,7 +24,10 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
   const startNs = history.timeOf(healed);
   const boundNs = spanNs(spec.within ?? defaultSpan, longestLease(lock));
   if (boundNs === undefined)
-    return { ...idle, doubt: 'no lease is known, so the bound is not either' };
+    return {
+      ...idle,
+      doubt: 'the lease length is unknown, so the time limit cannot be calculated',
+    };
   const deadline = startNs + boundNs;
   const tries = lock.operations.filter(
     (one) =>
@@ -41,7 +44,7 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
       : stalled(history.endNs >= deadline, [healed.seq, tries[0].invoke.seq], boundNs)),
     exercised: tries.length,
     held: `first success ${formatNs((first?.replyNs ?? startNs) - startNs)} after the last fault's end`,
-    idle: 'nobody asked for anything within the bound after the last fault',
+    idle: 'no request was made within the time limit after the last fault',
   };
 }
 
@@ -53,7 +56,7 @@ function stalled(
   const note = `nothing succeeded within ${formatNs(boundNs)} of the last fault's end`;
   return over
     ? { violation: { witness, note } }
-    : { doubt: 'the history ends before anything succeeded and before the bound was over' };
+    : { doubt: 'the history ends before the time limit, with no successful operation' };
 }
 
 /** Liveness is judged only after faults proven undone. */

@@ -34,7 +34,7 @@ export function judgeSharedRefusals(lock: LockHistory, refused: readonly Operati
   return {
     ...(open.length === 0 ? {} : searched(lock, open)),
     exercised: refusals.length,
-    held: `${count(refusals.length, 'refusal')}, each with possible holders in its way`,
+    held: `${count(refusals.length, 'refusal')}, each with a possible conflicting holder`,
     idle: 'no acquire was refused',
   };
 }
@@ -49,13 +49,13 @@ function searched(
     findIntrusion(holds) !== undefined ||
     findCrowd(permits, permitLimit(lock)).holds.length > 0
   ) {
-    return { doubt: 'who held the lock contradicts itself, so its refusals cannot be judged' };
+    return { doubt: 'the recorded holders are inconsistent, so refusals cannot be checked' };
   }
   const stays = staysOf(lock);
   const inOrder = refusals.toSorted((a, b) => a.at.to - b.at.to);
   const all = isExplained(stays, inOrder);
   if (all === undefined) {
-    return { doubt: `too much overlaps to search all orders for ${refusals.length} refusals` };
+    return { doubt: `too many operations overlap to check ${refusals.length} refusals` };
   }
   return all ? {} : unexplained(lock, stays, inOrder);
 }
@@ -77,12 +77,12 @@ function unexplained(
   const first = refusals[not - 1];
   if (first === undefined) return {};
   const { operation } = first;
-  const note = `${operation.invoke.worker} was refused although nobody in its way can have held the lock`;
+  const note = `${operation.invoke.worker} was refused although there was no conflicting holder`;
   const queued = lock.acquires.find((one) => one !== operation && waitedBeside(one, first));
   return queued === undefined
     ? { violation: { witness: bothSeqs(operation), note } }
     : {
-        doubt: `possible violation: ${note}; right only if the lock keeps a queue, and ${queued.invoke.worker} stood in it`,
+        doubt: `possible violation: ${note}; this is correct only if ${queued.invoke.worker} was ahead in a queue`,
       };
 }
 

@@ -40,7 +40,7 @@ function judge(lock: LockHistory): Findings {
     exercised,
     held: `${count(exercised, 'older write')} arrived after a newer one, and each was refused`,
     idle: unfenced
-      ? 'writes carry no token'
+      ? 'the writes have no fencing token'
       : 'no write with an older token arrived after a newer one had been accepted',
     remarks:
       falseRefusals === 0
@@ -113,7 +113,7 @@ function underOneToken(accepted: readonly Attempt[]): readonly [Attempt, Attempt
   return undefined;
 }
 
-const unsettled = 'a reply was lost, and no ledger settles it';
+const unsettled = 'a reply was lost, and no ledger records the outcome';
 
 function possiblyStale(row: readonly Attempt[]): string | undefined {
   const found = findPossibleInversion(row, tokenOf);

@@ -37,7 +37,7 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
   return {
     violation: verdicts.find((verdict) => typeof verdict === 'object'),
     doubt: verdicts.includes('unknown-lease')
-      ? 'the granted lease is not known, so the bound is not either'
+      ? 'the granted lease is unknown, so the time limit cannot be calculated'
       : verdicts.includes('open')
         ? 'the history ends before a stopped holder had to be replaced'
         : undefined,
@@ -110,8 +110,8 @@ function lateness(
   if (to === undefined && history.endNs <= deadline) return 'open';
   const what =
     to === undefined
-      ? 'nobody was granted the lock'
-      : `${grantName(to)} was granted it after ${formatNs(to.grantedNs - startNs)}`;
+      ? 'no worker was granted the lock'
+      : `${grantName(to)} was granted the lock after ${formatNs(to.grantedNs - startNs)}`;
   return {
     witness: [startSeq, requested.invoke.seq, ...(to === undefined ? [] : [lastSeq(to.proof)])],
     note: `${grantName(from)} had to be replaced within ${formatNs(boundNs)}; ${what}`,

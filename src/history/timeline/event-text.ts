@@ -17,7 +17,7 @@ function what(event: HistoryEvent, opName: (op: string) => string): string {
     case 'complete':
       return `${event.process} ${opName(event.op)}: ${event.outcome}${codeText(event.code)}${fenceText(event.fence)}`;
     case 'notice':
-      return `${event.worker} was told that it lost the lock: ${event.reason ?? ''}`;
+      return `${event.worker} was notified that it lost the lock: ${event.reason ?? ''}`;
     case 'fault':
       return `${event.fault} of ${event.target ?? 'the run'}: ${event.phase}`;
     case 'observation':

@@ -70,7 +70,7 @@ export function tellLock(
         : [],
     ),
     ...overlaps.map(({ fromNs, first, second }) =>
-      entry(fromNs, `${first} and ${second} work at once from here`, true),
+      entry(fromNs, `${first} and ${second} work concurrently from here`, true),
     ),
   ];
   const place = ({ atNs = Infinity }: TimelineEntry): number => atNs;
@@ -97,9 +97,10 @@ function grantEntries(grant: Grant, before: Grant | undefined): readonly Timelin
   if (grant.release !== undefined)
     entries.push(entry(grant.release.startNs, `released by ${name}`));
   else if (grant.validUntilNs < Infinity) {
-    entries.push(entry(grant.validUntilNs, `lease of ${name} over, not released`));
+    entries.push(entry(grant.validUntilNs, `lease of ${name} expired without a release`));
   }
-  if (grant.lossNs < Infinity) entries.push(entry(grant.lossNs, `${name} told of its loss`));
+  if (grant.lossNs < Infinity)
+    entries.push(entry(grant.lossNs, `${name} notified that it lost the lock`));
   return entries;
 }
 
@@ -109,7 +110,7 @@ function workEntry(operation: Operation, { rowOf }: Ledger): readonly TimelineEn
   const step = stepWords(invoke.worker, invoke.business ?? invoke.action, invoke);
   if (outcome === 'unknown') {
     const row = rowOf.get(operation);
-    const late = row === undefined ? '' : `; the resource says ${decisionWords(row)}`;
+    const late = row === undefined ? '' : `; the resource reports ${decisionWords(row)}`;
     return [entry(startNs, `${step}: no answer${late}`, row?.accepted === false)];
   }
   const code = complete?.code === undefined ? '' : ` ${complete.code}`;

@@ -68,7 +68,7 @@ function holdBars(grant: Grant, lanes: Lanes, endMs: number): readonly PictureBa
       fromMs: toMs(grant.startNs),
       toMs: fromMs,
       text: '',
-      about: `${name} asked at ${atText(toMs(grant.startNs))}, granted at ${atText(fromMs)}`,
+      about: `${name} requested at ${atText(toMs(grant.startNs))}, granted at ${atText(fromMs)}`,
     },
     {
       ...shared,
@@ -80,7 +80,7 @@ function holdBars(grant: Grant, lanes: Lanes, endMs: number): readonly PictureBa
     },
   ];
   if (stoppedMs <= heldMs) return bars;
-  const about = `${name} still believed it held the lock: its lease was over at ${atText(heldMs)}`;
+  const about = `${name} still believed it held the lock: its lease expired at ${atText(heldMs)}`;
   return [
     ...bars,
     { ...shared, kind: 'believed', fromMs: heldMs, toMs: stoppedMs, text: `${text}?`, about },

@@ -15,7 +15,7 @@ export async function checkLibraries(root: string, program: ServerProgram): Prom
     if (missing.length === 0) continue;
     throw new TargetError(`${program.name} needs ${missing.join(', ')}, found in no package`, {
       code: 'library-missing',
-      hint: `install ${program.name} by your package manager instead; it is then found on PATH`,
+      hint: `install ${program.name} with your package manager, and make sure that it is on PATH`,
       definite: true,
     });
   }

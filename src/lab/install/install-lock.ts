@@ -32,9 +32,9 @@ export async function withInstallLock(
     });
   } catch (error) {
     if (!(error instanceof FileLockTimeout)) throw error;
-    throw new TargetError(`another installation holds "${file}" for too long`, {
+    throw new TargetError(`timed out waiting for another installation to release "${file}"`, {
       code: 'install-locked',
-      hint: 'if none runs, remove that file',
+      hint: 'if no installation is running, remove that file',
       definite: true,
     });
   }

@@ -15,7 +15,7 @@ export const headerShape: z.ZodType<CaptureFacts> = z.object({
   schemaVersion: z.literal(captureVersion),
   takenAt: z
     .string()
-    .refine((at) => !Number.isNaN(Date.parse(at)), 'a time as RFC 3339')
+    .refine((at) => !Number.isNaN(Date.parse(at)), 'expected an RFC 3339 timestamp')
     .transform((at) => new Date(at).toISOString()),
   tool: text,
   query: z.object({

@@ -20,7 +20,7 @@ export const text = z.string().transform(parseText);
 /** 64-bit numbers travel as decimal strings. */
 export const decimal = z
   .string()
-  .regex(/^-?\d{1,20}$/, 'a decimal number in quotes')
+  .regex(/^-?\d{1,20}$/, 'expected a decimal number in quotes')
   .transform(BigInt);
 const count = z.int().nonnegative();
 

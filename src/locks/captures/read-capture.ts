@@ -29,7 +29,7 @@ export interface Capture {
 
 /** A lock with ten thousand waiters is a line of megabytes. */
 const maxLineMib = 64;
-const anew = 'make a new one with `fencepost ls --save FILE`';
+const anew = 'save a new capture with `fencepost ls --save FILE`';
 
 /**
  * Opens a capture and reads its header. A regular file that was cut off is refused at once.
@@ -61,14 +61,18 @@ async function* readLocks(
   let last = 1;
   let ended = false;
   for await (const { text, number } of lines) {
-    if (ended) throw bad(file, number, 'something follows the end line');
+    if (ended) throw bad(file, number, 'the capture has data after its end line');
     last = number;
     const value = parseLine(text);
     if (value === undefined) throw bad(file, number, 'this line is not JSON');
     if (kindOf(value) === 'end') {
       const end = parse(endShape, value, file, number);
       if (end.locks !== locks) {
-        throw bad(file, number, `the end line counts ${end.locks} locks, but ${locks} stand here`);
+        throw bad(
+          file,
+          number,
+          `the end line of the capture reports ${end.locks} locks, but the file contains ${locks}`,
+        );
       }
       ended = true;
       onEnd(end);
@@ -76,7 +80,8 @@ async function* readLocks(
     }
     const { target, lock } = parse(lockLineShape, value, file, number);
     const captured = header.targets[target];
-    if (captured === undefined) throw bad(file, number, `there is no target ${target}`);
+    if (captured === undefined)
+      throw bad(file, number, `target ${target} is not defined in the capture header`);
     locks += 1;
     yield { target: captured, lock };
   }
@@ -104,9 +109,9 @@ function parseHeader(line: Line | undefined, file: string): CaptureFacts {
   if (format !== captureFormat) throw notACapture(file);
   if (typeof schemaVersion === 'number' && schemaVersion > captureVersion) {
     throw new InputFileError(
-      `this capture is of version ${schemaVersion}, and this program reads version ${captureVersion}`,
+      `the capture has format version ${schemaVersion}, but this fencepost supports version ${captureVersion}`,
       { file, line: 1, column: 1 },
-      { code: 'bad-capture', hint: 'read it with the newer fencepost that wrote it' },
+      { code: 'bad-capture', hint: 'upgrade fencepost to read this file' },
     );
   }
   return parse(headerShape, value, file, 1);
@@ -136,7 +141,11 @@ function parse<T>(shape: z.ZodType<T>, value: unknown, file: string, line: numbe
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0];
   const field = issue?.path.map(String).join('.') ?? '';
-  throw bad(file, line, `${field === '' ? 'this line' : field}: ${issue?.message ?? 'is wrong'}`);
+  throw bad(
+    file,
+    line,
+    `${field === '' ? 'this line' : field}: ${issue?.message ?? 'invalid value'}`,
+  );
 }
 
 function kindOf(value: unknown): unknown {
@@ -157,17 +166,17 @@ function bad(file: string, line: number, message: string): InputFileError {
 
 function cutOff(file: string, line: number | undefined): UsageError {
   const place = line === undefined ? '' : ` after line ${line}`;
-  return new UsageError(`the capture "${file}" is cut off${place}: its end line is missing`, {
+  return new UsageError(`the capture "${file}" is truncated${place}: its end line is missing`, {
     code: 'capture-cut-off',
-    hint: `copy it again as a whole, or ${anew}`,
+    hint: `copy the complete file again, or ${anew}`,
     definite: true,
   });
 }
 
 function notACapture(file: string): UsageError {
-  return new UsageError(`"${file}" is not a capture of fencepost`, {
+  return new UsageError(`"${file}" is not a fencepost capture`, {
     code: 'not-a-capture',
-    hint: 'a capture is made with `fencepost ls --save FILE`',
+    hint: 'create a capture with `fencepost ls --save FILE`',
     definite: true,
   });
 }
@@ -175,7 +184,7 @@ function notACapture(file: string): UsageError {
 function unreadable(file: string, cause: unknown): UsageError {
   return new UsageError(`cannot read the capture "${file}": ${systemReason(cause)}`, {
     code: 'unreadable-capture',
-    hint: 'name a file that `fencepost ls --save FILE` wrote',
+    hint: 'specify a file written by `fencepost ls --save FILE`',
     cause,
     definite: true,
   });

@@ -80,7 +80,7 @@ async function checkPlace(file: string, replace: boolean): Promise<void> {
   const found = await stat(file).catch(() => undefined);
   if (found === undefined) return;
   if (!replace) throw exists(file);
-  if (!found.isFile()) throw unwritable(file, 'it is no regular file', undefined);
+  if (!found.isFile()) throw unwritable(file, 'not a regular file', undefined);
 }
 
 /** A link never replaces what came to stand there meanwhile; a rename does. */
@@ -106,16 +106,16 @@ async function writing<T>(file: string, act: () => Promise<T>): Promise<T> {
 function unwritable(file: string, reason: string, cause: unknown): UsageError {
   return new UsageError(`cannot write the capture "${file}": ${reason}`, {
     code: 'unwritable-capture',
-    hint: 'nothing was saved; name a file in a folder that you may write to',
+    hint: 'nothing was saved; specify a file in a writable directory',
     cause,
     definite: true,
   });
 }
 
 function exists(file: string): UsageError {
-  return new UsageError(`"${file}" is there already, and a capture replaces nothing unasked`, {
+  return new UsageError(`cannot save the capture: "${file}" already exists`, {
     code: 'capture-exists',
-    hint: 'name another file, or add --force to replace it',
+    hint: 'choose another file name, or add --force to overwrite the file',
     definite: true,
   });
 }

@@ -81,7 +81,8 @@ export class ConventionSet<C extends ConventionInfo> {
     const near = nearestName(id, ids);
     throw new UsageError(`"${id}" is not a convention of this lock service`, {
       code: 'unknown-convention',
-      hint: near === undefined ? `known: ${ids.join(', ')}` : `did you mean "${near}"?`,
+      hint:
+        near === undefined ? `available conventions: ${ids.join(', ')}` : `did you mean "${near}"?`,
       definite: true,
     });
   }

@@ -77,7 +77,7 @@ export function sharedOwnerNote(compared: string): LockNote {
   return {
     code: 'owner-not-unique',
     severity: 'info',
-    text: `the owner value is a name, not a token: other holders may write the same; a release compares ${compared}`,
+    text: `the owner value is a name that other holders may also use, not a unique token; a release compares ${compared}`,
   };
 }
 
@@ -105,9 +105,9 @@ const address =
 /** As documents call it: `{"host": "batch-7", …}`. */
 const hostField = /"(?:host|host_?name)"\s*:\s*"([^"\\]{1,253})"/i;
 
-const namesNoHost = unknown('the owner value names no host');
+const namesNoHost = unknown('the owner value contains no host name');
 /** `batch-7:1234` may name one: to say that it does not would be a guess. */
-const noHostSeen = unknown('no host is recognised in the owner value');
+const noHostSeen = unknown('no host name was recognized in the owner value');
 const tokenAlone = /^(?:[\w+/=]{12,}|[0-9a-f-]{32,})$/i;
 
 /** The host that the value names: an IPv4 address, `@host`, or the host of a document. */

@@ -26,10 +26,10 @@ export function madeAtMs(hex: string): number | undefined {
 
 /** The machine, where the maker of the 32 digits found a network address: else there are random bits. */
 export function machineOf(hex: string): Known<OwnerPlace> {
-  if (!/^[0-9a-f]{32}$/.test(hex)) return unknown('the owner value is no UUID');
+  if (!/^[0-9a-f]{32}$/.test(hex)) return unknown('the owner value is not a UUID');
   const node = hex.slice(20).match(/[0-9a-f]{2}/g) ?? [];
   if ((Number.parseInt(node[0] ?? '1', 16) & 1) === 1) {
-    return unknown('the UUID carries no network address');
+    return unknown('the UUID contains no MAC address');
   }
   return known({ host: stringToText(`MAC ${node.join(':')}`), source: 'value (UUID)' });
 }

@@ -51,7 +51,7 @@ export class EventMetrics {
     this.#histograms = histogramsIn(registry);
     this.#concurrent = new Gauge({
       name: 'fencepost_concurrent_attempts',
-      help: 'Most attempts that believe to hold one lock of the group at once.',
+      help: 'Highest number of clients that currently believe they hold the same lock in the group.',
       labelNames: ['group'],
       registers: [registry],
     });
@@ -239,16 +239,28 @@ function countersIn(registry: Registry): Readonly<Record<CounterName, Counter>> 
       registers: [registry],
     });
   return {
-    acquires: counter('acquires', 'Acquires by their result.', 'result'),
-    retries: counter('acquire_retries', 'Acquires after one that failed.'),
-    renewalFailures: counter('renewal_failures', 'Renewals that failed.', 'reason'),
-    mismatches: counter('owner_mismatches', 'Renewals and releases by who was not the owner.'),
-    staleRefused: counter('stale_fence_refusals', 'Work that a resource refused as stale.'),
-    afterLoss: counter('work_after_loss', 'Work begun after its worker was told of the loss.'),
-    overlaps: counter('overlapping_attempts', 'Grants beside one that was believed to hold.'),
+    acquires: counter('acquires', 'Acquire attempts by result.', 'result'),
+    retries: counter('acquire_retries', 'Acquire attempts that followed a failed attempt.'),
+    renewalFailures: counter('renewal_failures', 'Failed lease renewals.', 'reason'),
+    mismatches: counter(
+      'owner_mismatches',
+      'Renewals and releases attempted by a client that was not the owner.',
+    ),
+    staleRefused: counter(
+      'stale_fence_refusals',
+      'Writes that the protected resource rejected because of a stale fencing token.',
+    ),
+    afterLoss: counter(
+      'work_after_loss',
+      'Work started after the worker was notified that it had lost the lock.',
+    ),
+    overlaps: counter(
+      'overlapping_attempts',
+      'Grants made while another client believed it held the lock.',
+    ),
     rejected: new Counter({
       name: 'fencepost_events_rejected_total',
-      help: 'Lines that are no event of the history format.',
+      help: 'Input lines that are not valid history events.',
       labelNames: ['source'],
       registers: [registry],
     }),
@@ -267,8 +279,8 @@ function histogramsIn(registry: Registry): Readonly<Record<HistogramName, Histog
       registers: [registry],
     });
   return {
-    wait: histogram('acquire_wait', 'From asking for a lock to the answer.'),
-    hold: histogram('hold', 'From a grant to its release or loss, as its holder knew.'),
-    work: histogram('work', 'Steps of work on the protected resource.'),
+    wait: histogram('acquire_wait', 'Time from an acquire request to its response.'),
+    hold: histogram('hold', 'Time from a grant to its release or loss, as reported by the holder.'),
+    work: histogram('work', 'Duration of operations on the protected resource.'),
   };
 }

@@ -27,15 +27,15 @@ export class HotResources {
     const gauge = (name: string, help: string): Gauge =>
       new Gauge({
         name: `fencepost_hot_resource_${name}`,
-        help: `${help}, of those most waited for since the start.`,
+        help: `${help}, for the locks with the most wait time since the watch started.`,
         labelNames: ['resource'],
         registers: [registry],
       });
     this.#gauges = {
-      acquires: gauge('acquires', 'Acquires'),
-      failed: gauge('failed_acquires', 'Acquires that gave no lock'),
-      waitedS: gauge('waited_seconds', 'Time spent on acquires'),
-      heldS: gauge('held_seconds', 'Time held, as the holders knew'),
+      acquires: gauge('acquires', 'Acquire attempts'),
+      failed: gauge('failed_acquires', 'Failed acquire attempts'),
+      waitedS: gauge('waited_seconds', 'Time spent waiting to acquire'),
+      heldS: gauge('held_seconds', 'Hold time reported by holders'),
     };
   }
 

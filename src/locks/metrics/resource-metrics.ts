@@ -19,12 +19,12 @@ export class ResourceMetrics {
     const registers = [registry];
     this.#up = new Gauge({
       name: 'fencepost_resource_up',
-      help: 'Whether the log of the resource could be read.',
+      help: 'Whether the lock_attempts table of the protected resource could be read.',
       registers,
     });
     this.#refused = new Counter({
       name: 'fencepost_resource_stale_refusals_total',
-      help: 'Work that the resource refused as stale, by its own log.',
+      help: 'Writes rejected as stale, according to the lock_attempts table of the protected resource.',
       labelNames: ['group'],
       registers,
     });

@@ -26,7 +26,8 @@ export async function serveMetrics(
   metrics: () => Promise<string>,
 ): Promise<MetricsServer> {
   const server = createServer((request, response) => {
-    if (request.method !== 'GET' && request.method !== 'HEAD') end(response, 405, 'GET only\n');
+    if (request.method !== 'GET' && request.method !== 'HEAD')
+      end(response, 405, 'only GET requests are supported\n');
     else if (request.url?.split('?')[0] === '/metrics') void answer(response, metrics);
     else end(response, 404, 'metrics are at /metrics\n');
   });
@@ -34,7 +35,7 @@ export async function serveMetrics(
     server.once('error', (cause) => {
       const where = `${place.host ?? ''}:${place.port}`;
       const reason = systemReason(cause);
-      const hint = 'name another address, as --metrics 127.0.0.1:9465';
+      const hint = 'choose another address, such as --metrics 127.0.0.1:9465';
       const details = { code: 'metrics-address', hint, cause, definite: true };
       reject(new UsageError(`metrics cannot be served at ${where}: ${reason}`, details));
     });

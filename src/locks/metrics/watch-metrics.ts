@@ -174,22 +174,34 @@ function gaugesIn(registry: Registry): Readonly<Record<GaugeName, Gauge>> {
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
     new Gauge({ name: `fencepost_${name}`, help, labelNames: [...labelNames], registers });
   return {
-    up: gauge('target_up', 'Whether the last look at the target succeeded.', ['target']),
-    pollAge: gauge('look_age_seconds', 'Time since the last look at the target.', ['target']),
-    locks: gauge('locks', 'Locks that are followed.', byGroup),
-    held: gauge('lock_held_seconds', 'Longest present hold, at least.', byGroup),
-    ttlLeft: gauge('lock_ttl_left_seconds', 'Least time left of any lease.', byGroup),
-    lowest: gauge(
-      'lease_left_before_renewal_ratio',
-      'Least share of a lease that was left before a renewal, of the present holds.',
+    up: gauge('target_up', 'Whether the last poll of the target succeeded.', ['target']),
+    pollAge: gauge('look_age_seconds', 'Time since the last poll of the target.', ['target']),
+    locks: gauge('locks', 'Number of watched locks.', byGroup),
+    held: gauge(
+      'lock_held_seconds',
+      'Longest time that a current holder has held its lock (a lower bound).',
       byGroup,
     ),
-    waiters: gauge('lock_waiters', 'Waiters, where the layout keeps a record of them.', byGroup),
+    ttlLeft: gauge('lock_ttl_left_seconds', 'Shortest remaining TTL of any lease.', byGroup),
+    lowest: gauge(
+      'lease_left_before_renewal_ratio',
+      'Smallest fraction of a lease that remained before a renewal, among current holders.',
+      byGroup,
+    ),
+    waiters: gauge('lock_waiters', 'Number of waiters, for conventions that record them.', byGroup),
     fence: gauge('lock_fence', 'Highest fencing token.', byGroup),
-    noTtl: gauge('locks_no_ttl', 'Held locks that never free themselves.', byGroup),
-    orphans: gauge('locks_orphaned', 'Locks that nobody holds and waiters block.', byGroup),
-    hotWaiters: gauge('hot_lock_waiters', 'Waiters of the hottest locks by name.', byLock),
-    hotHandOvers: gauge('hot_lock_handovers', 'Hand-overs seen of the hottest locks.', byLock),
+    noTtl: gauge('locks_no_ttl', 'Held locks that never expire.', byGroup),
+    orphans: gauge('locks_orphaned', 'Locks that have waiters but no holder.', byGroup),
+    hotWaiters: gauge(
+      'hot_lock_waiters',
+      'Number of waiters for each of the busiest locks.',
+      byLock,
+    ),
+    hotHandOvers: gauge(
+      'hot_lock_handovers',
+      'Observed changes of holder for each of the busiest locks.',
+      byLock,
+    ),
   };
 }
 
@@ -212,17 +224,21 @@ function countersIn(registry: Registry): Readonly<Record<CounterName, Counter>> 
   const counter = (name: string, help: string, labelNames: readonly string[]): Counter =>
     new Counter({ name: `fencepost_${name}`, help, labelNames: [...labelNames], registers });
   return {
-    renewals: counter('renewals_seen_total', 'Renewals of leases that were seen.', byGroup),
-    missed: counter('renewals_missed_total', 'Renewals that did not come when due.', byGroup),
-    handOvers: counter('handovers_total', 'Locks seen to change hands.', byGroup),
+    renewals: counter('renewals_seen_total', 'Observed lease renewals.', byGroup),
+    missed: counter(
+      'renewals_missed_total',
+      'Lease renewals that were expected but not observed.',
+      byGroup,
+    ),
+    handOvers: counter('handovers_total', 'Observed changes of lock holder.', byGroup),
     anomalies: counter(
       'fence_anomalies_total',
-      'Fencing tokens that fell, came again under another owner, or jumped.',
+      'Fencing tokens that decreased, were reused by another owner, or jumped.',
       [...byGroup, 'kind'],
     ),
     forced: counter(
       'forced_releases_total',
-      'Locks that fencepost released, by the audit log of this machine.',
+      'Locks force-released by fencepost, according to the release log on this machine.',
       byGroup,
     ),
   };

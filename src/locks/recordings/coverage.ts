@@ -53,7 +53,7 @@ function watches(pattern: Text | undefined, lock: Text): boolean {
 
 function coveredBy(recorder: RecorderLines): readonly Covered[] {
   const { firstAt, lastAt, stopped, gaps, dropped } = recorder;
-  const ends = stopped ? 'the recorder was stopped' : 'the recorder ended without a word';
+  const ends = stopped ? 'the recorder was stopped' : 'the recorder exited unexpectedly';
   const recorderGaps = [
     ...gaps.map(({ at, lostMs, reason }) => ({ toMs: Date.parse(at), lostMs, reason })),
     // When they were written is not known: of the time before, nothing is sure.

@@ -66,7 +66,7 @@ export async function readRecording(
 
 /** A lock with ten thousand waiters is a line of megabytes. */
 const maxLineMib = 16;
-const made = 'a recording is made with `fencepost watch --record FILE`';
+const made = 'create a recording with `fencepost watch --record FILE`';
 
 interface OpenRecorder {
   header: RecorderLines['header'] | undefined;
@@ -156,9 +156,9 @@ class RecordingReader {
     if (format !== recordingFormat) throw foreign(this.#file);
     if (typeof schemaVersion === 'number' && schemaVersion > recordingVersion) {
       throw new InputFileError(
-        `this recording is of version ${schemaVersion}, and this program reads version ${recordingVersion}`,
+        `the recording has format version ${schemaVersion}, but this fencepost supports version ${recordingVersion}`,
         { file: this.#file, line: this.#number, column: 1 },
-        { code: 'newer-recording', hint: 'read it with the newer fencepost that wrote it' },
+        { code: 'newer-recording', hint: 'upgrade fencepost to read this file' },
       );
     }
     this.#known = true;
@@ -201,14 +201,14 @@ async function openFile(file: string): Promise<FileHandle | undefined> {
 function unreadable(file: string, reason: string, cause: unknown): UsageError {
   return new UsageError(`cannot read the recording "${file}": ${reason}`, {
     code: 'unreadable-recording',
-    hint: 'name a file that `fencepost watch --record FILE` wrote',
+    hint: 'specify a file written by `fencepost watch --record FILE`',
     cause,
     definite: true,
   });
 }
 
 function foreign(file: string): UsageError {
-  return new UsageError(`"${file}" is not a recording of fencepost`, {
+  return new UsageError(`"${file}" is not a fencepost recording`, {
     code: 'not-a-recording',
     hint: made,
     definite: true,

@@ -82,7 +82,7 @@ function recordOf(hold: RecordedHold, flags: readonly string[]): FenceRecord {
         ? { kind: 'none' }
         : { kind: 'token', token: hold.fence, source: 'record' },
     owner: known(hold.owner),
-    grantedAt: unknown('a recording has the times of its looks, not of the grants'),
+    grantedAt: unknown('a recording stores poll times, not grant times'),
     seen: seenOf(hold),
     ended: endOf(hold),
     source: recordingSource,
@@ -96,7 +96,7 @@ function seenOf({ seenAt, sawGrant }: RecordedHold): SeenGrant {
 
 function endOf({ end, watchedUntil }: RecordedHold): FenceRecord['ended'] {
   if (end === undefined) {
-    return { how: 'unknown', reason: `held when last looked at, ${watchedUntil}` };
+    return { how: 'unknown', reason: `still held at the last poll, ${watchedUntil}` };
   }
   if (end.by === 'retaken') return { how: 'replaced', at: end.at };
   switch (end.how) {
@@ -105,6 +105,6 @@ function endOf({ end, watchedUntil }: RecordedHold): FenceRecord['ended'] {
     case 'lease-may-have-ended':
       return { how: 'lease-ended-or-deleted', at: end.at };
     case 'unknown':
-      return { how: 'unknown', reason: `gone at ${end.at}, and nobody saw how` };
+      return { how: 'unknown', reason: `ended by ${end.at}, cause unknown` };
   }
 }

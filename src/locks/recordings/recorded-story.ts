@@ -22,7 +22,7 @@ export function recordedStory(
   return [
     ...holds.flatMap((hold) => storyOf(hold, nameOf(hold.owner, hold.fence))),
     ...anomalies.map((one) => seen(one.at, changeSentence({ ...one, atMs: 0 }), true)),
-    ...gaps.map(({ from, to, reason }) => seen(from, `nobody looked until ${to}: ${reason}`)),
+    ...gaps.map(({ from, to, reason }) => seen(from, `not recorded until ${to}: ${reason}`)),
   ];
 }
 
@@ -30,22 +30,22 @@ function storyOf(hold: RecordedHold, name: string): readonly SeenEvent[] {
   const { seenAt, sawGrant, end, lowest } = hold;
   const late = lowest?.late === true ? [lowest] : [];
   return [
-    seen(seenAt, sawGrant ? `the record is that of ${name}` : `${name} held it already`),
+    seen(seenAt, sawGrant ? `the lock is now held by ${name}` : `${name} already held the lock`),
     ...late.map((one) => seen(one.at, `${name} renewed late: ${lowestSentence(one)}`, true)),
-    ...(end === undefined ? [] : [seen(end.at, `the record of ${name} is gone${causeOf(end)}`)]),
+    ...(end === undefined ? [] : [seen(end.at, `${name} no longer holds the lock${causeOf(end)}`)]),
   ];
 }
 
 function causeOf({ how, by }: NonNullable<RecordedHold['end']>): string {
-  if (by === 'retaken') return ': the same owner took it again';
-  const next = by === 'handed-over' ? ', and another has it' : '';
+  if (by === 'retaken') return ': the same owner acquired it again';
+  const next = by === 'handed-over' ? ', and another owner acquired it' : '';
   switch (how) {
     case 'before-its-lease':
       return `: released or deleted before its lease ended${next}`;
     case 'lease-may-have-ended':
       return `: its lease ended, or it was released${next}`;
     case 'unknown':
-      return `${next}; nobody saw how it ended`;
+      return `${next}; the cause was not observed`;
   }
 }
 

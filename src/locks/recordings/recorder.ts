@@ -127,7 +127,7 @@ export class Recorder {
   async #write(): Promise<void> {
     if (this.#pending.length === 0) return;
     if (this.#dropped > 0) {
-      const [lines, reason] = [this.#dropped, this.#problem ?? 'too many at once'];
+      const [lines, reason] = [this.#dropped, this.#problem ?? 'the write buffer was full'];
       this.#dropped = 0;
       this.#push({ kind: 'dropped', at: new Date().toISOString(), lines, reason });
     }
@@ -179,9 +179,9 @@ async function refuseForeign(file: string): Promise<void> {
   }
   // A first line that was cut off is still the begin of ours.
   if (firstChars.startsWith(start)) return;
-  throw new UsageError(`"${file}" is not a recording of fencepost`, {
+  throw new UsageError(`"${file}" is not a fencepost recording`, {
     code: 'not-a-recording',
-    hint: 'nothing was written; name a new file, or one that --record made',
+    hint: 'nothing was written; pass a new file or an existing recording to --record',
     definite: true,
   });
 }
@@ -189,7 +189,7 @@ async function refuseForeign(file: string): Promise<void> {
 function unwritable(file: string, cause: unknown): UsageError {
   return new UsageError(`cannot write the recording "${file}": ${systemReason(cause)}`, {
     code: 'unwritable-recording',
-    hint: 'nothing is recorded; name a file in a folder that you may write to',
+    hint: 'nothing was recorded; specify a file in a writable directory',
     cause,
     definite: true,
   });

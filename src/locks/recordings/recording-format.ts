@@ -29,11 +29,11 @@ export type KeptLockChange = Exclude<KeptChange, { readonly kind: 'gap' }>;
 const text = z.string().transform(parseText);
 const at = z
   .string()
-  .refine((value) => !Number.isNaN(Date.parse(value)), 'a time as RFC 3339')
+  .refine((value) => !Number.isNaN(Date.parse(value)), 'expected an RFC 3339 timestamp')
   .transform((value) => new Date(value).toISOString());
 const decimal = z
   .string()
-  .regex(/^-?\d{1,20}$/, 'a decimal number in quotes')
+  .regex(/^-?\d{1,20}$/, 'expected a decimal number in quotes')
   .transform(BigInt);
 const milliseconds = z.number();
 

@@ -32,7 +32,7 @@ export async function waitForExpiry(
   const { ref } = request;
   const first = await inspectNamed(backend, ref, signal);
   if (first === undefined || isAbsent(first, ref.holder)) {
-    const what = ref.holder === undefined ? 'nobody holds it' : `${ref.holder} does not hold it`;
+    const what = ref.holder === undefined ? 'the lock is free' : `${ref.holder} does not hold it`;
     throw new LockChanged(`"${ref.name}": ${what}`, { code: 'lock-gone', definite: true });
   }
   requireExpected(request, first);

@@ -6,7 +6,9 @@ import type { Change, ChangeKind, Ended } from './changes.ts';
 /** What happened, without the name of the lock. */
 export function changeSentence(change: Change): string {
   const sentence = say(change.kind, change);
-  return change.kind !== 'gap' && change.afterGap ? `${sentence} (while nobody looked)` : sentence;
+  return change.kind !== 'gap' && change.afterGap
+    ? `${sentence} (during a gap in observation)`
+    : sentence;
 }
 
 type OfKind<C, K> = C extends { readonly kind: infer Own } ? (K extends Own ? C : never) : never;
@@ -25,23 +27,23 @@ const sentences: { readonly [K in ChangeKind]: (change: ByKind[K]) => string } =
   'handed-over': ({ oldOwner, owner, oldFence, fence, ended }) =>
     `handed over from ${ownerName(oldOwner)} to ${ownerName(owner)}${fromTo(oldFence, fence)}${endedWords(ended)}`,
   freed: ({ oldOwner, oldFence, ended }) =>
-    `freed by ${ownerName(oldOwner)}${withFence(oldFence)}${endedWords(ended)}`,
-  'no-ttl': ({ owners }) => `no TTL${list(owners, ', held by ')}: it will never free itself`,
-  state: ({ oldState, state }) => `was ${oldState}, is ${state}`,
+    `no longer held by ${ownerName(oldOwner)}${withFence(oldFence)}${endedWords(ended)}`,
+  'no-ttl': ({ owners }) => `no TTL${list(owners, ', held by ')}: the lock never expires`,
+  state: ({ oldState, state }) => `state changed from ${oldState} to ${state}`,
   'queue-grew': queueSentence,
   'queue-shrank': queueSentence,
   renewed: ({ ttlMs, lowestTtlMs, everyMs }) =>
-    `renewed to ${formatDuration(ttlMs)} from ${formatDuration(lowestTtlMs)}${everyMs === undefined ? '' : `, ${formatDuration(everyMs)} after the last`}`,
+    `renewed to ${formatDuration(ttlMs)} from ${formatDuration(lowestTtlMs)}${everyMs === undefined ? '' : `, ${formatDuration(everyMs)} after the previous renewal`}`,
   'renewal-missed': ({ sinceMs, everyMs, ttlMs }) =>
-    `renewal missed: none for ${formatDuration(sinceMs)}, usual every ${formatDuration(everyMs)}; ${formatDuration(ttlMs)} left`,
+    `renewal missed: none for ${formatDuration(sinceMs)}, expected every ${formatDuration(everyMs)}; ${formatDuration(ttlMs)} left`,
   'ttl-near-end': ({ ttlMs, fullMs }) =>
-    `TTL near its end: ${formatDuration(ttlMs)} left of ${formatDuration(fullMs)}`,
+    `lease about to expire: ${formatDuration(ttlMs)} left of ${formatDuration(fullMs)}`,
   'fence-fell': ({ oldFence, oldOwner, fence, owner }) =>
-    `fence fell from ${oldFence}${of(oldOwner)} to ${fence}${of(owner)}: a resource may accept an old holder`,
+    `fencing token decreased from ${oldFence}${of(oldOwner)} to ${fence}${of(owner)}: a resource may accept writes from a stale holder`,
   'fence-repeated': ({ oldOwner, fence, owner }) =>
-    `fence ${fence}${of(oldOwner)} came again${of(owner, ' with ')}: a resource cannot tell the two apart`,
+    `fencing token ${fence}${of(oldOwner)} was reused${of(owner, ' by ')}: a resource cannot distinguish the two holders`,
   'fence-jumped': ({ oldFence, fence, owner }) =>
-    `fence jumped from ${oldFence} to ${fence}${of(owner)}: more grants than there was time for`,
+    `fencing token jumped from ${oldFence} to ${fence}${of(owner)}: too large an increase for the elapsed time`,
 };
 
 /** Every kind by its name in options and JSON. */
@@ -49,7 +51,7 @@ export const changeKinds: readonly string[] = Object.keys(sentences);
 
 function queueSentence(change: ByKind['queue-grew' | 'queue-shrank']): string {
   const { from, to, appeared, vanished } = change;
-  return `${from} → ${to} waiting${list(appeared, ', came: ')}${list(vanished, ', gave up: ')}`;
+  return `${from} → ${to} waiting${list(appeared, ', joined: ')}${list(vanished, ', left: ')}`;
 }
 
 function of(owner: string | undefined, before = ' of '): string {

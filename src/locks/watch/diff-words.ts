@@ -22,13 +22,13 @@ export function isReportedInDiff(change: { readonly kind: ChangeKind }): boolean
 /** `pod-1 fence 12 → pod-2 fence 13`, without the name of the lock. */
 export function diffSentence(change: LockChange): string {
   const { kind } = change;
-  if (kind === 'taken') return fromTo('nobody', grant(change.owner, change.fence));
-  if (kind === 'freed') return fromTo(grant(change.oldOwner, change.oldFence), 'nobody');
+  if (kind === 'taken') return fromTo('(none)', grant(change.owner, change.fence));
+  if (kind === 'freed') return fromTo(grant(change.oldOwner, change.oldFence), '(none)');
   if (kind !== 'handed-over' && kind !== 'retaken') return changeSentence(change);
   const now = grant(change.owner, change.fence);
   return kind === 'handed-over'
     ? fromTo(grant(change.oldOwner, change.oldFence), now)
-    : `${fromTo(grant(change.owner, change.oldFence), now)} (the same owner, another grant)`;
+    : `${fromTo(grant(change.owner, change.oldFence), now)} (new grant to the same owner)`;
 }
 
 function fromTo(from: string, to: string): string {

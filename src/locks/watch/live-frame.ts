@@ -11,7 +11,7 @@ import {
   waitersWord,
 } from '../../reports/locks/words.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
-import { ColumnLayout, type Column } from '../../platform/terminal/table.ts';
+import type { Column } from '../../platform/terminal/table.ts';
 import { fitCells } from '../../platform/terminal/width.ts';
 import { changeSentence } from './change-words.ts';
 import {
@@ -27,6 +27,7 @@ import {
   type SortOrder,
 } from './live-locks.ts';
 import { needsAttention } from '../../domain/lock/diagnosis.ts';
+import { fitTable } from '../../reports/locks/fitted-table.ts';
 
 export interface FrameInput {
   readonly columns: number;
@@ -95,7 +96,7 @@ function headLine(input: FrameInput): string {
   const urgent = locks.filter(({ track }) => needsAttention(track.snapshot)).length;
   const count =
     total === undefined
-      ? 'looking…'
+      ? 'loading…'
       : filter === ''
         ? amount(total, 'lock')
         : `${countWord(locks.length)} of ${amount(total, 'lock')} with "${printable(filter)}"`;
@@ -122,7 +123,7 @@ function hotLine({ locks }: FrameInput): string {
 function tableLines(input: FrameInput): readonly string[] {
   const { locks, from, columns, selected, paint } = input;
   const page = locks.slice(from, from + lockLinesOf(input));
-  const layout = new ColumnLayout(columnsFor(input), page, columns);
+  const { layout } = fitTable(columnsFor(input), page, columns);
   return [
     paint.heading(layout.heading()),
     ...page.map((lock) => {
@@ -143,12 +144,12 @@ function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
     cell: (lock) => targets[lock.target] ?? '',
     shrinkTo: 8,
     cutRank: 1,
-    dropRank: 5,
+    dropRank: 9,
   };
   const last: Column<LiveLock> = {
     title: 'LAST',
     cell: (lock) => lastCell(lock, nowMs),
-    shrinkTo: 10,
+    shrinkTo: 16,
     dropRank: 1,
     paint: painted,
   };
@@ -162,7 +163,7 @@ function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
     {
       title: 'NAME',
       cell: ({ track }) => track.snapshot.ref.name,
-      shrinkTo: 12,
+      shrinkTo: Math.floor(input.columns / 2),
       cutRank: 2,
       cut: 'middle',
       paint: painted,
@@ -188,7 +189,7 @@ function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
     },
     { title: 'WAITERS', cell: ({ track }) => waitersWord(track.snapshot.waiters), dropRank: 4 },
     { title: 'FENCE', cell: ({ track }) => fenceWord(track.snapshot.fence), dropRank: 3 },
-    { title: 'HANDS', cell: ({ track }) => String(track.handOvers), dropRank: 2 },
+    { title: 'HANDOVERS', cell: ({ track }) => String(track.handOvers), dropRank: 2 },
     ...(input.columns < roomForLast ? [] : [last]),
   ];
 }
@@ -227,28 +228,28 @@ function eventLine(
 function footLine(input: FrameInput): string {
   const { columns, paint, typing, filter, troubles, targets, notes } = input;
   if (typing)
-    return fitCells(`filter: ${printable(filter)}_  Enter keeps it, Esc drops it`, columns);
+    return fitCells(`filter: ${printable(filter)}_  Enter to apply, Esc to clear`, columns);
   const [trouble] = troubles;
   if (trouble !== undefined) {
-    const text = `${targets[trouble[0]] ?? ''} is away: ${printable(trouble[1])}; trying again`;
+    const text = `${targets[trouble[0]] ?? ''} is unavailable: ${printable(trouble[1])}; trying again`;
     return paint.bad(fitCells(text, columns));
   }
   const keys = 'q quit  ↑↓ move  Enter show  r release  / filter  s sort  ? help';
-  return paint.faint(fitCells([keys, ...notes].join('  ·  '), columns));
+  return paint.faint(fitCells([...notes, keys].join('  ·  '), columns));
 }
 
 const helpLines: readonly string[] = [
   '',
-  '  q             leave',
-  '  ↑ ↓ k j       move; PgUp PgDn, Home End (g G) by more',
-  '  Enter         show the lock in full',
-  '  r             release the lock: the plan first, then its name is typed',
-  '  /             only names that hold this text; Esc drops it',
+  '  q             quit',
+  '  ↑ ↓ k j       select a lock; PgUp PgDn: by page; Home End (g G): first, last',
+  '  Enter         show the details of the selected lock',
+  '  r             release the selected lock, after a plan and a confirmation',
+  '  /             filter locks by name; Esc clears the filter',
   '  s             sort by attention, name, TTL, waiters, hand-overs',
-  '  ?             this help',
+  '  ?             show or hide this help',
   '',
-  '  !  a moment ago: renewal missed, TTL near its end or none, or a bad fence',
-  '  *  a moment ago: changed hands, or its queue grew',
-  '  HANDS counts the hand-overs that this screen saw',
-  '  TTL is counted down between looks',
+  '  !  recent warning: missed renewal, low or missing TTL, or bad fencing token',
+  '  *  recent change: the holder changed or the queue grew',
+  '  HANDOVERS is the number of holder changes since this watch started',
+  '  TTL is estimated between polls',
 ];

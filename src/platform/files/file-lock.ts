@@ -44,7 +44,8 @@ export async function withFileLock<T>(
       await removeStale(file, stale);
       continue;
     }
-    if (performance.now() > deadline) throw new FileLockTimeout(`another process keeps ${file}`);
+    if (performance.now() > deadline)
+      throw new FileLockTimeout(`another process has locked ${file}`);
     if (!waiting) onWait?.();
     waiting = true;
     await delay(retryMs);

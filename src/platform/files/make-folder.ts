@@ -24,14 +24,11 @@ function makeOne(folder: string, mode: number): void {
     // Another process was faster.
     if (systemCode(error, '') === 'EEXIST' && existsSync(folder)) return;
     if (systemCode(error, '') !== 'ENOENT') throw error;
-    throw new UsageError(
-      `the folder "${folder}" cannot be made: the system has no room for one there`,
-      {
-        code: 'bad-folder',
-        hint: 'name a place on a disk: XDG_STATE_HOME, XDG_CACHE_HOME, or the option',
-        cause: error,
-        definite: true,
-      },
-    );
+    throw new UsageError(`the folder "${folder}" cannot be created on this file system`, {
+      code: 'bad-folder',
+      hint: "choose a location on disk with XDG_STATE_HOME, XDG_CACHE_HOME or the command's option",
+      cause: error,
+      definite: true,
+    });
   }
 }

@@ -155,7 +155,7 @@ function wordProblem(
   const typed = typedForm(word);
   if (typeof meant === 'string' && typedForm(meant) === typed) return undefined;
   return {
-    message: `"${word}" means different things to YAML readers`,
+    message: `"${word}" is ambiguous in YAML`,
     hint:
       isKey || typed === undefined
         ? 'put it in quotes'

@@ -28,12 +28,10 @@ export function explainCheck(check: CheckDescription): readonly string[] {
     `  fix    ${check.fix}`,
     ...(weights === undefined
       ? []
-      : [
-          `  weighs by the purpose of the locks, from --profile: ${milder.join(', ')}, else ${severity}`,
-        ]),
+      : [`  severity by lock purpose, from --profile: ${milder.join(', ')}, else ${severity}`]),
     ...(moved.length === 0
       ? []
-      : [`  thresholds, which a --profile may move: ${moved.join('; ')}`]),
+      : [`  thresholds, configurable with --profile: ${moved.join('; ')}`]),
   ];
 }
 

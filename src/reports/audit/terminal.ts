@@ -22,7 +22,10 @@ export const stateWords: Readonly<Record<ResultState, string>> = {
 const stateOrder: readonly ResultState[] = ['fail', 'unknown', 'waived', 'pass', 'not-applicable'];
 
 export function fixLines({ fix, expiredWaiver }: AuditResult): readonly string[] {
-  return [`fix: ${fix}`, ...(expiredWaiver === undefined ? [] : [`waiver: ${clean(expiredWaiver)}`])];
+  return [
+    `fix: ${fix}`,
+    ...(expiredWaiver === undefined ? [] : [`waiver: ${clean(expiredWaiver)}`]),
+  ];
 }
 
 /** The fix for a failure, and its evidence. */
@@ -55,7 +58,7 @@ function foundText({ judgement, unknownAllowed }: AuditResult): string {
     case 'pass':
       return clean(judgement.found);
     case 'fail':
-      return clean(`${judgement.found}, want ${judgement.wanted}`);
+      return clean(`${judgement.found}; expected ${judgement.wanted}`);
     case 'unknown': {
       const allowed = unknownAllowed ? ' (allowed)' : '';
       return clean(`${judgement.reason}; ${judgement.remedy}${allowed}`);

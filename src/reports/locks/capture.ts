@@ -36,9 +36,9 @@ export function captureSentence({ takenAt, ageMs, tool, targets, query }: Captur
   });
   const age =
     ageMs < 0
-      ? `${formatDuration(-ageMs)} in the future of this machine's clock`
+      ? `${formatDuration(-ageMs)} ahead of this machine's clock`
       : `${formatDuration(ageMs)} ago`;
-  const only = query.pattern === undefined ? '' : `; only names like ${query.pattern}`;
+  const only = query.pattern === undefined ? '' : `; only names matching ${query.pattern}`;
   const stuck = query.stuck === true ? '; only locks that needed attention' : '';
   return `capture of ${named.join(', ')}, taken ${instantWord(takenAt)}, ${age}, by ${tool}${only}${stuck}`;
 }

@@ -16,20 +16,24 @@ export function explainColumns(served: ColumnMeanings): readonly ExplainedColumn
     meaning: served[column],
   });
   return [
-    { column: 'TARGET', meaning: 'Which of the lock services.', where: 'several targets' },
+    {
+      column: 'TARGET',
+      meaning: 'The lock service that stores the lock.',
+      where: 'several targets',
+    },
     ...(['NAME', 'STATE', 'OWNER', 'TTL'] as const).map(own),
-    wide('UNTIL', 'When the lease ends unless renewed, by the clock of this machine.'),
+    wide('UNTIL', "When the lease expires unless it is renewed, in this machine's clock time."),
     own('HELD'),
     wide(
       'SINCE',
-      'Since when it is held, by the clock of this machine; "≤" is the latest it can be.',
+      'When the lock was acquired, in this machine\'s clock time. "≤" means at or before that time.',
     ),
     ...(['WAITERS', 'FENCE'] as const).map(own),
     ...wideOnly,
     {
       column: 'NOTE',
       meaning:
-        'What a person should know first; (+2) says that there are two more in show or wide.',
+        'The most important note about the lock. (+2) means that `show` or -o wide prints two more.',
     },
   ];
 }
@@ -40,15 +44,18 @@ function wide(column: string, meaning: string): ExplainedColumn {
 
 const wideOnly: readonly ExplainedColumn[] = [
   wide('MODE', 'exclusive, shared (readers), semaphore (permits) or latch.'),
-  wide('LIBRARY', 'Whose layout the record has: fencepost conventions lists them.'),
-  wide('CONFIDENCE', 'How surely the layout was told; low refuses a release until it is settled.'),
-  wide('COULD-BE', 'Other layouts that the same record fits.'),
-  wide('SERVER', 'Which server answered, and its role.'),
-  wide('EXPECT', 'Names exactly this grant, for release --expect.'),
+  wide('LIBRARY', 'The library whose convention the lock matches. See `fencepost conventions`.'),
+  wide(
+    'CONFIDENCE',
+    'How certain the convention match is. If it is low, confirm the convention with --convention to release the lock.',
+  ),
+  wide('COULD-BE', 'Other conventions that also match the record.'),
+  wide('SERVER', 'The server that responded, and its role.'),
+  wide('EXPECT', 'A token that identifies this grant. Pass it to `release --expect`.'),
 ];
 
 const words =
-  'Everywhere "?" is unknown, "none" is known to be absent, 0 is counted, "–" does not apply.';
+  'In every column, "?" means unknown, "none" means absent, 0 is an exact count, and "–" means not applicable.';
 const titleCells = 12;
 
 /** Lines of at most `columns` cells. */

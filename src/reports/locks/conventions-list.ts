@@ -16,14 +16,13 @@ export interface ListedConvention {
 }
 
 export const conventionColumns: readonly Column<ListedConvention>[] = [
-  { title: 'CONVENTION', cell: ({ convention, own }) => convention + (own ? ' (own)' : '') },
+  { title: 'CONVENTION', cell: ({ convention, own }) => convention + (own ? ' (custom)' : '') },
   { title: 'SYSTEM', cell: ({ system }) => system },
-  { title: 'RECOGNISES', cell: ({ recognises }) => recognises, shrinkTo: 24 },
+  { title: 'RECOGNISES', cell: ({ recognises }) => recognises, dropRank: 2 },
   {
     title: 'WAKES',
     cell: ({ wakes, neverRelease }) =>
       neverRelease === undefined ? (wakes ?? 'none') : 'never released',
-    shrinkTo: 12,
     dropRank: 1,
   },
 ];

@@ -4,14 +4,14 @@ import { fenceWord, knownWord } from './words.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 
 export const historyColumns: readonly Column<FenceRecord>[] = [
-  { title: 'FENCE', cell: (record) => fenceWord(record.fence) },
-  { title: 'OWNER', cell: fenceRecordOwner, shrinkTo: 12, cut: 'middle' },
-  { title: 'GRANTED', cell: grantedWord },
-  { title: 'ENDED', cell: ({ ended }) => endedWord(ended) },
+  { title: 'FENCE', cell: (record) => fenceWord(record.fence), dropRank: 6 },
+  { title: 'OWNER', cell: fenceRecordOwner, shrinkTo: 20, cutRank: 1, cut: 'middle' },
+  { title: 'GRANTED', cell: grantedWord, dropRank: 5 },
+  { title: 'ENDED', cell: ({ ended }) => endedWord(ended), dropRank: 4 },
   {
     title: 'RECORD',
     cell: ({ record }) => record ?? '–',
-    shrinkTo: 12,
+    shrinkTo: 20,
     cut: 'middle',
     dropRank: 2,
   },
@@ -21,7 +21,7 @@ export const historyColumns: readonly Column<FenceRecord>[] = [
 /** The same, with what a recording has to say against a grant. */
 export const flaggedColumns: readonly Column<FenceRecord>[] = [
   ...historyColumns,
-  { title: 'FLAG', cell: ({ flags = [] }) => flags.join('; ') },
+  { title: 'FLAG', cell: ({ flags = [] }) => flags.join('; '), dropRank: 0 },
 ];
 
 /** When it was granted; where only a recording knows of it, from when on it was seen. */
@@ -32,12 +32,12 @@ function grantedWord({ grantedAt, seen }: FenceRecord): string {
   return grantedAt.kind === 'partial' ? `≤${grantedAt.value}` : grantedAt.value;
 }
 
-export function fenceRecordOwner({ owner }: FenceRecord): string {
+function fenceRecordOwner({ owner }: FenceRecord): string {
   return knownWord(owner, (token) => (token === '' ? '(empty)' : token));
 }
 
 /** How a grant ended: `holding`, `expired at …`, or `?` with the reason. */
-export function endedWord(ended: FenceRecord['ended']): string {
+function endedWord(ended: FenceRecord['ended']): string {
   if (ended.how === 'holding' || ended.how === 'waiting') return ended.how;
   if (ended.how === 'unknown') return `? (${ended.reason})`;
   const revision = ended.revision === undefined ? '' : ` at revision ${ended.revision.toString()}`;

@@ -45,13 +45,30 @@ export interface ListLayout {
   readonly withTarget: TargetWord | false;
   /** For eyes: shorten random owner tokens. Never for pipes. */
   readonly brief: boolean;
+  /** The width of the terminal. */
+  readonly width?: number | undefined;
+  /** Show the short cause of `--stuck` instead of the state and the note. */
+  readonly withCause?: boolean;
   /** When the locks were read, by this machine's clock: for the absolute times of `wide`. */
   readonly nowMs: () => number;
   readonly paint: Paint;
 }
 
 export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
-  const { paint, wide } = layout;
+  const columns = lockColumns(layout);
+  if (layout.withCause !== true) return columns;
+  return [
+    ...columns.filter(({ title }) => title !== 'STATE' && title !== 'NOTE'),
+    { title: 'CAUSE', cell: ({ diagnosis }) => diagnosis?.cause ?? '' },
+  ];
+}
+
+/** Other columns are hidden before a name is truncated to less than this share of the terminal. */
+const minNameShare = 0.4;
+
+function lockColumns(layout: ListLayout): readonly Column<ListedLock>[] {
+  const { paint, wide, width = 80 } = layout;
+  const shrinkTo = Math.floor(width * minNameShare);
   const target: Column<ListedLock> = {
     title: layout.withTarget === 'context' ? 'CONTEXT' : 'TARGET',
     cell: ({ context, target: url }) => context ?? url,
@@ -61,7 +78,7 @@ export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
   };
   return [
     ...(layout.withTarget === false ? [] : [target]),
-    { title: 'NAME', cell: ({ lock }) => lock.ref.name, shrinkTo: 12, cutRank: 2, cut: 'middle' },
+    { title: 'NAME', cell: ({ lock }) => lock.ref.name, shrinkTo, cutRank: 2, cut: 'middle' },
     {
       title: 'STATE',
       cell: ({ lock }) => stateWord(lock.state),
@@ -70,10 +87,11 @@ export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
     {
       title: 'OWNER',
       cell: ({ lock }) => ownerWord(lock, layout.brief && !wide),
-      shrinkTo: 8,
+      shrinkTo: 9,
       cutRank: 1,
+      dropRank: 4,
     },
-    { title: 'TTL', cell: ({ lock }) => leaseWord(lock) },
+    { title: 'TTL', cell: ({ lock }) => leaseWord(lock), dropRank: 6 },
     ...(wide ? [untilColumn(layout.nowMs)] : []),
     { title: 'HELD', cell: ({ lock }) => heldForWord(lock), dropRank: 1 },
     ...(wide ? [sinceColumn(layout.nowMs)] : []),
@@ -83,8 +101,8 @@ export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
     {
       title: 'NOTE',
       cell: ({ lock }) => (wide ? allNotes(lock.notes) : firstNote(lock.notes)),
-      shrinkTo: 8,
-      dropRank: 4,
+      shrinkTo: 13,
+      dropRank: 5,
     },
   ];
 }
@@ -160,7 +178,7 @@ export interface ListSummary {
 export function summaryLines(summary: ListSummary): readonly string[] {
   // Why was said of each target.
   if (summary.unread === true) {
-    return ['nothing could be read: whether there are locks is not known'];
+    return ['no target could be read, so it is unknown whether any locks exist'];
   }
   const parts = [
     foundWords(summary),
@@ -174,7 +192,7 @@ export function summaryLines(summary: ListSummary): readonly string[] {
   const lines = [
     ...(below === undefined
       ? []
-      : [`no lock has exactly that name: these are ${shellQuote(below)}`]),
+      : [`no lock has that exact name; showing the locks that match ${shellQuote(below)}`]),
     ...stuckHint(summary),
     ...perhapsWords(summary),
     ...widerWords(summary),
@@ -186,7 +204,7 @@ export function summaryLines(summary: ListSummary): readonly string[] {
 
 export function widerWords({ wider }: ListSummary): readonly string[] {
   if (wider === undefined) return [];
-  return [`only whole names were looked for; those that contain it: fencepost ls ${wider}`];
+  return ['to search for names that contain this text, run:', `  fencepost ls ${wider}`];
 }
 
 /** Whether a stuck lock may be among what is not listed, and how to see it. */
@@ -220,13 +238,15 @@ export function foundWords({ locks, needAttention, holes, stuck }: ListSummary):
 }
 
 export function hiddenWords({ hidden }: ListSummary): readonly string[] {
-  return hidden > 0 ? [`${amount(hidden, 'record')} hidden: this account may not read them`] : [];
+  return hidden > 0
+    ? [`${amount(hidden, 'record')} hidden: this account lacks read permission`]
+    : [];
 }
 
 /** What a listing lacks, and what to do next. */
 export function tailLines({ limited, holes, stuck, cures = [] }: ListSummary): readonly string[] {
   return [
-    ...(limited ? ['stopped at --limit: there may be more'] : []),
+    ...(limited ? ['stopped at --limit: there may be more locks'] : []),
     ...holes.map((gap) => `incomplete: ${gap}`),
     ...(stuck?.undecided ?? []).map(undecidedLine),
     ...undecidedAdvice(stuck?.undecided ?? []),
@@ -246,9 +266,9 @@ function replicaWarning(server: ServerView): string | undefined {
   const heardS = valueOf(replica.lastHeardS);
   if (replica.link === 'down') {
     const since = heardS === undefined ? '' : ` for ${heardS} s`;
-    return `${server.endpoint} is a replica of ${replica.primary} and its link is down${since}: what is shown may be out of date; release there`;
+    return `${server.endpoint} is a replica of ${replica.primary} and its link is down${since}: the data may be stale; release locks on the primary`;
   }
   const lag = knownWord(replica.lagBytes, (bytes) => `${countWord(bytes)} bytes`);
-  const heard = heardS === undefined ? '' : `, last word ${heardS} s ago`;
-  return `this is a replica of ${replica.primary}; it may lag by ${lag === '?' ? 'an unknown amount' : lag}${heard}; release there`;
+  const heard = heardS === undefined ? '' : `, last contact ${heardS} s ago`;
+  return `this server is a replica of ${replica.primary}; it may lag by ${lag === '?' ? 'an unknown amount' : lag}${heard}; release locks on the primary`;
 }

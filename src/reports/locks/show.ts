@@ -8,10 +8,9 @@ import type { Liveness, LivenessVerdict } from '../../domain/lock/liveness.ts';
 import { unrecognised, type LockDetail, type ServerCopy } from '../../domain/lock/lock.ts';
 import type { FilledLink } from '../../domain/lock/owner-link.ts';
 import { stringToText } from '../../domain/text.ts';
-import { endedWord, fenceRecordOwner } from './history.ts';
+import { historyColumns } from './history.ts';
 import { serverWarnings } from './list.ts';
 import {
-  fenceWord,
   knownWord,
   leaseCell,
   leaseSentence,
@@ -21,9 +20,10 @@ import {
   unknownSentence,
 } from './words.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
-import { ColumnLayout, renderTable, type Column } from '../../platform/terminal/table.ts';
+import { renderTable, type Column } from '../../platform/terminal/table.ts';
 import { hang, hangFields } from '../../platform/terminal/width.ts';
 import { suspectLines } from './stuck.ts';
+import { foldedTable } from './fitted-table.ts';
 
 export interface ShownHistory {
   /** The newest few, oldest first. */
@@ -94,11 +94,11 @@ export async function showText(
     ...block('servers', await renderTable((lock.copies ?? []).map(copyRow))),
     ...block('owner', holderLines(lock)),
     ...block('links', shown.links.map(linkLine)),
-    ...block('lease', [ended === undefined ? leaseLine(lock) : `over: ${ended.note}`]),
+    ...block('lease', [ended === undefined ? leaseLine(lock) : `ended: ${ended.note}`]),
     ...block('held', [heldLine(lock)]),
     ...block('waiters', waiterLines(lock, columns && columns - blockCells)),
     ...block('fence', [fenceLine(lock)]),
-    ...block('history', await historyLines(shown.history)),
+    ...block('history', historyLines(shown.history, columns && columns - blockCells)),
     ...block('recording', recordingLines(shown.recorded, paint)),
     ...block('helpers', lock.helpers),
     ...block('note', noteLines(lock, paint)),
@@ -119,12 +119,12 @@ function endedMeanwhile({
 }: ShownLock):
   { readonly state: string; readonly note: string; readonly next: string } | undefined {
   if (sample?.outcome === 'gone') {
-    const next = 'nothing to release: it went free while it was watched';
-    return { state: 'WENT FREE', note: sample.note, next };
+    const next = 'nothing to release: the lock became free during the observation';
+    return { state: 'NOW FREE', note: sample.note, next };
   }
   if (sample?.outcome === 'changed-hands') {
-    const next = 'show it again: it changed hands while it was watched';
-    return { state: 'CHANGED HANDS', note: sample.note, next };
+    const next = 'run this command again: the holder changed during the observation';
+    return { state: 'HOLDER CHANGED', note: sample.note, next };
   }
   return undefined;
 }
@@ -138,7 +138,7 @@ function heading(
   paint: Paint,
 ): readonly string[] {
   const { recognition } = lock;
-  const sure = recognition.forced ? 'as asked' : `${recognition.confidence} confidence`;
+  const sure = recognition.forced ? 'set by --convention' : `${recognition.confidence} confidence`;
   const others =
     recognition.candidates.length === 0
       ? ''
@@ -169,7 +169,7 @@ function copyRow({ endpoint, record, clockOffsetMs }: ServerCopy): readonly stri
   );
   const [owner, lease] =
     record.kind === 'unknown'
-      ? [`unread: ${record.reason}`, '']
+      ? [`not read: ${record.reason}`, '']
       : record.value === 'none'
         ? ['no record', '']
         : [record.value.owner, copyLease(record.value.lease)];
@@ -185,21 +185,22 @@ function linkLine(link: FilledLink): string {
   const name = stringToText(link.name);
   return 'url' in link
     ? `${name}   ${stringToText(link.url)}`
-    : `${name}   none: the ${link.missing} of this owner is not known`;
+    : `${name}   no link: the ${link.missing} of this holder is unknown`;
 }
 
 function holderLines(lock: LockDetail): readonly string[] {
   if (lock.holders.kind === 'unknown') return [unknownSentence(lock.holders)];
   const lines = lock.holders.value.map((holder) => holderLine(holder));
-  if (lock.holders.kind === 'partial') lines.push(`and maybe more: ${lock.holders.reason}`);
-  return lines.length === 0 ? ['nobody'] : lines;
+  if (lock.holders.kind === 'partial')
+    lines.push(`there may be more holders: ${lock.holders.reason}`);
+  return lines.length === 0 ? ['none'] : lines;
 }
 
 function holderLine(holder: Holder): string {
   const parts = [holder.owner === '' ? '(empty value)' : holder.owner, placeWords(holder)];
   if (holder.holds > 1) parts.push(`${holder.holds} holds`);
   if (holder.mode !== undefined) parts.push(`mode ${holder.mode}`);
-  if (holder.lease !== undefined) parts.push(`its own lease: ${leaseSentence(holder.lease)}`);
+  if (holder.lease !== undefined) parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
   if (holder.record !== undefined) parts.push(`record ${holder.record}`);
   return parts.join('   ');
 }
@@ -217,22 +218,22 @@ function placeWords({ place }: Holder): string {
 
 function leaseLine(lock: LockDetail): string {
   const { lease } = lock;
-  if (lock.state === 'free') return 'none: nobody holds it';
+  if (lock.state === 'free') return 'none: the lock is not held';
   const shared = lease.kind === 'ttl' || lease.kind === 'session' ? lease.shared : undefined;
   if (shared === undefined) return leaseSentence(lease);
   const others =
     shared.kind === 'unknown'
-      ? `its other locks are ${unknownSentence(shared)}`
+      ? `other locks on this lease: ${unknownSentence(shared)}`
       : shared.value.length === 0
-        ? 'no other lock depends on it'
-        : `with it end: ${shared.value.join(', ')}`;
+        ? 'no other lock uses this lease'
+        : `also on this lease: ${shared.value.join(', ')}`;
   return `${leaseSentence(lease)}; ${others}`;
 }
 
 function heldLine({ heldForMs, holders }: LockDetail): string {
-  if (valueOf(holders)?.length === 0) return 'by nobody';
+  if (valueOf(holders)?.length === 0) return 'not held';
   if (heldForMs.kind === 'unknown') return unknownSentence(heldForMs);
-  const min = heldForMs.kind === 'partial' ? `at least, ${heldForMs.reason}` : '';
+  const min = heldForMs.kind === 'partial' ? `or longer (${heldForMs.reason})` : '';
   return `for ${formatDuration(heldForMs.value)} ${min}`.trimEnd();
 }
 
@@ -241,7 +242,7 @@ function waiterLines({ waiters }: LockDetail, columns: number | undefined): read
     case 'unknown':
       return [unknownSentence(waiters)];
     case 'count':
-      return [`${waiters.count} (count only, by ${waiters.source})`];
+      return [`${waiters.count} (count only; source: ${waiters.source})`];
     case 'exact':
       if (waiters.list.length === 0) return ['0'];
       return waiterTable(waiters.list, columns);
@@ -257,14 +258,16 @@ const waiterColumns: readonly Column<Waiter>[] = [
     title: 'CLIENT',
     cell: ({ place }) =>
       place === undefined ? '–' : knownWord(place, ({ host, source }) => host ?? source),
+    dropRank: 3,
   },
   {
     title: 'WATCHES',
     cell: ({ watches }) => (watches === undefined ? '–' : knownWord(watches, (one) => one)),
+    dropRank: 2,
     shrinkTo: 12,
     cut: 'middle',
   },
-  { title: 'NOTE', cell: ({ note }) => note ?? '' },
+  { title: 'NOTE', cell: ({ note }) => note ?? '', dropRank: 1 },
 ];
 
 /** A question that does not arise for any waiter of this layout has no column. */
@@ -272,29 +275,27 @@ function waiterTable(waiters: readonly Waiter[], columns: number | undefined): r
   const requested = waiterColumns.filter((column) =>
     waiters.some((waiter) => !['–', ''].includes(column.cell(waiter))),
   );
-  const layout = new ColumnLayout(requested, waiters, columns);
-  return [layout.heading(), ...waiters.map((waiter) => layout.line(waiter))];
+  return foldedTable(requested, waiters, columns);
 }
 
 function fenceLine({ fence }: LockDetail): string {
   if (fence.kind === 'unknown') return unknownSentence(fence);
-  if (fence.kind === 'none') return 'none: a paused owner can still write';
+  if (fence.kind === 'none') return 'none: without a fencing token, a stale holder can still write';
   return `${fence.token.toString()} (${fence.source})`;
 }
 
-async function historyLines(history: ShownHistory): Promise<readonly string[]> {
+const grantColumns = historyColumns.filter(({ title }) =>
+  ['FENCE', 'OWNER', 'ENDED'].includes(title),
+);
+
+function historyLines(history: ShownHistory, columns: number | undefined): readonly string[] {
   const { complete, records, total } = history;
   const statement =
     complete.kind === 'unknown'
       ? unknownSentence(complete)
       : `complete ${complete.value}${complete.kind === 'partial' ? ` (${complete.reason})` : ''}`;
   const more = total > records.length ? `, the newest ${records.length} of ${total}` : '';
-  const rows = records.map((record) => [
-    fenceWord(record.fence),
-    fenceRecordOwner(record),
-    endedWord(record.ended),
-  ]);
-  return [statement + more, ...(await renderTable(rows))];
+  return [statement + more, ...foldedTable(grantColumns, records, columns)];
 }
 
 function recordingLines(recorded: ShownRecording | undefined, paint: Paint): readonly string[] {
@@ -314,7 +315,7 @@ function noteLines({ notes }: LockDetail, paint: Paint): readonly string[] {
 function livenessLines({ liveness, sample }: ShownLock, paint: Paint): readonly string[] {
   if (liveness === undefined) return [];
   const verdict = paintVerdict(liveness.verdict, paint);
-  const watched = sample === undefined ? ['the lease was not watched (--observe off)'] : [];
+  const watched = sample === undefined ? ['the lease was not observed (--observe off)'] : [];
   return [verdict, ...liveness.reasons, ...watched];
 }
 
@@ -353,17 +354,17 @@ function nextLines(
     const next =
       cleanCommand === undefined
         ? evidence
-        : [...evidence, 'plan the cleaning of what is left (changes nothing yet):'];
+        : [...evidence, 'preview the cleanup of the leftover entries (dry run):'];
     return [...introduced(next, columns), ...clean];
   }
-  const orClean = clean.length === 0 ? [] : ['or clean what dead waiters left:', ...clean];
+  const orClean = clean.length === 0 ? [] : ['or remove the entries of dead waiters:', ...clean];
   if (freesItself !== undefined) {
     const left = formatDuration(freesItself.leftMs);
     const wait = `the lock expires in ${left} unless it is renewed; to wait for the expiry:`;
     return [...introduced([wait], columns), `  ${freesItself.command}`, ...orClean];
   }
   const where = lock.server.replicaOf;
-  if (where !== undefined) return [`Next: release it on the primary, ${where.primary}`];
+  if (where !== undefined) return [`Next: release the lock on the primary, ${where.primary}`];
   return [
     ...introduced([...evidence, ...planning(lock, liveness)], columns),
     `  ${releaseCommand}`,
@@ -372,22 +373,20 @@ function nextLines(
 }
 
 const nameItsLayout =
-  'if it is a lock, say in which layout: --convention ID; `fencepost conventions` lists them';
+  'if this record is a lock, specify its convention with --convention ID (see `fencepost conventions`)';
 
 /** A lock whose owner works is not stuck, and the plan is not the first thing to do about it. */
 function planning({ recognition }: LockDetail, liveness: Liveness | undefined): readonly string[] {
   const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
   if (!lives && recognition.confidence === 'low' && !recognition.forced) {
-    return [
-      'this record may be application data; if it is a lock, plan its release (changes nothing yet):',
-    ];
+    return ['this record may be application data; if it is a lock, preview its release (dry run):'];
   }
   return lives
     ? [
-        'let its owner finish, or stop it: it seems to live, and would work beside the next holder',
-        'if it must go all the same, plan its release (changes nothing yet):',
+        'the holder appears to be alive: wait for it or stop it, because a release would let two clients work concurrently',
+        'to release the lock anyway, preview the release first (dry run):',
       ]
-    : ['plan its release (changes nothing yet):'];
+    : ['preview the release (dry run):'];
 }
 
 function introduced(lines: readonly string[], columns: number | undefined): readonly string[] {

@@ -6,10 +6,12 @@ import type { LockDetail } from '../../domain/lock/lock.ts';
 
 export const undecidedReasons = {
   'not-observed': 'not observed',
-  'long-lease': 'the lease is too long or unknown, so a short observation cannot decide',
+  'long-lease':
+    'the TTL is too long or unknown, so a short observation cannot show whether the holder is alive',
   'no-renewal-seen':
     'no renewal was seen, but none is known to be overdue; `show` observes for longer',
-  'age-unknown': 'renewed, but the age is unknown; `show` helps to find the client',
+  'age-unknown':
+    'the lease was renewed, but the hold time is unknown; use `show` to find the client',
   'open-session': 'held by a session whose progress is not visible',
   'too-many': 'too many locks to observe at once; use a narrower pattern',
   failed: 'the observation failed; `show` gives the reason',

@@ -41,7 +41,7 @@ export function ownerWord(lock: LockSnapshot, brief: boolean): string {
   const holders = valueOf(lock.holders);
   if (holders === undefined) return unknownWord;
   const [first, ...others] = holders;
-  if (first === undefined) return '(nobody)';
+  if (first === undefined) return '(none)';
   const more = others.length === 0 ? '' : ` +${others.length}`;
   const open = lock.holders.kind === 'partial' ? ' +?' : '';
   return holderWord(first, brief) + more + open;
@@ -136,14 +136,14 @@ export function leaseSentence(lease: Lease): string {
       const granted = valueOf(lease.grantedMs);
       const of = granted === undefined ? '' : ` of ${formatDuration(granted)}`;
       const id = lease.id === undefined ? '' : `lease ${lease.id}, `;
-      return `${id}${formatDuration(lease.ttlMs)} left${of}; it frees itself then unless renewed`;
+      return `${id}${formatDuration(lease.ttlMs)} left${of}; the lock then expires unless renewed`;
     }
     case 'session': {
       const timeout = knownWord(lease.timeoutMs, formatDuration);
-      return `session ${lease.sessionId}, timeout ${timeout}; it ends with that session`;
+      return `session ${lease.sessionId}, timeout ${timeout}; the lock is released when the session ends`;
     }
     case 'never':
-      return 'none: it stays until somebody removes it';
+      return 'none: the lock never expires';
     case 'unknown':
       return unknownSentence(lease);
   }

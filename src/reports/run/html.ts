@@ -33,7 +33,11 @@ export type PictureOf = (execution: ExecutionReport) => RunPicture | undefined;
 
 export function renderHtml(report: RunReport, pictureOf: PictureOf): string {
   const title = `${[...byScenario(report).keys()].join(', ')}: ${report.outcome}`;
-  return htmlPage(title, [opening(report, pictureOf), overview(report), ...sections(report, pictureOf)]);
+  return htmlPage(title, [
+    opening(report, pictureOf),
+    overview(report),
+    ...sections(report, pictureOf),
+  ]);
 }
 
 /** Matrices first, to find one's way. One of a single column would say what its cell says below. */
@@ -44,15 +48,17 @@ function sections(report: RunReport, pictureOf: PictureOf): readonly string[] {
 }
 
 function opening(report: RunReport, pictureOf: PictureOf): string {
-const first = firstViolation(report);
-  const about = `run ${report.runId} · seed ${report.seed} · begun ${report.startedAt} · fencepost ${report.tool}`;
+  const first = firstViolation(report);
+  const about = `run ${report.runId} · seed ${report.seed} · started ${report.startedAt} · fencepost ${report.tool}`;
   const good = report.outcome === 'passed';
   return [
     element('h1', summaryText(report), good ? 'good' : 'bad'),
     element('p', about, 'faint'),
     first === undefined ? '' : violationHtml(first, report),
     // The timeline of a single run follows immediately.
-    first === undefined || report.cells.length === 1 ? '' : timeline(first.execution, pictureOf(first.execution)),
+    first === undefined || report.cells.length === 1
+      ? ''
+      : timeline(first.execution, pictureOf(first.execution)),
     ...[...retryLines(report), ...shardProblemLines(report)].map((line) =>
       element('p', line, 'warn'),
     ),
@@ -64,9 +70,9 @@ function otherProblems(report: RunReport, shown: InvariantReport | undefined): s
   const lines = notPassed(report).flatMap((cell) => {
     const name = cellName(cell, report);
     return [
-      ...unexpected(cell).filter((one) => one !== shown).map(
-        (one) => `${name}: ${one.invariant} ${verdictText(one)}: ${one.note}`,
-      ),
+      ...unexpected(cell)
+        .filter((one) => one !== shown)
+        .map((one) => `${name}: ${one.invariant} ${verdictText(one)}: ${one.note}`),
       ...problemTexts(cell).map((problem) => `${name}: ${problem}`),
     ];
   });
@@ -88,13 +94,13 @@ function overview(report: RunReport): string {
     ...(rows === undefined
       ? []
       : [
-          element('h2', 'Which survives what'),
+          element('h2', 'Results by scenario and lock'),
           `<div class="scroll"><table><tr><th></th>${heads}</tr>\n${rows.join('\n')}\n</table></div>`,
         ]),
     ...(left.length === 0
       ? []
       : [
-          element('p', 'Not applicable, and so not run:'),
+          element('p', 'Not applicable:'),
           `<ul class="faint">${left.map((line) => element('li', line)).join('')}</ul>`,
         ]),
   ].join('\n');
@@ -163,12 +169,12 @@ function executionHtml(execution: ExecutionReport, pictureOf: PictureOf): string
 
 const legend = [
   'bar: lock held, with its fencing token',
-  'dashed bar: still believed after the lease',
+  'dashed bar: lease expired, but the worker does not know',
   '● accepted',
   '✕ refused',
   '△ unknown',
   '◇ record ended',
-  'thin line: work sent, dashed where it was refused',
+  'thin line: request, dashed if rejected',
   'hatched: fault',
   '// grey column: idle time, compressed',
   'red arrow: violation',
@@ -203,7 +209,7 @@ function faultTable(faults: readonly FaultReport[]): string {
       element('td', `from ${seconds(beganAtMs)} s, ${lasted}`),
     ];
     const facts = evidence.map((one) => {
-      const word = one.holds ? '' : 'does not hold: ';
+      const word = one.holds ? '' : 'not confirmed: ';
       return element(
         'li',
         `${one.source}: ${word}${one.fact}: ${one.proves}`,

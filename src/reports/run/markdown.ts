@@ -47,7 +47,7 @@ function overview(report: RunReport): readonly string[] {
 
 function leftOut(report: RunReport): readonly string[] {
   const lines = notApplicableLines(report).map((line) => `- ${escapeMarkdown(line)}`);
-  return lines.length === 0 ? [] : ['', 'Not applicable, and so not run:', '', ...lines, ''];
+  return lines.length === 0 ? [] : ['', 'Not applicable:', '', ...lines, ''];
 }
 
 function cellText(cell: CellReport, report: RunReport): string {
@@ -65,7 +65,7 @@ function cellText(cell: CellReport, report: RunReport): string {
     `- ${escapeMarkdown(`${fault} of ${target}: ${proven ? 'proven' : 'NOT PROVEN'}`)}`,
     ...evidence.map(
       ({ source, fact, holds }) =>
-        `  - ${escapeMarkdown(`${holds ? '' : 'does not hold: '}${source}: ${fact}`)}`,
+        `  - ${escapeMarkdown(`${holds ? '' : 'not confirmed: '}${source}: ${fact}`)}`,
     ),
   ]);
   const problems = problemTexts(cell).map((problem) => `- ${escapeMarkdown(problem)}`);
@@ -77,7 +77,7 @@ function cellText(cell: CellReport, report: RunReport): string {
     ...(rows.length === 0 ? [] : ['| | verdict | |', '| --- | --- | --- |']),
     ...rows.map((row) => `| ${row.map(escapeMarkdown).join(' | ')} |`),
     ...section('Faults', faults),
-    ...section('What is missing', problems),
+    ...section('Missing evidence', problems),
     '',
   ].join('\n');
 }

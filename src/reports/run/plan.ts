@@ -53,7 +53,7 @@ export function renderPlan(plan: PlanView, workerStarted = false): string {
 
 function cellLines(cell: PlanView['cells'][number]): readonly string[] {
   const width = Math.max(...cell.steps.map(({ id }) => id.length));
-  const lease = `lease asked ${cell.leaseMs} ms, ends up to ${cell.granularityMs} ms late`;
+  const lease = `requested lease ${cell.leaseMs} ms, ends up to ${cell.granularityMs} ms late`;
   return [
     `${cell.scenario} on ${cell.column}: ${cell.title}`,
     `  protocol   ${cell.protocol} (${cell.protocolTitle})`,
@@ -64,11 +64,11 @@ function cellLines(cell: PlanView['cells'][number]): readonly string[] {
       const notes = more.filter((part) => part !== undefined).join('; ');
       return `    ${padCells(id, width)}  ${text}${notes === '' ? '' : `   [${notes}]`}`;
     }),
-    `  judged     ${cell.invariants.join(', ')}`,
+    `  checks     ${cell.invariants.join(', ')}`,
     ...cell.controls.map(({ mutate, how, reason }) =>
       how === 'prevented'
-        ? `  control    ${mutate}: prevented by layout, ${reason ?? ''}`
-        : `  control    ${mutate}: broken ${how}, must go red`,
+        ? `  control    ${mutate}: prevented by design, ${reason ?? ''}`
+        : `  control    ${mutate}: broken ${how}, must cause a violation`,
     ),
     '',
   ];

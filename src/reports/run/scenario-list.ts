@@ -24,7 +24,7 @@ export function renderScenarioList(scenarios: readonly ScenarioView[]): string {
   const lines = [
     ...scenarios.flatMap(blockOf),
     `${scenarios.length} ${scenarios.length === 1 ? 'scenario' : 'scenarios'} · ` +
-      `about ${formatDuration(totalMs)} one after the other, three run at once`,
+      `about ${formatDuration(totalMs)} in sequence; up to three run in parallel`,
   ];
   return `${lines.map(printable).join('\n')}\n`;
 }
@@ -48,7 +48,7 @@ function needsOf(scenario: ScenarioView): readonly string[] {
   return [
     `protocol ${protocol}`,
     ...(servers > 1 ? [`${servers} servers or more`] : []),
-    ...(worker === undefined ? [] : [`its own worker (${worker.join(' ')})`]),
+    ...(worker === undefined ? [] : [`a custom worker (${worker.join(' ')})`]),
     `--lab on ${lab.join(' ')}`,
     target.length === 0 ? 'not --target' : `--target on ${on}${allowed}`,
   ];

@@ -24,9 +24,9 @@ export function verdictText({ verdict, expected, reportOnly }: InvariantReport):
 }
 
 const controlWords: Readonly<Record<ControlReport['result'], string>> = {
-  'went-red': 'went red',
-  'stayed-green': 'STAYED GREEN',
-  prevented: 'prevented by layout',
+  'went-red': 'failed as expected',
+  'stayed-green': 'DID NOT FAIL',
+  prevented: 'prevented by design',
   'not-run': 'not run',
   inconclusive: 'inconclusive',
 };
@@ -63,7 +63,9 @@ export function survivalText(cell: CellReport): string {
 }
 
 function hasViolation({ main }: CellReport): boolean {
-  return (main?.invariants ?? []).some(({ reportOnly, verdict }) => !reportOnly && verdict === 'violated');
+  return (main?.invariants ?? []).some(
+    ({ reportOnly, verdict }) => !reportOnly && verdict === 'violated',
+  );
 }
 
 export function survivalTone(cell: CellReport): Tone {
@@ -118,7 +120,7 @@ export function summaryText(report: RunReport): string {
   const runs = `${report.cells.length} ${report.cells.length === 1 ? 'run' : 'runs'}`;
   const left = report.notApplicable.length;
   const without = left === 0 ? '' : ` · ${left} not applicable`;
-  const undo = report.undoFailed ? ' · something was not undone: fencepost heal' : '';
+  const undo = report.undoFailed ? ' · a fault was not undone: run fencepost heal' : '';
   const seconds = (report.tookMs / 1000).toFixed(1);
   return [outcomeText(report), ...shardSummary(report), runs + without, `${seconds} s${undo}`].join(
     ' · ',
@@ -134,7 +136,7 @@ function outcomeText(report: RunReport): string {
     case 'failed':
       return 'AN INVARIANT WAS VIOLATED';
     case 'inconclusive':
-      return 'INCONCLUSIVE: something is not proven';
+      return 'INCONCLUSIVE: evidence is missing';
     case 'unreachable':
       return 'the target could not be reached';
     case 'interrupted':

@@ -75,7 +75,7 @@ describe('a pause that does not do what it says', () => {
     const cell = await runWith(createPause((worker, name) => worker.signal(name)));
     // Without controls it still cannot be called a pass.
     expect(cell.problems).toEqual([
-      'no control went red: nothing shows that a violation would be seen',
+      'no control run failed as expected, so the run does not show that a violation would be detected',
     ]);
   });
 });

@@ -60,7 +60,7 @@ const mutants: readonly Mutant[] = [
     fault: createLosePrimary(nothing),
     scenario: unreplicated,
     kind: 'redis-cluster',
-    told: /A-lose-primary.*node-\d still lets clients in/,
+    told: /A-lose-primary.*node-\d still accepts connections/,
   },
   {
     wrong: 'fails over nothing',
@@ -88,14 +88,14 @@ const mutants: readonly Mutant[] = [
     fault: createCrash(() => Promise.resolve(true), impatientMs),
     scenario: 'commit-before-crash',
     kind: 'redis',
-    told: /A-crash.*still there after 1500 ms/,
+    told: /A-crash.*still running after 1500 ms/,
   },
   {
     wrong: 'stops instead of killing',
     fault: createCrash((worker) => worker.signal('SIGSTOP'), impatientMs),
     scenario: 'commit-before-crash',
     kind: 'redis',
-    told: /A-crash.*still there after 1500 ms/,
+    told: /A-crash.*still running after 1500 ms/,
   },
 ];
 

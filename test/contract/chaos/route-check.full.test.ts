@@ -18,7 +18,7 @@ afterAll(() => {
 });
 
 const goneRound =
-  /^worker A went round its proxies: 127\.0\.0\.1:\d+ sees its connection from 127\.0\.0\.1:\d+, which is none of theirs$/;
+  /^worker A bypassed its proxies: 127\.0\.0\.1:\d+ sees its connection from 127\.0\.0\.1:\d+, which is not a proxy address$/;
 
 /** Opens a connection to `port` named as those of worker A, which `seed` sees. */
 async function goRound(seed: number, port: number) {

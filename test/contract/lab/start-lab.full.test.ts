@@ -132,7 +132,7 @@ describe.each([
       handle.lab.start(last().name).then(
         () => true,
         (error: unknown) =>
-          !String(error).includes('runs already') && Promise.reject(error as Error),
+          !String(error).includes('is already running') && Promise.reject(error as Error),
       ),
     );
     expect(await store.holds(last().port)).toBe(true);
@@ -146,7 +146,7 @@ describe.each([
   });
 
   test('starting a server that runs, or one that does not exist, is refused', async () => {
-    await expect(handle.lab.start(last().name)).rejects.toThrow(/runs already/);
+    await expect(handle.lab.start(last().name)).rejects.toThrow(/is already running/);
     await expect(handle.lab.kill('nobody')).rejects.toThrow('this lab has no server "nobody"');
   });
 

@@ -24,7 +24,10 @@ describe('X01, the resources that check the fence', () => {
   });
 
   test.each([
-    [{ ...orders, checkedBy: undefined }, 'order:*: no resource is named that checks the fence'],
+    [
+      { ...orders, checkedBy: undefined },
+      'order:*: no resource is declared to check the fencing token',
+    ],
     [{ ...orders, fenceSource: 'none' }, 'order:*: no fence'],
   ] as const)('fails without either (%#)', (group, found) => {
     expect(judge('X01', [group])).toMatchObject({ state: 'fail', found });
@@ -34,7 +37,7 @@ describe('X01, the resources that check the fence', () => {
     expect(judge('X01', [])).toMatchObject({ state: 'unknown' });
     expect(judge('X01', [orders], 'job:1')).toMatchObject({
       state: 'unknown',
-      reason: 'nothing says whether a resource checks the fence of job:1',
+      reason: 'no profile states whether a resource checks the fencing token of job:1',
     });
   });
 

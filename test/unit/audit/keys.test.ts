@@ -33,7 +33,7 @@ const failing: readonly (readonly [
   locks: LockSnapshot[],
   found: string,
 ])[] = [
-  ['N01', 'a name of one part', [named('orders:lock')], 'orders:lock (one part only)'],
+  ['N01', 'a name of one part', [named('orders:lock')], 'orders:lock (the name has only one part)'],
   ['N02', 'a name with an address in it', [named('lock:mail:a.b@c.org')], 'looks like user input'],
   ['N02', 'a very long name', [named(`lock:doc:${'x'.repeat(200)}`)], '209 characters'],
   ['N03', 'one hash tag for all', several((at) => `{orders}:${at}:lock`), 'all in {orders}'],
@@ -47,11 +47,11 @@ const failing: readonly (readonly [
     'N05',
     'many who wait for a lock of all',
     [named('shop:orders:lock', { waiters: { kind: 'count', count: 40, source: 'channel' } })],
-    '40 wait, and it has no id',
+    '40 waiters, and no ID in the name',
   ],
   [
     'N06',
-    'a hold of many leases',
+    'a lock that is held for many leases',
     [named('eu:job:1', { heldForMs: known(900_000) })],
     'held for 15m on a lease of 10s',
   ],
@@ -72,7 +72,7 @@ describe('the names of live locks', () => {
   });
 
   test('are not judged for holds that no record dates', () => {
-    const undated = named('eu:job:1', { heldForMs: unknown('not kept') });
+    const undated = named('eu:job:1', { heldForMs: unknown('not saved') });
     expect(judge('N06', [undated]).state).toBe('unknown');
   });
 

@@ -48,7 +48,7 @@ describe('the choice of checks', () => {
   });
 
   test('refuses an id that does not exist, and a choice of none', () => {
-    expect(() => selectChecks(['R404'], [])).toThrow('there is no check "R404"');
-    expect(() => selectChecks(['R04'], ['R04'])).toThrow('no check is left');
+    expect(() => selectChecks(['R404'], [])).toThrow('unknown check "R404"');
+    expect(() => selectChecks(['R04'], ['R04'])).toThrow('all checks are skipped');
   });
 });

@@ -41,7 +41,11 @@ describe('a waiver', () => {
   test.each([
     ['for another check', { id: 'R05' }, undefined],
     ['for another target', { scope: 'redis://10.0.1.*' }, undefined],
-    ['that has ended', { expires: '2027-01-30' }, /^the waiver of storage ended on 2027-01-30/],
+    [
+      'cannot be renewed, and its node',
+      { expires: '2027-01-30' },
+      /^the waiver of storage expired on 2027-01-30/,
+    ],
   ])('%s leaves the failure what it is', (_title, change, ended) => {
     const { result, verdict } = outcome(change);
     expect(verdict).toBe('failed');
@@ -51,6 +55,6 @@ describe('a waiver', () => {
 
   test('that excuses nothing is told', () => {
     const { idle } = outcome({}, facts());
-    expect(idle).toEqual(['the waiver of R04 (w.yaml:3) excuses nothing: the check is "pass"']);
+    expect(idle).toEqual(['the waiver of R04 (w.yaml:3) is not needed: the check is "pass"']);
   });
 });

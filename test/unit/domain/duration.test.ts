@@ -25,9 +25,9 @@ test('what is waited for fits a timer: one that does not would fire at once', ()
   expect(parseWait(`${longestTimerMs}ms`)).toBe(longestTimerMs);
   for (const text of ['25d', `${longestTimerMs + 1}ms`, `${'9'.repeat(400)}d`]) {
     expect(() => parseWait(text)).toThrow(UsageError);
-    expect(() => parseWait(text)).toThrow(/longer than anything here waits/);
+    expect(() => parseWait(text)).toThrow(/too long/);
   }
-  expect(() => parseSpan('lease + 25d')).toThrow('"25d" is longer than anything here waits');
+  expect(() => parseSpan('lease + 25d')).toThrow('"25d" is too long');
 });
 
 test.each([

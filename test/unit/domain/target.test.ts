@@ -89,7 +89,7 @@ describe('a target URL', () => {
     'etcd://a:1 etcd://b:2',
     'redis+sentinel://a/main,rediss+cluster://b',
   ])('%s is several: each has a --target of its own', (urls) => {
-    expect(refusal(urls).message).toContain('names several targets');
+    expect(refusal(urls).message).toContain('contains several targets');
     expect(refusal(urls).hint).toContain('--target URL --target URL');
   });
 

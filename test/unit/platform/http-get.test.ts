@@ -37,7 +37,7 @@ describe('a GET of what a server tells over HTTP', () => {
 
   test('fails when the answer is refused, too large, or not whole in time', async () => {
     await expect(get('/refused')).rejects.toThrow('answered HTTP 403');
-    await expect(get('/endless')).rejects.toThrow('answer too large');
+    await expect(get('/endless')).rejects.toThrow('response too large');
     const slow = { timeoutMs: 50, maxBodyBytes: 10_000 };
     await expect(get('/endless', slow)).rejects.toThrow(/abort/);
   });

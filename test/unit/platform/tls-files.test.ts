@@ -47,13 +47,13 @@ test.each([
   [{ caFile: missing }, `cannot use ca="${missing}": there is no such file`],
   [{ caFile: folder }, `cannot use ca="${folder}": EISDIR, it is a folder`],
   [{ caFile: '/dev/zero' }, 'cannot use ca="/dev/zero": it is a device'],
-  [{ caFile: garbage }, `cannot use ca="${garbage}": it holds no certificate in PEM form`],
-  [{ caFile: keyFile }, `cannot use ca="${keyFile}": it holds no certificate in PEM form`],
+  [{ caFile: garbage }, `cannot use ca="${garbage}": it contains no PEM certificate`],
+  [{ caFile: keyFile }, `cannot use ca="${keyFile}": it contains no PEM certificate`],
   [
     { caFile: file('cut.pem', authority.cert.slice(0, 200)) },
-    `cannot use ca="${join(folder, 'cut.pem')}": it holds no certificate in PEM form`,
+    `cannot use ca="${join(folder, 'cut.pem')}": it contains no PEM certificate`,
   ],
-  [{ certFile, keyFile: garbage }, `cannot use key="${garbage}": it holds no key in PEM form`],
+  [{ certFile, keyFile: garbage }, `cannot use key="${garbage}": it contains no PEM key`],
   [
     { certFile, keyFile: file('encrypted.key', String(encrypted)) },
     `cannot use key="${join(folder, 'encrypted.key')}": its key needs a passphrase`,
@@ -61,7 +61,7 @@ test.each([
   [{ certFile }, 'a client certificate needs both cert= and key='],
   [
     { certFile, keyFile: file('other.key', other.key) },
-    `the key in "${join(folder, 'other.key')}" is not that of the certificate in "${certFile}"`,
+    `the key in "${join(folder, 'other.key')}" does not match the certificate in "${certFile}"`,
   ],
 ])('%o is refused with one sentence', (files, message) => {
   expect(() => readTlsFiles(files)).toThrow(

@@ -140,7 +140,7 @@ function leaseLimit(
 
 function progressWords({ tally, locks }: AuditProgress, elapsedMs: number): string {
   if (locks === undefined) return readWords(tally?.read ?? 0);
-  return `${amount(locks, 'lock')}; asking the servers: ${formatDuration(elapsedMs)}…`;
+  return `${amount(locks, 'lock')}; querying the servers: ${formatDuration(elapsedMs)}…`;
 }
 
 async function rendered(

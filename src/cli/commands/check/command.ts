@@ -20,13 +20,13 @@ Files that share a clock, a start time and a lock are merged into one history.`;
 export const registerCheck: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('check')
-    .description('Judge recorded histories (JSON Lines, format v1): which invariants held?')
-    .argument('[files...]', 'histories, or folders of runs; - reads from stdin')
-    .option('--invariant <name>', 'judge this one; may be given several times', listValue)
-    .option('--lease <duration>', 'lease of grants for which the history names none', durationValue)
+    .description('Check recorded histories (JSON Lines, format v1) for invariant violations.')
+    .argument('[files...]', 'history files or run folders; - reads from stdin')
+    .option('--invariant <name>', 'check this invariant (repeatable)', listValue)
+    .option('--lease <duration>', 'lease length to assume if the history has none', durationValue)
     .option('--merge', 'check all files as one history')
     .option('--no-merge', 'check each file as a separate run')
-    .option('--schema', 'print the JSON Schema of one line, and do nothing else');
+    .option('--schema', 'print the JSON Schema of a history line and exit');
   addOutputOption(command, ['table', 'json', 'junit'])
     .addHelpText('after', details)
     .action(async (paths: readonly string[], options: CheckOptions) => {

@@ -172,7 +172,7 @@ function whyCutShort(table: EventTable): string | undefined {
 /** What held until the run was cut short need not have held to its end. A violation stays one. */
 function soFar(result: CheckResult, why: string): CheckResult {
   if (result.verdict !== 'held') return result;
-  const note = `the run was cut short (${why}); until then: ${result.note}`;
+  const note = `the run was interrupted (${why}); before that: ${result.note}`;
   return { ...result, verdict: 'inconclusive', note };
 }
 

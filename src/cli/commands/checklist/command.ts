@@ -14,7 +14,7 @@ const details = `
 Examples:
   fencepost checklist --audit audit.json --runs fencepost-runs
   fencepost checklist --audit redis.json --audit etcd.json -o md
-  fencepost checklist init --service orders --target redis://10.0.0.4
+  fencepost checklist init --service orders --target redis://redis.example.com
 
 The evidence is saved audits, scenario runs, application tests and the signed
 answers in the file. No server is contacted.
@@ -22,7 +22,7 @@ Exit codes: 0 all points answered, 1 a point failed, 3 a point is open.`;
 
 const initExamples = `
 Examples:
-  fencepost checklist init --service orders --target redis://10.0.0.4
+  fencepost checklist init --service orders --target redis://redis.example.com
   fencepost checklist init --service orders --for etcd \\
     --who "Orders team" --expires 2027-06-01 --answer writers="all, see OPS-88"
 
@@ -54,7 +54,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .description('Write a commented checklist for your lock service.')
     .argument('[file]', 'file to write', defaultFile)
     .option('--service <name>', 'name of your service')
-    .option('--who <name>', 'who signs the answers')
+    .option('--who <name>', 'person or team that signs the answers')
     .option('--expires <day>', 'last date on which the answers are valid')
     .option('--answer <text>', 'POINT=TEXT (repeatable)', listValue)
     .addOption(

@@ -78,7 +78,7 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
         const near = nearestName(name, pointIds);
         const hint =
           near === undefined ? `Use one of: ${pointIds.join(', ')}.` : `Did you mean "${near}"?`;
-        throw new UsageError(`there is no point "${name}"`, {
+        throw new UsageError(`unknown checklist point "${name}"`, {
           code: 'bad-answer',
           hint,
           definite: true,

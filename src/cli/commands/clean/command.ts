@@ -9,8 +9,8 @@ const details = `
 Without --execute this is a plan: everything is read, nothing is changed.
 
 Examples:
-  fencepost clean import:eu --target redis://10.0.0.4:6379
-  fencepost clean import:eu --target redis://10.0.0.4 --execute
+  fencepost clean import:eu --target redis://redis.example.com:6379
+  fencepost clean import:eu --target redis://redis.example.com --execute
   fencepost clean import:eu --expect c1.5be2c07d --confirm import:eu --execute
 
 Only what is past its time by the clock of the server is removed: waiters of a
@@ -24,19 +24,19 @@ and no waiter was notified, or the target does not support cleaning;
 export const registerClean: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('clean')
-    .description('Remove exactly the leftovers that you saw, under guards, and prove it.')
+    .description('Remove the expired waiter and holder entries of a lock, and verify the result.')
     .argument('<name>', 'the name as `ls` prints it; no patterns')
-    .option('--execute', 'do it; without this the plan is shown and nothing is changed')
-    .option('--expect <token>', 'the leftovers to remove, as `show` prints them')
-    .option('--confirm <name>', "the lock's name again, where there is no terminal to type it")
-    .option('--override <guard=reason>', 'overrule a soft guard; recorded', listValue)
-    .option('--reason <text>', 'why, or the ticket; recorded')
-    .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)
-    .option('--convention <id>', 'read the record in this layout, whatever it looks like')
-    .option('--audit-log <file>', 'where it is recorded')
+    .option('--execute', 'remove the entries instead of only printing the plan')
+    .option('--expect <token>', 'token of the entries to remove, as `show` prints it')
+    .option('--confirm <name>', "the lock's name, to confirm without a terminal")
+    .option('--override <guard=reason>', 'override a guard and log the reason', listValue)
+    .option('--reason <text>', 'reason or ticket for the release log')
+    .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
+    .option('--convention <id>', 'use this convention instead of detecting one')
+    .option('--audit-log <file>', 'path of the release log')
     .option(
       '--audit-copy <command>',
-      'gets each line of that record, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
+      'send each log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
     );
   addOutputOption(command, ['text', 'json']);

@@ -51,7 +51,7 @@ export async function runClean(word: string, given: ActOptions, io: Io): Promise
     const log = await openAuditLog(options, io);
     const plan = await ticking(
       progressOn(io),
-      (elapsedMs) => `reading what is left: ${formatDuration(elapsedMs)}…`,
+      (elapsedMs) => `reading the expired entries: ${formatDuration(elapsedMs)}…`,
       () => planClean(backend, request, log, io.signal),
     );
     if (options.execute !== true || plan.refusedBy.length > 0) {
@@ -94,7 +94,7 @@ async function execute(
   const count = plan.leftovers.removes.length;
   const report = await ticking(
     progressOn(io),
-    (elapsedMs) => `removing ${count} and looking again: ${formatDuration(elapsedMs)}…`,
+    (elapsedMs) => `removing ${count} and verifying: ${formatDuration(elapsedMs)}…`,
     () => executeClean(backend, plan, log, how, io.signal),
   );
   if (options.output === 'json') {
@@ -170,7 +170,7 @@ function outcomeLines(plan: CleanPlan, { result, seen, log }: CleanReport): read
   const lines = [[cleanWord(result), plan.detail.ref.name, ...done, ...logWords(log)].join('   ')];
   if (result.outcome === 'released') {
     const { woken } = result;
-    const reported = woken.kind === 'unknown' ? woken.reason : `${woken.value} told`;
+    const reported = woken.kind === 'unknown' ? woken.reason : `${woken.value} notified`;
     lines.push(line('waiters', reported));
   }
   if (result.outcome === 'changed-hands') lines.push(line('now', result.now));

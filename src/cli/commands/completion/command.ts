@@ -14,7 +14,7 @@ Examples:
 export const registerCompletion: RegisterCommand = (program, io) => {
   program
     .command('completion')
-    .description('Print the completion script of a shell. It asks fencepost itself at each Tab.')
+    .description('Print the tab-completion script for a shell.')
     .addArgument(new Argument('<shell>').choices(shells))
     .addHelpText('after', details)
     .action(async (shell: string) => {

@@ -66,18 +66,21 @@ export async function addNamed(
     },
     { replace: options.force === true, use: options.use === true },
   );
-  io.err(`fencepost: context ${name} is in ${file}; what its account may do:\n`);
+  io.err(`fencepost: saved context ${name} in ${file}; to check its permissions:\n`);
   io.err(`  fencepost context test ${name}\n`);
 }
 
 /** The message holds no part of it. */
 function refusePassword(url: string): void {
   if (parseTarget(url).password === undefined) return;
-  throw new UsageError(`"${redactUrl(url)}" has a password in it, and a config file holds none`, {
-    code: 'password-in-url',
-    hint: 'leave it out, and add --password-env VARIABLE, --password-file FILE or --password-command COMMAND',
-    definite: true,
-  });
+  throw new UsageError(
+    `"${redactUrl(url)}" contains a password, which cannot be stored in the config file`,
+    {
+      code: 'password-in-url',
+      hint: 'remove the password, and add --password-env VARIABLE, --password-file FILE or --password-command COMMAND',
+      definite: true,
+    },
+  );
 }
 
 function releaseAccount(
@@ -91,7 +94,7 @@ function releaseAccount(
   const { releaseUsername: username } = options;
   if (username !== undefined) return { username, password };
   if (password === undefined) return undefined;
-  throw new UsageError('a password of the releasing account is named, and no such account', {
+  throw new UsageError('a release password is specified without a release account', {
     code: 'release-username',
     hint: 'add --release-username NAME',
     definite: true,
@@ -106,9 +109,9 @@ function placeOf(
   const given = Object.entries(places).filter(([, value]) => value !== undefined);
   if (given.length > 1) {
     const flags = given.map(([kind]) => `${flag}-${kind}`).join(' and ');
-    throw new UsageError(`${flags} name two places of one password`, {
+    throw new UsageError(`${flags} cannot be used together; choose one password source`, {
       code: 'two-passwords',
-      hint: 'leave one of them out',
+      hint: 'remove one of the options',
       definite: true,
     });
   }
@@ -132,7 +135,7 @@ function pairs(
     words.map((word) => {
       const at = word.indexOf('=');
       if (at > 0 && at < word.length - 1) return [word.slice(0, at), word.slice(at + 1)];
-      throw new UsageError(`${flag} "${word}" is no pair`, {
+      throw new UsageError(`${flag} "${word}" is not in the form KEY=VALUE`, {
         code: 'bad-pair',
         hint: `write ${flag} ${example}`,
         definite: true,

@@ -12,19 +12,19 @@ import type { TestContextsOptions } from './test.ts';
 
 const details = `
 Examples:
-  fencepost context add prod-redis redis://10.0.0.4:6379 --username inspector \\
+  fencepost context add prod-redis redis://redis.example.com:6379 --username inspector \\
     --password-env PROD_REDIS_PASSWORD --production
   fencepost context ls
   fencepost context use prod-redis
 
-A context is a lock service by name, for --context. It is kept in
-~/.config/fencepost/config.yaml (XDG_CONFIG_HOME), or in the file of --config or
-FENCEPOST_CONFIG: it holds no password, only where each one is.`;
+A context is a named connection for --context. Contexts are stored in
+~/.config/fencepost/config.yaml (XDG_CONFIG_HOME), or in the file given by
+--config or FENCEPOST_CONFIG. The file stores password sources, not passwords.`;
 
 export const registerContext: RegisterCommand = (program, io, setExit) => {
   const context = program
     .command('context')
-    .description('Names for your lock services, as a config file has them.')
+    .description('Manage named connections to lock services.')
     .addHelpText('after', details);
   registerList(context, io);
   registerUse(context, io);
@@ -36,8 +36,8 @@ export const registerContext: RegisterCommand = (program, io, setExit) => {
 function registerTest(context: Command, io: Io, setExit: (code: ExitCode) => void): void {
   const command = context
     .command('test')
-    .description('Say what the account of a context may read and release. Reads only.')
-    .argument('[context...]', 'their names (default: all)');
+    .description("Check whether a context's account can read and release locks. Changes nothing.")
+    .argument('[context...]', 'context names (default: all)');
   addOutputOption(command, ['text', 'json']);
   addConventionsOption(command);
   addTimeouts(addConfigOption(command))
@@ -48,8 +48,7 @@ Examples:
   fencepost context test prod-redis
   fencepost context test -o json
 
-What the account may not do is named with the permission that would help. Exit
-code 4 when one of the contexts cannot be asked.`,
+Missing permissions are listed. The exit code is 4 if a context is unreachable.`,
     )
     .action(async (names: readonly string[], options: TestContextsOptions) => {
       const { testContexts } = await import('./test.ts');
@@ -67,8 +66,8 @@ function addConfigOption(command: Command): Command {
 function registerList(context: Command, io: Io): void {
   const command = context
     .command('ls')
-    .description('List the contexts of the config file. Nothing is asked, and no password is read.')
-    .option('--no-headers', 'no heading above the table');
+    .description('List the contexts in the config file without connecting to them.')
+    .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'json', 'jsonl', 'name']);
   addConfigOption(command)
     .addHelpText(
@@ -88,7 +87,7 @@ function registerUse(context: Command, io: Io): void {
   const command = context
     .command('use')
     .description(
-      'Make a context the one that is asked where no command line and no FENCEPOST_TARGET names a target.',
+      'Set the default context. --target, --context and FENCEPOST_TARGET take precedence.',
     )
     .argument('<context>', 'its name');
   addConfigOption(command)
@@ -108,7 +107,7 @@ Examples:
 function registerRemove(context: Command, io: Io): void {
   const command = context
     .command('rm')
-    .description('Take a context out of the config file. The service itself is not touched.')
+    .description('Remove a context from the config file. The server is not affected.')
     .argument('<context>', 'its name');
   addConfigOption(command)
     .addHelpText(
@@ -126,40 +125,44 @@ Examples:
 
 const addDetails = `
 Examples:
-  fencepost context add prod-redis redis://10.0.0.4:6379 --username inspector \\
+  fencepost context add prod-redis redis://redis.example.com:6379 --username inspector \\
     --password-env PROD_REDIS_PASSWORD --production \\
     --release-username releaser --release-password-command 'pass show releaser'
   fencepost context add staging-etcd etcd://a,b,c --pattern 'jobs/*' --use \\
-    --owner-link 'log=https://logs.internal/search?q={host}'
+    --owner-link 'log=https://logs.example.com/search?q={host}'
 
-The file is replaced as a whole, readable by you alone; comments stay. In a link
-{host}, {pid} and {owner} are what is known of the holder, percent-encoded;
-in a fence key {name} stands for the lock.`;
+The file is rewritten with mode 600, and its comments are preserved. In a link,
+{host}, {pid} and {owner} are replaced with the holder's percent-encoded values.
+In a fence key, {name} is replaced with the lock name.`;
 
 function registerAdd(context: Command, io: Io): void {
   const command = context
     .command('add')
-    .description('Add a context to the config file. Nothing is asked.')
+    .description('Add a context to the config file without connecting to it.')
     .argument('<new-name>', 'letters, digits, ".", "_" and "-"')
-    .argument('<target>', 'its URL, without a password');
+    .argument('<target>', 'URL of the lock service, without a password');
   addAccountOptions(command)
-    .option('--production', 'a release wants the grant, a reason and the typed name')
-    .option('--allow-chaos', 'faults may be injected here')
+    .option('--production', 'require --expect, a reason and confirmation for every release')
+    .option('--allow-chaos', 'allow fault injection on these servers')
     .addOption(
       new Option(
         '--convention <ids>',
-        'read records in these layouts only (comma-separated or repeatable)',
+        'recognize only these conventions (comma-separated or repeatable)',
       ).argParser(wordsValue),
     )
-    .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)
+    .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
     .option(
       '--fence-key <glob=key>',
-      'the key in which the resource of such locks reads its fence floor (repeatable)',
+      'key that stores the minimum valid fencing token for matching locks (repeatable)',
       listValue,
     )
-    .option('--owner-link <name=url>', 'a link to the owner, for `show` (repeatable)', listValue)
-    .option('--use', 'make it the current one')
-    .option('--force', 'replace a context of that name');
+    .option(
+      '--owner-link <name=url>',
+      'URL template that `show` prints for the holder (repeatable)',
+      listValue,
+    )
+    .option('--use', 'make this the default context')
+    .option('--force', 'replace an existing context with the same name');
   addConfigOption(command)
     .addHelpText('after', addDetails)
     .action(async (name: string, target: string, options: AddContextOptions) => {
@@ -170,15 +173,24 @@ function registerAdd(context: Command, io: Io): void {
 
 function addAccountOptions(command: Command): Command {
   return command
-    .option('--username <name>', 'account that looks')
-    .option('--password-env <variable>', 'its password is in this variable')
-    .option('--password-file <file>', 'its password is in this file')
-    .option('--password-command <command>', 'its password is the first line that this prints')
+    .option('--username <name>', 'account for inspection')
+    .option(
+      '--password-env <variable>',
+      "read the account's password from this environment variable",
+    )
+    .option('--password-file <file>', "read the account's password from this file")
+    .option(
+      '--password-command <command>',
+      "read the account's password from this command's first output line",
+    )
     .option('--release-username <name>', 'account that only `release` uses')
-    .option('--release-password-env <variable>', 'its password is in this variable')
-    .option('--release-password-file <file>', 'its password is in this file')
+    .option(
+      '--release-password-env <variable>',
+      "read the account's password from this environment variable",
+    )
+    .option('--release-password-file <file>', "read the account's password from this file")
     .option(
       '--release-password-command <command>',
-      'its password is the first line that this prints',
+      "read the account's password from this command's first output line",
     );
 }

@@ -31,7 +31,7 @@ export async function listContexts(options: ListContextsOptions, io: Io): Promis
   );
   if (listed.length > 0) return;
   const where = exists ? `no contexts in ${file}` : `no contexts: ${file} does not exist`;
-  io.err(`${where}; \`fencepost context add NAME URL\` writes one\n`);
+  io.err(`${where}; \`fencepost context add NAME URL\` creates one\n`);
 }
 
 /**
@@ -44,10 +44,10 @@ export async function chooseContext(name: string, options: ContextOptions, io: I
   const { useContext } = await import('../../config/edit-contexts.ts');
   await useContext(contexts.file, name);
   const mark = production ? ', production' : '';
-  io.err(`fencepost: now asking context ${name} (${target}${mark})\n`);
+  io.err(`fencepost: now using context ${name} (${target}${mark})\n`);
   const others = urlsOfEnvironment(io);
   if (others === undefined) return;
-  io.err(`fencepost: but FENCEPOST_TARGET is set, and goes first: unset it, or use --context\n`);
+  io.err('fencepost: FENCEPOST_TARGET is set and takes precedence: unset it, or use --context\n');
 }
 
 /**
@@ -60,5 +60,5 @@ export async function dropContext(name: string, options: ContextOptions, io: Io)
   const { removeContext } = await import('../../config/edit-contexts.ts');
   const wasCurrent = await removeContext(contexts.file, name);
   const next = wasCurrent ? '; it was the current one: choose another with `context use`' : '';
-  io.err(`fencepost: context ${name} is no longer in ${contexts.file}${next}\n`);
+  io.err(`fencepost: removed context ${name} from ${contexts.file}${next}\n`);
 }

@@ -50,7 +50,7 @@ export async function testContexts(
   if (requested.length === 0) {
     throw new UsageError(`there are no contexts in ${all.file}`, {
       code: 'no-contexts',
-      hint: '`fencepost context add NAME URL` writes one',
+      hint: '`fencepost context add NAME URL` creates one',
       definite: true,
     });
   }
@@ -140,7 +140,7 @@ function readWords({ locks, hidden }: Tested): string {
 
 /** What the write itself would meet, the rights to single records, is known only when it is tried. */
 function abilityWords(ability: Ability): string {
-  if (ability.can) return 'yes, as far as can be asked';
+  if (ability.can) return 'yes, as far as can be checked';
   const { reason, remedy } = ability;
   return `no: ${reason}${remedy === undefined ? '' : `; ${remedy}`}`;
 }

@@ -10,22 +10,24 @@ const details = `
 Examples:
   fencepost conventions
   fencepost conventions --system redis -o json
-  fencepost conventions --conventions ./mine.yaml   # also says what is wrong
+  fencepost conventions --conventions ./mine.yaml   # also validates the file
 
-Those of your own are asked first, in the order of their file. In a pattern
-<name> stands for one character or more. The last column is what a forced
-release tells its waiters.`;
+Custom conventions are tried first, in file order. In a pattern, <name> matches
+one or more characters. WAKES is the command that a forced release sends to
+notify the waiters.`;
 
 export const registerConventions: RegisterCommand = (program, io) => {
   const command = program
     .command('conventions')
-    .description('List every lock layout that fencepost knows: what it recognises, whom it wakes.')
+    .description(
+      'List the supported conventions. A convention describes how a library stores its locks.',
+    )
     .addOption(
-      new Option('--system <system>', 'only those of one lock service').choices(
+      new Option('--system <system>', 'list only the conventions of this lock service').choices(
         systems.filter(({ conventions }) => 'load' in conventions).map(({ id }) => id),
       ),
     )
-    .option('--no-headers', 'no heading above the table');
+    .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'json', 'jsonl', 'name']);
   addConventionsOption(command)
     .addHelpText('after', details)

@@ -6,7 +6,7 @@ import {
   type ListedConvention,
 } from '../../../reports/locks/conventions-list.ts';
 import type { Io } from '../../io.ts';
-import { writeRows } from '../../listed-rows.ts';
+import { writeFoldedRows } from '../../fitted-output.ts';
 
 export interface ConventionsOptions {
   readonly conventions?: string;
@@ -29,7 +29,7 @@ export async function listConventions(options: ConventionsOptions, io: Io): Prom
       ...(one.wakes === undefined ? {} : { wakes: one.wakes }),
       ...(one.forbidden === undefined ? {} : { neverRelease: one.forbidden }),
     }));
-  await writeRows(
+  await writeFoldedRows(
     {
       rows: listed,
       columns: conventionColumns,

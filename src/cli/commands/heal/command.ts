@@ -12,16 +12,16 @@ Examples:
   fencepost heal
   FENCEPOST_PASSWORD=… fencepost heal -o json    # for a target with a password
 
-Exits 7 when something is left that could not be undone: run it again once its
-server answers.`;
+The exit code is 7 if a change could not be undone. Run the command again when
+the server is reachable.`;
 
 export const registerHeal: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('heal')
     .description(
-      'Undo what interrupted runs left behind: stopped workers, keys, schemas, servers of the lab.\n' +
-        'Runs that still go on are not touched. A password for the target is read from\n' +
-        'FENCEPOST_PASSWORD, one for the database of the resource from its URL in FENCEPOST_RESOURCE.',
+      'Clean up after interrupted runs: paused workers, keys, schemas and lab servers.\n' +
+        "Active runs are not affected. The target's password is read from\n" +
+        "FENCEPOST_PASSWORD, and the resource's from its URL in FENCEPOST_RESOURCE.",
     );
   addOutputOption(command, ['table', 'json']).addHelpText('after', details);
   command.action(async (options: { output: string }) => {

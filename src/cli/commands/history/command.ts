@@ -8,38 +8,43 @@ import type { HistoryOptions } from './run.ts';
 
 const details = `
 Examples:
-  fencepost history orders:42 --target redis://10.0.0.4:6379
+  fencepost history orders:42 --target redis://redis.example.com:6379
   fencepost history /locks/deploy --target etcd://a,b,c --limit 20 -o jsonl
   fencepost history orders:42 --recording locks.jsonl
   fencepost history orders:42 --events fencepost-runs/latest/history.jsonl
   fencepost history orders:42 --events app.jsonl --resource postgres://db/shop
 
---recording adds what "watch --record" saw and needs no target: a fence that
-fell, came again or jumped is flagged, and so is a renewal in the last third of
-its lease.
+Servers retain different amounts of history. The summary on stderr reports the
+point from which the history is complete, or why that is unknown.
 
---events tells the lock by a history of its users instead: grants, renewals,
-ends, what the resource accepted and refused, and each interval in which two
-attempts worked at once. It needs no target. --recording joins what the lock
-service had, --resource what the resource itself wrote down: a table or view
-lock_attempts with lock, at, accepted, and what there is of fence, owner,
-worker, action, subject, operation_id, code. Both want events that tell the time
-of day: "startedAt" in their header, or atNs since 1970.
+--recording works without a target. It flags fencing tokens that decreased,
+repeated or jumped, and renewals in the last third of a lease.
 
-Oldest first. What the server keeps differs: the last lines (on stderr) say
-from when on the history is complete, or why that is not known.`;
+--events works without a target. It prints grants, renewals, releases, accepted
+and rejected writes, and each interval in which two holders worked concurrently.
+To combine it with --recording or --resource, the events need wall-clock times:
+set "startedAt" in the header, or write atNs as Unix time.
+
+--resource reads a table or view named lock_attempts.
+  Required columns: lock, at, accepted
+  Optional columns: fence, owner, worker, action, subject, operation_id, code`;
 
 export const registerHistory: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('history')
-    .description('List the past and present holders of a lock, oldest first, with their fences.')
-    .argument('<name>', 'the name as `ls` prints it, or CONTEXT/NAME')
-    .option('--convention <id>', 'read the record in this layout, whatever it looks like')
-    .option('--events <file>', 'tell the lock by the events of its users: who worked at once')
-    .option('--resource <url>', 'join what the PostgreSQL of the resource accepted and refused')
-    .option('--recording <file>', 'join what `watch --record` kept in this file')
-    .option('--limit <n>', 'only the newest so many', countValue)
-    .option('--no-headers', 'no heading above the table');
+    .description(
+      'List the past and current holders of a lock and their fencing tokens, oldest first.',
+    )
+    .argument('<name>', 'lock name as printed by `ls`, or CONTEXT/NAME')
+    .option('--convention <id>', 'read the lock with this convention instead of detecting one')
+    .option('--events <file>', 'build a timeline of the lock from this file of application events')
+    .option(
+      '--resource <url>',
+      'with --events, add the accepted and rejected writes logged in this PostgreSQL database',
+    )
+    .option('--recording <file>', 'include the grants saved in this `watch --record` file')
+    .option('--limit <n>', 'show only the newest n entries', countValue)
+    .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'json', 'jsonl']);
   addConventionsOption(command);
   addTargetOptions(command)
@@ -58,7 +63,7 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
 
 function refuseResourceAlone({ resource }: HistoryOptions): void {
   if (resource === undefined) return;
-  throw new UsageError('--resource joins the events of the users of a lock, which were not given', {
+  throw new UsageError('--resource requires --events', {
     code: 'resource-without-events',
     hint: 'add --events FILE',
     definite: true,

@@ -23,6 +23,8 @@ import { namedLock } from '../../lock-name.ts';
 import { lineWriter, paintFor } from '../../output.ts';
 import type { HistoryOptions } from './run.ts';
 import { recordedFrom, recordedSentences, type Recorded } from './recorded.ts';
+import { writeNotes } from '../../fitted-output.ts';
+import { hang } from '../../../platform/terminal/width.ts';
 
 /**
  * Tells the lock; two who worked at once are an answer, not a failure: `check` judges.
@@ -52,8 +54,8 @@ export async function tellHistory(
   const wallMs = wallClockOf(history);
   const timeline = tellLock(lock, index, seenBy(recorded, lock, wallMs));
   await write({ name: called, timeline, index, wallMs, recorded }, options, io);
-  for (const line of statements(lock, timeline, wallMs)) io.err(`${line}\n`);
-  for (const line of recorded === undefined ? [] : recordedSentences(recorded)) io.err(`${line}\n`);
+  writeNotes(statements(lock, timeline, wallMs), io);
+  writeNotes(recorded === undefined ? [] : recordedSentences(recorded), io);
   return exitCodes.ok;
 }
 
@@ -71,7 +73,9 @@ async function addAttempts(
     ...{ business: action, effectId: operationId, cause: code },
   }));
   addResourceRows(history, lock, rows);
-  io.err(`${rows.length} attempt${rows.length === 1 ? '' : 's'} in the log of the resource\n`);
+  io.err(
+    `read ${rows.length} attempt${rows.length === 1 ? '' : 's'} from the resource's lock_attempts table\n`,
+  );
 }
 
 function recordingOf(name: string, options: HistoryOptions): Promise<Recorded | undefined> {
@@ -89,11 +93,14 @@ function seenBy(
 ): readonly TimelineEntry[] {
   if (recorded === undefined) return [];
   if (wallMs === undefined) {
-    throw new UsageError('the events tell no wall-clock time, and a recording has no other', {
-      code: 'no-wall-clock',
-      hint: 'write "startedAt" (RFC 3339, the time of atNs 0) into their header, or atNs since 1970',
-      definite: true,
-    });
+    throw new UsageError(
+      'cannot merge the events with the recording: the events have no wall-clock time',
+      {
+        code: 'no-wall-clock',
+        hint: 'add "startedAt" (the RFC 3339 time at atNs 0) to the header of the events file, or write atNs as Unix time',
+        definite: true,
+      },
+    );
   }
   const nameOf = (owner: string, fence: bigint | undefined): string => {
     const grant = grants.find((one) => one.owner === owner);
@@ -137,13 +144,13 @@ async function lines({ entries, overlaps }: LockTimeline, io: Io): Promise<reado
       const line = printable(`${time.padStart(9)}  ${what}`);
       return flag ? paint.warn(line) : line;
     }),
-    ...overlaps.map((one, at) => paint.bad(printable(`at once ${at + 1}: ${overlapWords(one)}`))),
-  ];
+    ...overlaps.map((one, at) => paint.bad(printable(`overlap ${at + 1}: ${overlapWords(one)}`))),
+  ].flatMap((line) => hang(line, 11, io.columns));
 }
 
 function overlapWords({ first, second, fromNs, toNs, counted, refused }: WorkOverlap): string {
   const lastedMs = (toNs - fromNs) / 1e6;
-  return `${secondsOf(fromNs)} to ${secondsOf(toNs)} s (${formatDuration(lastedMs)})  ${first} and ${second}; of the older one’s work ${counted} accepted, ${refused} refused`;
+  return `${secondsOf(fromNs)} to ${secondsOf(toNs)} s (${formatDuration(lastedMs)})  ${first} and ${second}; writes by the older holder: ${counted} accepted, ${refused} rejected`;
 }
 
 function secondsOf(ns: number): string {
@@ -157,25 +164,27 @@ function statements(
 ): readonly string[] {
   const count = overlaps.length;
   const at = count === 1 ? '1 interval' : `${count} intervals`;
-  const atOnce =
-    count === 0 ? 'no two attempts worked at once' : `${at} in which two attempts worked at once`;
+  const atOnce = count === 0 ? 'no overlapping work' : `${at} of overlapping work`;
   const timeless = entries.filter(({ atNs }) => atNs === undefined).length;
   return [
     `${grants.length} grant${grants.length === 1 ? '' : 's'} · ${atOnce}`,
-    ...(wallMs === undefined ? [] : [`0.000 is ${new Date(wallMs).toISOString()}`]),
+    ...(wallMs === undefined ? [] : [`times are seconds since ${new Date(wallMs).toISOString()}`]),
     ...(timeless === 0
       ? []
       : [
-          `${timeless} without a time here (?): the events tell no wall-clock time; "startedAt" in their header would`,
+          `entries with an unknown time (?): ${timeless}; add "startedAt" to the header of the events file`,
         ]),
   ];
 }
 
 function notNamed(name: string, known: readonly string[]): UsageError {
   const some = known.slice(0, 5).join(', ');
-  return new UsageError(`the events do not name the lock "${printable(name)}"`, {
+  return new UsageError(`the events file has no events for the lock "${printable(name)}"`, {
     code: 'no-such-lock',
-    hint: known.length === 0 ? 'they name none' : `they name ${printable(some)}`,
+    hint:
+      known.length === 0
+        ? 'the file contains no lock events; check the --events path'
+        : `locks in the file include: ${printable(some)}`,
     definite: true,
   });
 }

@@ -34,7 +34,7 @@ export async function recordedFrom(
   if (recording.recorders.length === 0 && recording.damaged === 0 && !recording.cutOff) {
     throw new UsageError(`the recording "${file}" is empty`, {
       code: 'empty-recording',
-      hint: 'nobody recorded anything there: make one with `fencepost watch --record FILE`',
+      hint: 'create a recording with `fencepost watch --record FILE`',
       definite: true,
     });
   }
@@ -50,11 +50,11 @@ export async function recordedFrom(
 /** From when to when somebody looked, each stretch in which nobody did, and what could not be read. */
 export function recordedSentences({ coverage, recorders, damaged }: Recorded): readonly string[] {
   const { whole, gaps } = coverage;
-  if (whole === undefined) return ['no recorder of this recording looked at that lock'];
+  if (whole === undefined) return ['the recording does not cover this lock'];
   const by = recorders === 1 ? '' : ` by ${recorders} recorders`;
   return [
     `recorded from ${whole.from} to ${whole.to}${by}`,
-    ...gaps.map(({ from, to, reason }) => `nobody looked from ${from} to ${to}: ${reason}`),
+    ...gaps.map(({ from, to, reason }) => `not recorded from ${from} to ${to}: ${reason}`),
     ...(damaged === 0
       ? []
       : [`${damaged} line${damaged === 1 ? '' : 's'} of the recording could not be read`]),

@@ -11,7 +11,7 @@ import { fenceRecordJson } from '../../../reports/locks/json.ts';
 import { unknownSentence } from '../../../reports/locks/words.ts';
 import type { Io } from '../../io.ts';
 import { namedLock } from '../../lock-name.ts';
-import { writeRows } from '../../listed-rows.ts';
+import { writeFoldedRows, writeNotes } from '../../fitted-output.ts';
 import { progressOn, readWords, ticking } from '../../output.ts';
 import { openTarget, type TargetOptions } from '../../target-options.ts';
 import { recordedFrom, recordedJson, recordedSentences, type Recorded } from './recorded.ts';
@@ -43,7 +43,7 @@ export async function showHistory(word: string, given: HistoryOptions, io: Io): 
   try {
     const shown = await gather(backend, ref, options, io);
     await write(shown, options, io);
-    for (const line of statements(shown)) io.err(`${line}\n`);
+    writeNotes(statements(shown), io);
     return exitCodes.ok;
   } finally {
     await backend?.close();
@@ -131,7 +131,7 @@ function write(shown: ShownHistory, options: HistoryOptions, io: Io): Promise<vo
     document: { target, name, complete, recording, total },
     line: { target, name },
   };
-  return writeRows(listed, options, io);
+  return writeFoldedRows(listed, options, io);
 }
 
 function statements(shown: ShownHistory): readonly string[] {
@@ -145,7 +145,7 @@ function statements(shown: ShownHistory): readonly string[] {
 }
 
 function grantWords({ name, total, waiting }: ShownHistory): string {
-  if (total === 0) return `no grant of "${name}" is known (\`fencepost ls\` lists the names)`;
+  if (total === 0) return `no grants found for "${name}"; check the name with \`fencepost ls\``;
   const grants = total - waiting;
   const queue = waiting === 0 ? '' : `, ${waiting} waiting`;
   return `${grants} grant${grants === 1 ? '' : 's'}${queue}`;

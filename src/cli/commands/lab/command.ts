@@ -68,9 +68,7 @@ export async function loadLabCommand(): Promise<RegisterCommand> {
   return (program, io) => {
     const lab = program
       .command('lab')
-      .description(
-        'Throwaway servers on this machine: no root, no containers, nothing left behind.',
-      )
+      .description('Manage temporary local servers. Root and containers are not required.')
       .addHelpText('after', examples.lab);
     registerInstall(lab, recipes, io);
     registerUp(lab, recipes, io);
@@ -83,11 +81,11 @@ function registerInstall(lab: Command, recipes: readonly LabRecipe[], io: Io): v
   const command = lab
     .command('install')
     .description(
-      'Make sure that the servers can be started, and say which ones will be.\n' +
-        "Servers on PATH are used; on Debian and Ubuntu the rest is unpacked into the user's cache.",
+      'Install missing servers and list their locations.\n' +
+        "Servers on PATH are used; on Debian and Ubuntu missing ones are unpacked into the user's cache.",
     )
     .addArgument(
-      new Argument('[system...]', 'which of them (default: all)')
+      new Argument('[system...]', 'servers to install (default: all)')
         .choices(recipes.map(({ id }) => id))
         // `recipeById` reports an unknown name, with a suggestion.
         .argParser(listValue),
@@ -118,18 +116,18 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
     .description('Start servers on free ports and print their target URL. They run until lab down.')
     .addHelpText('after', examples.up)
     .addArgument(
-      new Argument('<system>', 'what to start')
+      new Argument('<system>', 'system or topology to start')
         .choices(recipes.flatMap(({ topologies }) => Object.keys(topologies)))
         .argParser((name) => name),
     )
     .option(
       '--members <n>',
-      'servers in all: 1 or 3 (redis: a primary with replicas); redlock 3 or 5',
+      'number of servers: 1 or 3 (redis: a primary and replicas); redlock: 3 or 5',
     )
     .option('--binary <file>', 'server executable to run, such as valkey-server')
     .option('--tls', 'enable TLS with a temporary CA (Redis, ZooKeeper)')
     .addOption(
-      new Option('--option <name=value>', 'a setting of the server; zookeeper also: 4lw=off')
+      new Option('--option <name=value>', 'server setting; zookeeper also accepts 4lw=off')
         .default([], 'none')
         .argParser((value: string, before: readonly string[]) => [...before, value]),
     );
@@ -147,7 +145,9 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
           : { ...io.env, [programVariable(name)]: options.binary },
       signal: io.signal,
     });
-    io.err(`fencepost: lab ${started.id} runs; stop it: fencepost lab down ${started.id}\n`);
+    io.err(
+      `fencepost: lab ${started.id} is running; to stop it: fencepost lab down ${started.id}\n`,
+    );
     await io.out(options.output === 'json' ? json(plainLab(started)) : `${started.target}\n`);
   });
 }
@@ -155,22 +155,22 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
 function registerDown(lab: Command, io: Io): void {
   lab
     .command('down')
-    .description('Stop a lab and remove everything of it.')
+    .description('Stop a lab and delete its data.')
     .addHelpText('after', examples.down)
-    .argument('[id]', 'which one; may be left out when only one runs')
-    .option('--all', 'every lab that was started by lab up (those of a run end with the run)')
+    .argument('[id]', 'lab ID; optional if only one lab is running')
+    .option('--all', 'stop every lab that `lab up` started')
     .action(async (id: string | undefined, options: { readonly all?: true }) => {
       if (id !== undefined && options.all === true) {
-        throw new UsageError(`"${id}" and --all exclude each other`, {
+        throw new UsageError(`"${id}" and --all cannot be used together`, {
           code: 'which-lab',
-          hint: 'leave one of them out',
+          hint: 'remove one of the options',
           definite: true,
         });
       }
       const chosen = await chooseLabs(io.env, { id, all: options.all === true });
       await tidy(io);
       const stopped = await stopLabs(io.env, chosen, io.signal);
-      if (chosen.length === 0) io.err('fencepost: no lab runs\n');
+      if (chosen.length === 0) io.err('fencepost: no lab is running\n');
       for (const each of stopped) io.err(`fencepost: stopped ${each}\n`);
     });
 }
@@ -184,7 +184,7 @@ function registerStatus(lab: Command, io: Io): void {
     await tidy(io);
     const labs = await labStatus(io.env, new Date());
     if (options.output === 'json') await io.out(json({ labs }));
-    else if (labs.length === 0) io.err('fencepost: no lab runs\n');
+    else if (labs.length === 0) io.err('fencepost: no lab is running\n');
     else await io.out(statusTable(labs));
   });
 }

@@ -10,21 +10,22 @@ Examples:
   fencepost log --limit 20 -o json
   fencepost log --verify
 
-Oldest first, one row for each release that was begun. NOT RECORDED: the
-program ended between its intent and its outcome, so look at the lock. --verify
-recomputes the chain of the file's lines and exits 1 at the first that was
-edited, taken out or cut off. Lines missing at the end leave a whole chain:
-compare the digest of the last line with one that you kept elsewhere.`;
+Each attempted release has one row. NOT RECORDED means that fencepost exited
+before it logged the outcome; check the lock with "fencepost show".
+
+--verify checks the log's hash chain, and exits with 1 if a line was edited or
+removed. To detect lines removed from the end, compare the last digest with a
+copy stored elsewhere.`;
 
 export const registerLog: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('log')
     .description('List the releases that were recorded by this user on this machine, oldest first.')
-    .argument('[name]', 'only those of this lock, or of names like this glob')
-    .option('--verify', 'check that the record is whole')
-    .option('--limit <n>', 'only the newest so many', countValue)
-    .option('--audit-log <file>', 'where releases were recorded')
-    .option('--no-headers', 'no heading above the table');
+    .argument('[name]', 'show only the releases of this lock, or of names that match this glob')
+    .option('--verify', 'check that the log has not been modified')
+    .option('--limit <n>', 'show only the newest n entries', countValue)
+    .option('--audit-log <file>', 'path of the release log')
+    .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'json', 'jsonl'])
     .addHelpText('after', details)
     .action(async (name: string | undefined, options: LogOptions) => {

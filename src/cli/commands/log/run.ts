@@ -66,9 +66,9 @@ export async function verifyLog(
   io: Io,
 ): Promise<ExitCode> {
   if (name !== undefined) {
-    throw new UsageError(`"${name}" cannot be verified alone: the chain is of all releases`, {
+    throw new UsageError(`"${name}" cannot be verified alone: the hash chain covers all releases`, {
       code: 'verify-all',
-      hint: 'leave the name out: fencepost log --verify',
+      hint: 'omit the name: fencepost log --verify',
       definite: true,
     });
   }
@@ -102,7 +102,7 @@ async function readLog({ auditLog }: LogOptions, io: Io): Promise<ReadLog> {
     if (code === 'ENOENT' && auditLog === undefined) return { file, chain: undefined };
     throw new UsageError(`"${file}" cannot be read: ${systemReason(error)}`, {
       code: 'unreadable-file',
-      hint: 'name the audit log of a release: --audit-log FILE',
+      hint: 'specify the release log with --audit-log FILE',
       definite: true,
     });
   }
@@ -112,9 +112,9 @@ function verifyWords(file: string, chain: AuditChain | undefined): string {
   if (chain === undefined) return `nothing to verify: ${file} does not exist`;
   if (chain.brokenAt !== undefined) return `BROKEN   ${brokenWords(file, chain.brokenAt)}`;
   const lines = `${chain.count} line${chain.count === 1 ? '' : 's'}`;
-  return `whole   ${lines}, last digest ${chain.lastDigest}`;
+  return `intact  ${lines}, last digest ${chain.lastDigest}`;
 }
 
 function brokenWords(file: string, line: number): string {
-  return `${file}: line ${line} does not continue the one before: something was edited, taken out or cut off`;
+  return `${file}: the hash chain breaks at line ${line}: a line was edited, removed or truncated`;
 }

@@ -10,46 +10,58 @@ import type { ListOptions } from './options.ts';
 
 const examples = `
 Examples:
-  fencepost ls --target redis://10.0.0.4:6379
-  fencepost ls --stuck --target redis://10.0.0.4
-  fencepost ls 'orders:*' --target redis://10.0.0.4 --state no-ttl
+  fencepost ls --target redis://redis.example.com:6379
+  fencepost ls --stuck --target redis://redis.example.com
+  fencepost ls 'orders:*' --target redis://redis.example.com --state no-ttl
   fencepost ls --target etcd://a,b,c --target zk://a,b,c -o jsonl | jq -r .name
-  FENCEPOST_TARGET=redis://10.0.0.4 fencepost ls -o wide
-  fencepost ls --target redis://10.0.0.4 --save before.jsonl
+  FENCEPOST_TARGET=redis://redis.example.com fencepost ls -o wide
+  fencepost ls --target redis://redis.example.com --save before.jsonl
   fencepost ls 'orders:*' --from before.jsonl --state no-ttl
-  fencepost ls --target redis://10.0.0.4 --diff before.jsonl
+  fencepost ls --target redis://redis.example.com --diff before.jsonl
   fencepost ls --target etcd://a,b,c --explain
 
-With several targets, -o name prints the target, a tab and the name; with
-several contexts (--context a,b) CONTEXT/NAME, as other commands take it.
-In the table "?" is unknown, "none" is known to be absent, "–" does not apply.
-Names and owners are escaped where they hold control characters; every command
-takes them in that form.`;
+With several targets, -o name prints the target, a tab and the lock name. With
+several contexts (--context a,b), it prints CONTEXT/NAME.
+
+In the table, "?" means unknown, "none" means absent and "–" means not
+applicable. A narrow terminal hides some columns; -o wide shows all of them.
+Control characters in names and owners are escaped. Every command accepts the
+escaped form.`;
 
 export const registerLs: RegisterCommand = (program, io, setExit) => {
   const command: Command = program
     .command('ls')
     .description('List the locks of one or more lock services, without blocking them.')
-    .argument('[pattern]', 'only names that match this glob, or begin so: locks/', patternValue)
+    .argument(
+      '[pattern]',
+      'glob that lock names must match, or a prefix ending in / or :',
+      patternValue,
+    )
     .addOption(
-      new Option('--state <state>', 'only locks in this state (repeatable)')
+      new Option('--state <state>', 'list only locks in this state (repeatable)')
         .choices(lockStates)
         .argParser(choiceListValue(lockStates)),
     )
-    .option('--stuck', 'only locks that need attention, worst first, with cause and cure')
+    .option(
+      '--stuck',
+      'list only locks that need attention, worst first, with the cause and a suggested command',
+    )
     .option(
       '--observe <duration>',
-      'observation period of --stuck: auto (3s), off, or a duration',
+      'how long --stuck observes the locks: auto (3s), off, or a duration',
       observeValue,
     )
-    .option('--rate <n>', 'read at most this many records a second', countValue)
+    .option('--rate <n>', 'maximum number of records to read per second', countValue)
     .option('--limit <n>', 'stop after this many locks', countValue)
-    .option('--save <file>', 'keep the listing in this file as well, for --from and --diff')
-    .option('--force', 'let --save replace a file')
-    .option('--from <file>', 'list the locks of a file that --save wrote; no target is asked')
-    .option('--diff <file>', 'only what changed hands since that file, on a target or in --from')
-    .option('--explain', 'say what each column means on this target, and list nothing')
-    .option('--no-headers', 'no heading above a table');
+    .option('--save <file>', 'also save the listing to this capture file, for --from and --diff')
+    .option('--force', 'allow --save to overwrite an existing file')
+    .option('--from <file>', 'list the locks in this capture file instead of querying a server')
+    .option(
+      '--diff <file>',
+      'show the changes between this capture file and the target (or --from)',
+    )
+    .option('--explain', 'describe the table columns instead of listing locks')
+    .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'wide', 'json', 'jsonl', 'name']);
   addRecordOptions(command);
   addConventionsOption(command);

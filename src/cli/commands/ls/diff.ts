@@ -11,7 +11,7 @@ import { unrecognised, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import { parseText } from '../../../domain/text.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../platform/terminal/json.ts';
 import { captureOrigin, captureSentence } from '../../../reports/locks/capture.ts';
-import { ColumnLayout, type Column } from '../../../platform/terminal/table.ts';
+import type { Column } from '../../../platform/terminal/table.ts';
 import { comparePolls, type LockChange } from '../../../locks/watch/changes.ts';
 import { diffSentence, isReportedInDiff } from '../../../locks/watch/diff-words.ts';
 import { nothingSeen, type Observation } from '../../../locks/watch/observation.ts';
@@ -21,6 +21,8 @@ import { openTargets } from '../../target-options.ts';
 import { lockFilter, refuseLiveOptions } from './from.ts';
 import type { ListOptions } from './options.ts';
 import { parseTarget } from '../../../systems/registry.ts';
+import { writeNotes } from '../../fitted-output.ts';
+import { foldedTable } from '../../../reports/locks/fitted-table.ts';
 
 /** All locks of one target at one time. */
 interface Side {
@@ -47,7 +49,7 @@ export async function diffLocks(
   const capture = await openCapture(file);
   const fits = lockFilter(pattern, options);
   const before = await capturedSides(capture, fits);
-  io.err(`since the ${captureSentence(captureOrigin(capture.header, Date.now()))}\n`);
+  writeNotes([`since the ${captureSentence(captureOrigin(capture.header, Date.now()))}`], io);
   const after =
     options.from === undefined
       ? await liveSides({ ...capture.header, before }, pattern, options, io)
@@ -57,10 +59,10 @@ export async function diffLocks(
   await print(changes, options, io);
   const compared = pairs.reduce((sum, [, { locks }]) => sum + locks.length, 0);
   for (const gap of pairs.flatMap((pair) => pair.flatMap(({ holes }) => holes))) {
-    io.err(`incomplete: ${gap}\n`);
+    writeNotes([`incomplete: ${gap}`], io);
   }
   const locks = new Set(changes.map(({ target, lock }) => `${target}\t${lock}`)).size;
-  io.err(`${locks} changed · ${compared} there\n`);
+  io.err(`${locks} changed · ${compared} present`);
   return exitCodes.ok;
 }
 
@@ -73,9 +75,9 @@ function refuseUnfit(options: ListOptions): void {
     (options.limit !== undefined && '--limit') ||
     (options.pattern !== undefined && '--pattern');
   if (flag === false) return;
-  throw new UsageError(`${flag} cannot be had together with --diff`, {
+  throw new UsageError(`${flag} cannot be used with --diff`, {
     code: 'unfit-for-diff',
-    hint: 'leave one of them out; a PATTERN and --convention choose what is compared',
+    hint: 'remove one of the two options; to compare fewer locks, use a PATTERN argument or --convention',
     definite: true,
   });
 }
@@ -101,7 +103,7 @@ async function capturedSides(capture: Capture, fits: Filter): Promise<readonly S
 
 async function laterSides(file: string, fits: Filter, io: Io): Promise<readonly Side[]> {
   const capture = await openCapture(file);
-  io.err(`until the ${captureSentence(captureOrigin(capture.header, Date.now()))}\n`);
+  writeNotes([`until the ${captureSentence(captureOrigin(capture.header, Date.now()))}`], io);
   return capturedSides(capture, fits);
 }
 
@@ -178,19 +180,28 @@ function pairUp(
   const only = before.length === 1 && after.length === 1;
   const pairs = after.flatMap((now) => {
     const old = only ? before[0] : before.find(({ target }) => target === now.target);
-    if (old === undefined) io.err(`not compared: ${now.target} is not in the capture\n`);
+    if (old === undefined) writeNotes([`not compared: ${now.target} is not in the capture`], io);
     return old === undefined ? [] : [[old, now] as const];
   });
   for (const { target } of before.filter((old) => !pairs.some(([one]) => one === old))) {
-    io.err(`not compared: ${target} is only in the capture\n`);
+    writeNotes([`not compared: ${target} is only in the capture`], io);
   }
   for (const [old, now] of pairs) {
     requireSameKind(old, now);
     const [was, is] = [valueOf(old.clusterId), valueOf(now.clusterId)];
     if (was !== undefined && is !== undefined && !isSameCluster(was, is)) {
-      io.err(`${now.target} is another server than in the capture, or was restarted\n`);
+      writeNotes(
+        [`the server at ${now.target} has been restarted or replaced since the capture`],
+        io,
+      );
     }
-    if (now.atMs < old.atMs) io.err('the later capture is the older one: changes run backwards\n');
+    if (now.atMs < old.atMs)
+      writeNotes(
+        [
+          'the --diff capture is newer than the state it is compared with, so the changes are reversed',
+        ],
+        io,
+      );
   }
   return pairs;
 }
@@ -200,7 +211,7 @@ function requireSameKind(old: Side, now: Side): void {
   if (parseTarget(old.target).kind === parseTarget(now.target).kind) return;
   throw new UsageError(`${now.target} cannot be compared with a capture of ${old.target}`, {
     code: 'unfit-for-diff',
-    hint: 'name the target of the capture, or another capture of it',
+    hint: 'use the target that the capture was saved from, or another capture of that target',
     definite: true,
   });
 }
@@ -219,9 +230,9 @@ function observationOf({ target, atMs, locks, holes }: Side): Observation {
 }
 
 const columns: readonly Column<LockChange>[] = [
-  { title: 'NAME', cell: ({ lock }) => lock, shrinkTo: 16 },
+  { title: 'NAME', cell: ({ lock }) => lock, shrinkTo: 40, cut: 'middle' },
   { title: 'CHANGE', cell: ({ kind }) => kind },
-  { title: 'FROM → TO', cell: diffSentence },
+  { title: 'FROM → TO', cell: diffSentence, dropRank: 1 },
 ];
 
 async function print(
@@ -236,10 +247,9 @@ async function print(
     for (const one of changes) await writer.line(toJsonLine({ schemaVersion, ...changeJson(one) }));
   } else if (output === 'name') {
     for (const name of new Set(changes.map(({ lock }) => lock))) await writer.line(name);
-  } else if (changes.length > 0) {
-    const layout = new ColumnLayout(columns, changes);
-    if (headers) await writer.line(layout.heading());
-    for (const one of changes) await writer.line(layout.line(one));
+  } else {
+    const lines = foldedTable(columns, changes, output === 'wide' ? undefined : io.columns);
+    for (const line of lines.slice(headers ? 0 : 1)) await writer.line(line);
   }
   await writer.end();
 }

@@ -18,6 +18,7 @@ import type { ListOptions } from './options.ts';
 import { Totals } from './totals.ts';
 import { diagnose } from '../../../domain/lock/diagnosis.ts';
 import { StuckListing } from './stuck.ts';
+import { writeNotes } from '../../fitted-output.ts';
 
 /**
  * Lists the locks of the capture `file` that fit.
@@ -34,7 +35,7 @@ export async function listCapture(
   const capture = await openCapture(file);
   const { query, targets } = capture.header;
   const origin = captureOrigin(capture.header, Date.now());
-  io.err(`${captureSentence(origin)}\n`);
+  writeNotes([captureSentence(origin)], io);
   const progress = progressOn(io);
   const writer = lineWriter(io);
   const withTarget = targets.length > 1 && ('target' as const);
@@ -75,7 +76,7 @@ export async function listCapture(
     await sink.flush();
     await writer.end();
   }
-  for (const line of captureSummaryLines(totals.summary(), query)) io.err(`${line}\n`);
+  writeNotes(captureSummaryLines(totals.summary(), query), io);
   return exitCodes.ok;
 }
 
@@ -118,10 +119,13 @@ export function refuseLiveOptions(options: ListOptions): void {
   const given: ReadonlyMap<string, unknown> = new Map(Object.entries(options));
   for (const [name, flag] of Object.entries(liveOnly)) {
     if (given.get(name) === undefined) continue;
-    throw new UsageError(`${flag} is for a target, and --from reads a file`, {
-      code: 'from-a-capture',
-      hint: 'leave one of them out',
-      definite: true,
-    });
+    throw new UsageError(
+      `${flag} cannot be used with --from, which reads a file instead of a server`,
+      {
+        code: 'from-a-capture',
+        hint: 'remove one of the two options',
+        definite: true,
+      },
+    );
   }
 }

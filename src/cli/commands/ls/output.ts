@@ -10,9 +10,12 @@ import {
   type TargetWord,
   type ListSummary,
 } from '../../../reports/locks/list.ts';
-import { ColumnLayout, type Column } from '../../../platform/terminal/table.ts';
+import type { Column } from '../../../platform/terminal/table.ts';
 import type { Io } from '../../io.ts';
 import { paintFor, type LineWriter, type Progress } from '../../output.ts';
+import { writeNotes } from '../../fitted-output.ts';
+import { fitTable, hasValue, type FittedTable } from '../../../reports/locks/fitted-table.ts';
+import { displayWidth } from '../../../platform/terminal/width.ts';
 
 /** Takes the locks as they come. */
 export interface ListingSink {
@@ -37,7 +40,7 @@ export function serverWarner(
       if (warned.has(warning)) continue;
       warned.add(warning);
       progress.clear();
-      io.err(`${warning}\n`);
+      writeNotes([warning], io);
     }
   };
 }
@@ -52,7 +55,7 @@ export interface ListingPlace {
 }
 
 export async function openListing(
-  options: { readonly output: string; readonly headers: boolean },
+  options: { readonly output: string; readonly headers: boolean; readonly stuck?: true },
   io: Io,
   place: ListingPlace,
 ): Promise<ListingSink> {
@@ -69,6 +72,8 @@ export async function openListing(
         wide: options.output === 'wide',
         withTarget: place.withTarget,
         brief: io.outIsTerminal,
+        width: io.columns,
+        withCause: options.stuck === true && options.output === 'table' && io.outIsTerminal,
         nowMs: readAt(place),
         paint: await paintFor(io),
       });
@@ -146,7 +151,10 @@ class TableSink implements ListingSink {
   readonly #place: ListingPlace;
   readonly #form: TableForm;
   #page: ListedLock[] = [];
-  #layout: ColumnLayout<ListedLock> | undefined;
+  #table: FittedTable<ListedLock> | undefined;
+  /** The rows that determine the column widths. */
+  readonly #sample: ListedLock[] = [];
+  #nameCells = 0;
   #holding = true;
   #timer: NodeJS.Timeout | undefined;
 
@@ -156,9 +164,10 @@ class TableSink implements ListingSink {
   }
 
   lock(lock: ListedLock): Promise<void> {
-    if (this.#holding || this.#layout === undefined) return this.#hold(lock);
+    if (this.#holding || this.#table === undefined) return this.#hold(lock);
+    if (this.#needsRefit(lock, this.#table)) return this.#write([lock]);
     this.#place.progress.clear();
-    return this.#place.writer.line(this.#layout.line(lock));
+    return this.#place.writer.line(this.#table.layout.line(lock));
   }
 
   async #hold(lock: ListedLock): Promise<void> {
@@ -188,23 +197,43 @@ class TableSink implements ListingSink {
     const page = this.#page;
     if (page.length === 0) return;
     this.#page = [];
-    const { headers, io } = this.#form;
-    const first = this.#layout === undefined;
-    const layout = (this.#layout ??= this.#openLayout(page));
-    // On a terminal every block stands under a heading of its own widths; a pipe gets one.
-    const moved = layout.widenFor(page) && io.outIsTerminal;
-    this.#place.progress.clear();
-    const lines = page.map((lock) => layout.line(lock));
-    if (headers && (first || moved)) lines.unshift(layout.heading());
-    await this.#place.writer.text(lines.map((line) => `${line}\n`).join(''));
+    await this.#write(page);
   }
 
-  #openLayout(page: readonly ListedLock[]): ColumnLayout<ListedLock> {
-    const { columns, fitTo, io } = this.#form;
-    const layout = new ColumnLayout(columns, page, fitTo);
-    if (layout.dropped.length > 0) {
-      io.err(`no room for ${layout.dropped.join(', ')}: widen the terminal, or -o wide\n`);
-    }
-    return layout;
+  /** A later row may have a longer name, or the first value of a hidden column. */
+  #needsRefit(row: ListedLock, { empty }: FittedTable<ListedLock>): boolean {
+    const { fitTo } = this.#form;
+    if (fitTo === undefined) return false;
+    return (
+      Math.min(nameCells(row), fitTo) > this.#nameCells || empty.some((one) => hasValue(one, row))
+    );
   }
+
+  #write(page: readonly ListedLock[]): Promise<void> {
+    const { headers, io } = this.#form;
+    const previous = this.#table?.layout.heading();
+    this.#place.progress.clear();
+    const { layout } = (this.#table = this.#fit(page));
+    // A terminal gets a new header whenever the columns move. A pipe gets only one.
+    const needsHeader =
+      previous === undefined || (io.outIsTerminal && previous !== layout.heading());
+    const lines = page.map((lock) => layout.line(lock));
+    if (headers && needsHeader) lines.unshift(layout.heading());
+    return this.#place.writer.text(lines.map((line) => `${line}\n`).join(''));
+  }
+
+  #fit(page: readonly ListedLock[]): FittedTable<ListedLock> {
+    const { columns, fitTo, io } = this.#form;
+    this.#sample.push(...page);
+    this.#nameCells = Math.max(this.#nameCells, ...page.map(nameCells));
+    const table = fitTable(columns, this.#sample, fitTo);
+    const { dropped } = table.layout;
+    if (dropped.some((title) => this.#table?.layout.dropped.includes(title) !== true))
+      writeNotes([`hidden columns: ${dropped.join(', ')}; use -o wide to show them`], io);
+    return table;
+  }
+}
+
+function nameCells({ lock }: ListedLock): number {
+  return displayWidth(lock.ref.name);
 }

@@ -17,6 +17,7 @@ import type { SavedListing, SavedQuery } from './save.ts';
 import { Totals } from './totals.ts';
 import { diagnose } from '../../../domain/lock/diagnosis.ts';
 import type { StuckListing } from './stuck.ts';
+import { writeNotes } from '../../fitted-output.ts';
 
 /**
  * Lists the locks of every target, or those of a capture. A target that fails is told on stderr and
@@ -39,9 +40,9 @@ export async function listLocks(
     );
   }
   if (options.force === true && options.save === undefined) {
-    throw new UsageError('--force lets --save replace a file, and there is no --save', {
+    throw new UsageError('--force requires --save', {
       code: 'force-without-save',
-      hint: 'leave it out, or add --save FILE',
+      hint: 'add --save FILE, or remove --force',
       definite: true,
     });
   }
@@ -100,11 +101,14 @@ function savedQuery(
   const [first = queryOf(pattern, options, undefined), ...others] = queries;
   const words = first.lockPatterns.join(' ');
   if (others.every(({ lockPatterns }) => lockPatterns.join(' ') === words)) return first;
-  throw new UsageError('the contexts have different patterns, and a capture keeps one set', {
-    code: 'mixed-capture',
-    hint: 'save them one by one, or give --pattern',
-    definite: true,
-  });
+  throw new UsageError(
+    'contexts with different lock name patterns cannot be saved in one capture',
+    {
+      code: 'mixed-capture',
+      hint: 'save each context separately, or set the same patterns for all with --pattern',
+      definite: true,
+    },
+  );
 }
 
 interface Listing {
@@ -144,7 +148,7 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
     progress.clear();
     await writer.end();
   }
-  io.err(`${summaryLines(totals.summary()).join('\n')}\n`);
+  writeNotes(summaryLines(totals.summary()), io);
   return code;
 }
 

@@ -56,13 +56,13 @@ export async function saving(
       return code;
     }
     await writer.finish(save.tallies);
-    const lacking = code === exitCodes.ok ? '' : ', without what failed';
+    const lacking =
+      code === exitCodes.ok ? '' : ' (incomplete: a target could not be read in full)';
     io.err(`saved ${amount(save.locks, 'lock')} to ${file}${lacking}\n`);
     return code;
   } finally {
     await writer.abandon();
-    if (io.signal.aborted)
-      io.err(`nothing was saved to ${file}: the listing did not come to its end\n`);
+    if (io.signal.aborted) io.err(`nothing was saved to ${file}: the listing was interrupted\n`);
   }
 }
 
@@ -117,9 +117,9 @@ export class SavedListing {
 function checkWhole({ state, limit }: ListOptions): void {
   const flag = state === undefined ? (limit === undefined ? undefined : '--limit') : '--state';
   if (flag === undefined) return;
-  throw new UsageError(`${flag} would leave locks out of the capture`, {
+  throw new UsageError(`${flag} cannot be used with --save: the capture would be incomplete`, {
     code: 'partial-capture',
-    hint: `save all of them, and give ${flag} when reading: fencepost ls --from FILE ${flag} …`,
+    hint: `save without ${flag}, then filter the capture: fencepost ls --from FILE ${flag} …`,
     definite: true,
   });
 }

@@ -68,7 +68,7 @@ export class Totals {
     const [alike] = tally.alike ?? [];
     if (alike !== undefined && !this.#all) {
       this.#hints.add(
-        `${alike} is named like a lock, but its format is not recognized; describe it with --conventions FILE (docs/lock-layouts.md)`,
+        `${alike} is named like a lock, but its format is not recognized; describe it with --conventions FILE (docs/conventions.md)`,
       );
     }
   }
@@ -112,5 +112,5 @@ export class Totals {
 
 /** What a listing lacks when one of its targets failed. */
 export function missed(target: string): string {
-  return `nothing of ${target}, or not all: reading it failed`;
+  return `reading ${target} failed, so some or all of its locks are missing`;
 }

@@ -6,11 +6,11 @@ import { version } from '../../version.ts';
 
 /** What no option's help tells: variables that are read, and files of this user. */
 const environment: readonly (readonly [string, string])[] = [
-  ['FENCEPOST_TARGET', 'Lock services to ask, as URLs separated by spaces.'],
+  ['FENCEPOST_TARGET', 'Lock services to query, as URLs separated by spaces.'],
   ['FENCEPOST_CONFIG', 'File of contexts, as --config.'],
-  ['FENCEPOST_CONVENTIONS', 'File of your own lock layouts, as --conventions.'],
-  ['FENCEPOST_PASSWORD', 'Password of the lock service, as --ask-password asks for it.'],
-  ['FENCEPOST_AUDIT_COPY', 'Command that gets the record of releases, as --audit-copy.'],
+  ['FENCEPOST_CONVENTIONS', 'File of custom conventions, as --conventions.'],
+  ['FENCEPOST_PASSWORD', 'Password of the lock service.'],
+  ['FENCEPOST_AUDIT_COPY', 'Command that receives each release log line, as --audit-copy.'],
   ['FENCEPOST_PROFILE', 'File of thresholds and lock groups, as --profile of audit.'],
   ['FENCEPOST_WAIVERS', 'File of waivers, as --waivers of audit.'],
   ['FENCEPOST_RESOURCE', 'Database of the business resource in scenarios, as --resource of run.'],
@@ -18,19 +18,22 @@ const environment: readonly (readonly [string, string])[] = [
     'FENCEPOST_LAB_PROGRAM',
     'Executable that the lab runs. PROGRAM is REDIS, ETCD, ZOOKEEPER, JAVA or POSTGRES.',
   ],
-  ['FENCEPOST_SERVER', 'Set for the commands of a server in a context: its name.'],
-  ['FENCEPOST_ADDRESS', 'Set for the same commands: its host and port.'],
-  ['FENCEPOST_LOCK', 'Set for the command of an invariant of your own: the name of the lock.'],
-  ['FENCEPOST_RESOURCE_ADDRESS', 'Set for it too: host and port of the business resource.'],
+  ['FENCEPOST_SERVER', "The server's name, set for the server commands of a context."],
+  ['FENCEPOST_ADDRESS', "The server's host and port, set for the same commands."],
+  ['FENCEPOST_LOCK', 'The lock name, set for the command of a custom invariant.'],
+  [
+    'FENCEPOST_RESOURCE_ADDRESS',
+    "The resource's host and port, set for the command of a custom invariant.",
+  ],
   ['FENCEPOST_PROCESS_TAG', 'Set by test for your program, to identify its child processes.'],
-  ['FENCEPOST_DEBUG', '1 shows where in the program an internal error arose.'],
-  ['NO_COLOR, FORCE_COLOR', 'No colour, or colour also where stdout is no terminal.'],
-  ['COLUMNS', 'Width of the terminal, where it does not tell it.'],
+  ['FENCEPOST_DEBUG', 'Set to 1 to print the stack trace of an internal error.'],
+  ['NO_COLOR, FORCE_COLOR', 'Disable colour, or enable it even if stdout is not a terminal.'],
+  ['COLUMNS', 'Terminal width, if it cannot be detected.'],
 ];
 
 const files: readonly (readonly [string, string])[] = [
   ['$XDG_CONFIG_HOME/fencepost/config.yaml', 'Contexts; the default folder is ~/.config.'],
-  ['$XDG_CONFIG_HOME/fencepost/conventions.yaml', 'Your own lock layouts.'],
+  ['$XDG_CONFIG_HOME/fencepost/conventions.yaml', 'Custom conventions.'],
   ['$XDG_STATE_HOME/fencepost', 'Log of releases, labs and undo journals; in ~/.local/state.'],
 ];
 

@@ -19,15 +19,15 @@ Examples:
   fencepost run scenarios/paused-holder-resumes.yaml --lab \\
     --matrix redis,etcd,zookeeper
   fencepost run --plan fencepost-runs/latest/plan.json --lab --shrink
-  fencepost run scenarios/ --target redis://10.0.0.4 --junit result.xml \\
+  fencepost run scenarios/ --target redis://redis.example.com --junit result.xml \\
     --deadline 20m
   fencepost run scenarios/paused-holder-resumes.yaml --lab --dry-run
   fencepost run scenarios/failover-clean.yaml --context staging --allow failover
 
-A run passes when every invariant came out as the scenario expects, every fault
-is proven, and every control went red. What is not proven is inconclusive (exit
-3), never a pass. The seed fixes the plan (who, which fault, for how long), not
-how the machine interleaves it.`;
+A run passes if every invariant has its expected result, every fault is proven,
+and every control run (the scenario without one protection) fails as expected.
+Missing evidence makes a run inconclusive (exit code 3). The seed determines
+the plan, but not the timing of processes.`;
 
 function shardOption(): Option {
   return new Option('--shard <shard>', 'run part I/N of the scenarios; `report` merges the parts')
@@ -38,41 +38,50 @@ function shardOption(): Option {
 export const registerRun: RegisterCommand = (program, io, setExit) => {
   const command: Command = program
     .command('run')
-    .description('Run chaos scenarios against throwaway servers or a live lock service.')
-    .argument('[scenario...]', 'scenario files (YAML), folders of them, or names that --list lists')
-    .option('--lab', 'start throwaway servers for the run')
-    .option('--matrix <list>', 'columns: redis, redlock, etcd, zookeeper, protocol ids, or all')
-    .option('--plan <file>', 'play the run of a plan.json again, instead of scenarios')
-    .option('--list', 'tell what the scenarios (default: those shipped) are about and need')
+    .description('Run chaos scenarios against temporary servers or a live lock service.')
+    .argument('[scenario...]', 'scenario files (YAML), folders, or names from --list')
+    .option('--lab', 'start temporary servers for the run')
+    .option(
+      '--matrix <list>',
+      'run on each of these: redis, redlock, etcd, zookeeper, protocol ids, or all',
+    )
+    .option('--plan <file>', 'repeat the run described by a plan.json file')
+    .option('--list', 'list the scenarios and their requirements (default: the built-in ones)')
     .option('--filter <glob>', 'run only the scenarios whose name matches')
     .addOption(shardOption())
-    .option('--seed <seed>', 'root of every random choice (default: the file, else random)')
+    .option('--seed <seed>', 'seed for random choices (default: from the scenario, or random)')
     .addOption(
-      new Option('--repeat <n>', 'run each scenario this often').argParser(countValue).default(1),
+      new Option('--repeat <n>', 'number of times to run each scenario')
+        .argParser(countValue)
+        .default(1),
     )
-    .option('--vary-seed', 'give each repetition a seed of its own; it is printed')
-    .option('--shrink', 'after a violation, find the fewest steps that still violate')
-    .option('--out <folder>', 'where the folders of runs go', 'fencepost-runs')
-    .option('--junit <file>', 'also write JUnit XML there')
-    .option('--summary <file>', 'also write Markdown there, for the summary of a CI job')
-    .option('--fail-fast', 'begin nothing more once an invariant was violated')
+    .option('--vary-seed', 'use and print a different seed for each repetition')
+    .option('--shrink', 'after a violation, find the fewest steps that reproduce it')
+    .option('--out <folder>', 'folder for results', 'fencepost-runs')
+    .option('--junit <file>', 'also write JUnit XML to this file')
+    .option('--summary <file>', 'also write a Markdown summary to this file')
+    .option('--fail-fast', 'stop after the first scenario that fails')
     .option('--deadline <duration>', 'stop and clean up after this time (exit 3)', durationValue)
     .option(
       '--resource <url>',
-      'PostgreSQL database for the business side (also: FENCEPOST_RESOURCE; default: embedded)',
+      'PostgreSQL database to use as the protected resource (also: FENCEPOST_RESOURCE; default: embedded)',
     )
     .option(
       '--allow <fault>',
-      'let a fault act on the servers of --context, which must allow chaos',
+      'allow a fault to act on the servers of --context, which must allow chaos',
       wordsValue,
     )
-    .option('--override <guard=reason>', 'go on although a guard of the target refuses', listValue)
-    .option('--no-controls', 'leave the controls out; such a run cannot pass')
-    .option('--dry-run', 'print the plan with each undo; only read --target, and ask an own worker')
     .option(
-      '--worker-schema',
-      'print the messages of a worker as JSON Schema, and do nothing else',
-    );
+      '--override <guard=reason>',
+      'override a safety check of the target, with a reason',
+      listValue,
+    )
+    .option('--no-controls', 'skip the control runs; the result is then at best inconclusive')
+    .option(
+      '--dry-run',
+      'print the plan and undo steps, and validate the target and any custom worker',
+    )
+    .option('--worker-schema', 'print the JSON Schema of worker messages and exit');
   addOutputOption(command, runFormats);
   addTargetOptions(command)
     .addHelpText('after', examples)

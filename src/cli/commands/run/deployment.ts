@@ -58,7 +58,11 @@ export function chooseRun(
 ): ChosenRun {
   if (options.plan !== undefined) return planned(catalog, options.plan, files, options, target);
   if (files.length === 0) {
-    throw usage('no-scenario', 'a run needs scenarios', 'name a file or folder, or a --plan');
+    throw usage(
+      'no-scenario',
+      'no scenario was specified',
+      'specify a scenario name, file or folder, or use --plan',
+    );
   }
   const scenarios = readScenarios(catalog, files, options.filter);
   const seeded = scenarios.find(({ scenario }) => scenario.seed !== undefined)?.scenario.seed;
@@ -84,15 +88,15 @@ function planned(
   if (beside || repeat !== 1) {
     throw usage(
       'which-scenario',
-      'a plan says what is run, how often, where and with which seed',
-      'leave scenarios, --matrix, --seed, --repeat, --vary-seed and --filter out',
+      '--plan already determines the scenarios, matrix, repetitions and seed',
+      'remove scenario arguments, --matrix, --seed, --repeat, --vary-seed and --filter',
     );
   }
   const played = readPlanFile(plan, (...source) => toScenario(catalog, ...source), catalog.kinds);
   const other = played.columns.find(({ kind }) => target !== undefined && kind !== target.kind);
   if (other !== undefined) {
     const message = `the plan is for ${other.kind}, not for ${target?.kind ?? ''}`;
-    throw usage('which-target', message, 'name a target of that kind, or --lab');
+    throw usage('which-target', message, 'use a target of that kind, or --lab');
   }
   return { ...played, played };
 }
@@ -111,15 +115,15 @@ export async function chooseDeployment(
   const named = options.target !== undefined || options.context !== undefined;
   if (options.lab === true) {
     if (named) {
-      throw new UsageError('--lab and --target or --context exclude each other', {
+      throw new UsageError('--lab cannot be used with --target or --context', {
         code: 'which-target',
-        hint: 'leave one of them out',
+        hint: 'remove one of the options',
         definite: true,
       });
     }
     if (options.allow !== undefined || options.override !== undefined) {
-      const message = '--allow and --override are for servers that are not ours';
-      throw usage('allow-in-lab', message, 'leave them out: a lab has every fault');
+      const message = '--allow and --override apply only to live servers';
+      throw usage('allow-in-lab', message, 'remove them: --lab allows every fault');
     }
     return {
       driver: labDriver(catalog, labRecipe, io.env),
@@ -129,9 +133,9 @@ export async function chooseDeployment(
     };
   }
   if (!named && io.env['FENCEPOST_TARGET'] === undefined) {
-    throw new UsageError('a run needs servers', {
+    throw new UsageError('no servers were specified', {
       code: 'no-target',
-      hint: 'add --lab for throwaway servers, or --target redis://HOST:PORT',
+      hint: 'add --lab for temporary servers, or --target redis://HOST:PORT',
       definite: true,
     });
   }
@@ -142,7 +146,11 @@ export async function chooseDeployment(
   const context = await rulingContext(chosen, options, io);
   if (context?.production === true && !context.chaosAllowed) {
     const message = `context "${context.name}" (${displayTarget(target)}) is production, and chaos is not allowed there`;
-    throw usage('chaos-not-allowed', message, 'run it elsewhere, or write chaos: allowed into it');
+    throw usage(
+      'chaos-not-allowed',
+      message,
+      'use another target, or add `chaos: allowed` to the context',
+    );
   }
   const means = await meansOf(catalog, chosen, options, io);
   return { driver: liveDriver(catalog, target, means), password: target.password, target, means };
@@ -172,9 +180,9 @@ function columnOf(catalog: ChaosCatalog, word: string, kinds: readonly TargetKin
   const target = possible.find((known) => catalog.protocolIds(known).includes(protocol));
   if (target !== undefined) return { name: word, kind: target, protocol };
   const known = [...kinds, ...new Set(kinds.flatMap((each) => catalog.protocolIds(each))), 'all'];
-  throw new UsageError(`"${word}" is not a column of the matrix`, {
+  throw new UsageError(`"${word}" is not a valid --matrix value`, {
     code: 'unknown-column',
-    hint: `here it may be ${known.join(', ')}, or KIND/PROTOCOL`,
+    hint: `use one of ${known.join(', ')}, or KIND/PROTOCOL`,
     definite: true,
   });
 }

@@ -19,9 +19,9 @@ export async function listRun(
   io: Io,
 ): Promise<ExitCode> {
   if (output !== 'json' && output !== 'table' && output !== 'text') {
-    throw new UsageError(`scenarios are not listed as ${output}`, {
+    throw new UsageError(`--list does not support the format ${output}`, {
       code: 'list-format',
-      hint: 'leave -o out, or write -o json',
+      hint: 'omit -o, or use -o json',
       definite: true,
     });
   }

@@ -51,7 +51,7 @@ function checkFault(name: string, faultNames: readonly string[]): void {
   if (faultNames.includes(name)) return;
   const near = nearestName(name, faultNames);
   const hint = near === undefined ? `known: ${faultNames.join(', ')}` : `did you mean "${near}"?`;
-  throw new UsageError(`there is no fault "${name}" to allow`, {
+  throw new UsageError(`--allow: unknown fault "${name}"`, {
     code: 'unknown-fault',
     hint,
     definite: true,
@@ -129,9 +129,9 @@ export async function requirePermission(
   const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');
   if (standing.length > 0 || until === undefined) {
     const names = standing.map(({ guard }) => guard).join(', ');
-    throw new GuardRefused(`${displayTarget(target)} was not touched: ${names} refused it`, {
+    throw new GuardRefused(`${displayTarget(target)} was not changed: refused by ${names}`, {
       code: 'chaos-refused',
-      hint: 'what is missing is said above; --lab has servers of its own for every fault',
+      hint: 'meet the requirements listed above, or use --lab',
       definite: true,
     });
   }

@@ -21,7 +21,7 @@ export function requirePlaces({ junit, summary }: Pick<RunOptions, 'junit' | 'su
     if (reason === undefined) continue;
     throw new UsageError(`cannot write "${file ?? ''}" of ${flag}: ${reason}`, {
       code: 'bad-out',
-      hint: 'name a file in a folder that is there; nothing was run',
+      hint: 'choose a file in an existing folder; nothing was run',
       definite: true,
     });
   }
@@ -70,7 +70,7 @@ export function printFiles(folder: string, unwritten: readonly string[], io: Io)
   const page = join(folder, 'report.html');
   if (existsSync(page)) io.err(`fencepost: report in ${page}\n`);
   // Found by that name or not, the run is there.
-  const unnamed = whyLost('"latest" does not name this run', () => {
+  const unnamed = whyLost('the "latest" link was not updated', () => {
     pointLatest(folder);
   });
   for (const problem of [...unwritten, ...unnamed]) io.err(`fencepost: ${problem}\n`);

@@ -48,8 +48,11 @@ export async function run(
     live: deployment.means,
     tool: version(),
   };
-  const plan = await planScenarios(request);
-  if (chosen.played !== undefined) requireSamePlan(options.plan ?? '', chosen.played, plan);
+  const planned = await planScenarios(request);
+  const plan =
+    chosen.played === undefined
+      ? planned
+      : requireSamePlan(options.plan ?? '', chosen.played, planned);
   const permitted = await queryTarget(deployment, request, plan, options, io);
   if (options.dryRun === true) return dryRun(plan, request, target, options, io);
   await requireCleanJournals(io.env);

@@ -55,7 +55,7 @@ function requireUniqueNames(scenarios: readonly ScenarioSource[], files: readonl
     if (other === undefined) return;
     throw new UsageError(`"${other}" and "${file}" both have the scenario name "${name}"`, {
       code: 'same-name',
-      hint: 'give one of them another name; to play one several times there is --repeat',
+      hint: 'rename one of them; to run a scenario several times, use --repeat',
       definite: true,
     });
   });
@@ -72,7 +72,7 @@ function filesOf(path: string): readonly string[] {
   if (files.length > 0) return files;
   throw new UsageError(`there is no scenario in the folder "${path}"`, {
     code: 'no-scenario',
-    hint: 'scenarios are .yaml files; those of folders inside are not looked for',
+    hint: 'scenarios are .yaml files; subfolders are not searched',
     definite: true,
   });
 }
@@ -86,9 +86,9 @@ function shippedFile(path: string): string | undefined {
 
 function readScenario(catalog: ChaosCatalog, file: string): ScenarioSource {
   if (basename(file) === 'plan.json') {
-    throw new UsageError(`"${file}" is the plan of a run, and no scenario`, {
+    throw new UsageError(`"${file}" is a run plan, not a scenario`, {
       code: 'no-scenario',
-      hint: `to play it again: fencepost run --plan ${shellQuote(file)}`,
+      hint: `to run it again: fencepost run --plan ${shellQuote(file)}`,
       definite: true,
     });
   }

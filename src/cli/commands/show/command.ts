@@ -7,34 +7,40 @@ import type { ShowOptions } from './run.ts';
 
 const details = `
 Examples:
-  fencepost show report:eod --target redis://10.0.0.4:6379
+  fencepost show report:eod --target redis://redis.example.com:6379
   fencepost show /locks/deploy --target etcd://a,b,c --observe 30s
-  fencepost show sku:12 --target redis://10.0.0.4 --convention redisson
-  fencepost show report:eod --target redis://10.0.0.4 --observe off -o json
+  fencepost show sku:12 --target redis://redis.example.com --convention redisson
+  fencepost show report:eod --target redis://redis.example.com --observe off -o json
 
 By default the lease is observed for up to 20 s, or 5 s if its TTL is long.
 A renewal shows that the holder is alive. The absence of one counts only if the
 library's renewal schedule is known and a renewal is overdue.
-Exit code 6 when there is no such lock, 2 when the record cannot be in the
-layout that was forced.`;
+The exit code is 6 if the lock does not exist, and 2 if the record does not
+match --convention.`;
 
 export const registerShow: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('show')
-    .description('Show one lock in full, watch its lease, and judge whether its holder lives.')
-    .argument('<name>', 'the name as `ls` prints it, or CONTEXT/NAME')
-    .option('--pattern <glob>', 'names that make a plain record a lock (repeatable)', listValue)
-    .option('--convention <id>', 'read the record in this layout, whatever it looks like')
-    .option('--holder <owner>', 'of several holders the one whose grant is meant')
+    .description(
+      'Show the details of one lock, and observe its lease to check whether the holder is alive.',
+    )
+    .argument('<name>', 'lock name as printed by `ls`, or CONTEXT/NAME')
+    .option(
+      '--pattern <glob>',
+      'treat records whose names match this glob as locks (repeatable)',
+      listValue,
+    )
+    .option('--convention <id>', 'read the lock with this convention instead of detecting one')
+    .option('--holder <owner>', 'select one holder by owner token if the lock has several')
     .option(
       '--observe <duration>',
-      'watch the lease: auto, off, or for so long',
+      'how long to observe the lease: auto, off, or a duration',
       observeValue,
       'auto',
     );
   command.option(
     '--recording <file>',
-    'add what `watch --record` saw: since when it is held, its latest renewal',
+    'add the hold time and renewal timing from this `watch --record` file',
   );
   addOutputOption(command, ['text', 'json', 'jsonl', 'name']);
   addConventionsOption(command);

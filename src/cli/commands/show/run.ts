@@ -59,7 +59,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     }
     const sample = await watchLease(backend, lock, options, io);
     const recorded = await recordedHold(lock, backend.display, options);
-    const history = await telling('reading its history', io, () =>
+    const history = await telling('reading the lock history', io, () =>
       latestFences(backend, ref, io.signal),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
@@ -87,7 +87,7 @@ async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockC
     code: 'no-such-lock',
     hint:
       meant ??
-      'it was released, it expired, or the name is another; `fencepost ls` lists what is there',
+      'the lock may have been released or may have expired; check the name with `fencepost ls`',
     definite: true,
   });
 }

@@ -17,50 +17,61 @@ import type { WatchOptions } from './options.ts';
 
 const details = `
 Examples:
-  fencepost watch --target redis://10.0.0.4:6379
+  fencepost watch --target redis://redis.example.com:6379
   fencepost watch 'orders:*' --target etcd://a,b,c --target zk://a,b,c
-  fencepost watch --target redis://10.0.0.4 -o jsonl | jq -r .text
-  fencepost watch --target redis://10.0.0.4 -o text --kind fence-fell
-  fencepost watch --target redis://10.0.0.4 --record locks.jsonl --metrics :9464
+  fencepost watch --target redis://redis.example.com -o jsonl | jq -r .text
+  fencepost watch --target redis://redis.example.com -o text --kind fence-fell
+  fencepost watch --target redis://redis.example.com --record locks.jsonl --metrics :9464
 
-On a terminal this is a live screen; ? tells its keys. Elsewhere each change is
-a line of JSON: each lock once as it is (kind "seen"), then what changes of it.
-etcd tells of writes itself; other locks, and leases, are looked at again every
---every: what begins and ends between two looks is not seen. A target that goes
-away is waited for, and the time in which nobody looked is told (kind "gap").
+On a terminal, watch shows a live table; press ? for the keys. Otherwise it
+prints one JSON line for each existing lock (kind "seen"), then one per change.
 
---record appends to FILE, at most a second late; at 32 MiB it becomes FILE.1 in
-the place of the one before. Several recorders may share it; it holds owner
-tokens. --metrics groups locks by their names without ids and tells no owners;
---resource reads the table or view lock_attempts, as "history --help" tells.`;
+etcd pushes changes. Other locks and all leases are polled at the --every
+interval, so a lock acquired and released between two polls is missed. If a
+target is unavailable, watch retries and reports the missed time (kind "gap").
+
+--record writes each change within a second. At 32 MiB, FILE is renamed to
+FILE.1, replacing the previous one. Several recorders can share a file.
+Recordings contain owner tokens; metrics do not.
+
+--resource reads the lock_attempts table described in "history --help".`;
 
 export const registerWatch: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('watch')
-    .description('Show locks of one or more lock services as they change, until q or Ctrl-C.')
-    .argument('[pattern]', 'only names that match this glob, or begin so: locks/', patternValue)
-    .addOption(
-      new Option('-o, --output <format>', 'form of the output')
-        .choices(['screen', 'text', 'jsonl'])
-        .default(undefined, 'screen on a terminal, else jsonl'),
+    .description(
+      'Show lock changes on one or more lock services as they happen. Press Ctrl-C to stop.',
+    )
+    .argument(
+      '[pattern]',
+      'glob that lock names must match, or a prefix ending in / or :',
+      patternValue,
     )
     .addOption(
-      new Option('--kind <kind>', 'lines of these changes only (repeatable)')
+      new Option('-o, --output <format>', 'output format')
+        .choices(['screen', 'text', 'jsonl'])
+        .default(undefined, 'screen on a terminal, otherwise jsonl'),
+    )
+    .addOption(
+      new Option(
+        '--kind <kind>',
+        'print only this kind of change in text or jsonl output (repeatable)',
+      )
         .choices(changeKinds)
         .argParser(choiceListValue(changeKinds)),
     )
     .addOption(
-      new Option('--every <duration>', 'look again this often where the server tells nothing')
+      new Option('--every <duration>', 'polling interval for changes that the server does not push')
         .argParser(durationValue)
         .default(followDefaults.everyMs, '1s'),
     )
-    .option('--rate <n>', 'read at most this many records a second', countValue)
+    .option('--rate <n>', 'maximum number of records to read per second', countValue)
     .addOption(
-      new Option('--limit <n>', 'follow at most this many locks of a target')
+      new Option('--limit <n>', 'maximum number of locks to watch per target')
         .argParser(countValue)
         .default(followDefaults.limit),
     )
-    .option('--for <duration>', 'end after this long', durationValue);
+    .option('--for <duration>', 'stop watching after this duration', durationValue);
   addRecordOptions(command);
   addKeepingOptions(command);
   addConventionsOption(command);
@@ -74,19 +85,35 @@ export const registerWatch: RegisterCommand = (program, io, setExit) => {
 
 function addKeepingOptions(command: Command): void {
   command
-    .option('--record <file>', 'append what changes to this file, for history and show')
-    .addOption(
-      new Option('--metrics <[host]:port>', 'serve metrics to Prometheus').argParser(addressValue),
+    .option(
+      '--record <file>',
+      'append lock changes to this file, for use with `history` and `show`',
     )
-    .addOption(new Option('--events <file>', 'count the events of applications too, - for stdin'))
-    .option('--resource <url>', 'count what the PostgreSQL of the resource refused as stale')
     .addOption(
-      new Option('--metrics-group <glob>', 'count these names together (repeatable)')
+      new Option('--metrics <[host]:port>', 'serve Prometheus metrics at this address').argParser(
+        addressValue,
+      ),
+    )
+    .addOption(
+      new Option(
+        '--events <file>',
+        'also export metrics from this file of application events (- for stdin)',
+      ),
+    )
+    .option(
+      '--resource <url>',
+      'also export the number of stale writes rejected by this PostgreSQL database',
+    )
+    .addOption(
+      new Option(
+        '--metrics-group <glob>',
+        'aggregate the metrics of locks that match this glob (repeatable)',
+      )
         .argParser(listValue)
-        .default(undefined, 'names without their ids'),
+        .default(undefined, 'group by name with IDs removed'),
     )
     .addOption(
-      new Option('--metrics-top <n>', 'tell so many hot locks by name')
+      new Option('--metrics-top <n>', 'number of busiest locks to export with a name label')
         .argParser(countValue)
         .default(10),
     );

@@ -56,7 +56,7 @@ function eventLines(): LineSplitter {
     (reason) =>
       new UsageError(`cannot read the events: ${reason}`, {
         code: 'unreadable-events',
-        hint: 'one JSON object a line; see `fencepost check --schema`',
+        hint: 'write one JSON object per line; see `fencepost check --schema`',
         definite: true,
       }),
   );
@@ -69,7 +69,7 @@ async function sizeOf(file: string): Promise<{ readonly ino: bigint; readonly si
   } catch (cause) {
     throw new UsageError(`cannot read the events "${file}": ${systemReason(cause)}`, {
       code: 'unreadable-events',
-      hint: 'name a file of history events, or - for stdin',
+      hint: 'pass a file of application events to --events, or - for stdin',
       cause,
       definite: true,
     });

@@ -7,11 +7,12 @@ import { changeSentence } from '../../../locks/watch/change-words.ts';
 import type { Change } from '../../../locks/watch/changes.ts';
 import { lineWriter } from '../../output.ts';
 import type { ViewPlace, WatchView } from './view.ts';
+import { hang } from '../../../platform/terminal/width.ts';
 
 export function lineView(form: 'text' | 'jsonl', { options, io, backends }: ViewPlace): WatchView {
   const writer = lineWriter(io);
   const wanted = options.kind === undefined ? undefined : new Set(options.kind);
-  const line = form === 'jsonl' ? changeLine : textLine(backends.length > 1);
+  const line = form === 'jsonl' ? changeLine : textLine(backends.length > 1, io.columns);
   const say = (backend: Backend, text: string): void => {
     io.err(`${backend.display}: ${printable(text)}\n`);
   };
@@ -23,21 +24,24 @@ export function lineView(form: 'text' | 'jsonl', { options, io, backends }: View
       }
     },
     trouble(backend, reason) {
-      say(backend, reason === undefined ? 'back again' : `${reason}; trying again`);
+      say(backend, reason === undefined ? 'connection restored' : `${reason}; trying again`);
     },
     limited(backend) {
       if (limited.has(backend)) return;
       limited.add(backend);
-      say(backend, `follows the first ${countWord(options.limit)} locks only (--limit)`);
+      say(
+        backend,
+        `watching only the first ${countWord(options.limit)} locks; raise --limit to watch more`,
+      );
     },
     end: () => writer.end(),
   };
 }
 
-function textLine(withTarget: boolean): (change: Change) => string {
+function textLine(withTarget: boolean, columns: number | undefined): (change: Change) => string {
   return (change) => {
     const lock = change.kind === 'gap' ? '' : `${change.lock}: `;
     const target = withTarget || change.kind === 'gap' ? `${change.target} ` : '';
-    return `${change.at} ${target}${lock}${changeSentence(change)}`;
+    return hang(`${change.at} ${target}${lock}${changeSentence(change)}`, 2, columns).join('\n');
   };
 }

@@ -45,7 +45,7 @@ export async function openMetrics(
     };
     followEvents(options.events, take, end.signal).catch((error: unknown) => {
       const what = error instanceof Error ? error.message : String(error);
-      io.err(`fencepost: ${printable(what)}; no more events are counted\n`);
+      io.err(`fencepost: ${printable(what)}; application event metrics are no longer updated\n`);
     });
   }
   return {

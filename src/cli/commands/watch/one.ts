@@ -16,7 +16,7 @@ import type { ViewPlace } from './view.ts';
 /** The screen has watched the lease already: long enough for what changes from now on. */
 const observeMs = 2000;
 
-const goesBack = 'Enter or Esc goes back to the watch: ';
+const goesBack = 'Press Enter or Esc to return to the lock list: ';
 
 /** `target` is its place among the targets. */
 export async function showOne(lock: LockSnapshot, target: number, place: ViewPlace): Promise<void> {
@@ -56,11 +56,11 @@ export async function releaseOne(
     await clearTerminal(io);
     const paint = await paintFor(io);
     await io.out(
-      `${paint.heading(releaseHeading(lock, target, place))}\nCtrl-C, Esc or an empty name cancels: nothing is deleted then.\n\n`,
+      `${paint.heading(releaseHeading(lock, target, place))}\nTo cancel without deleting anything, press Ctrl-C or Esc.\n\n`,
     );
     let reason: string | undefined;
     const askReason = async (): Promise<string | undefined> => {
-      reason = (await askLine('Why is it released (recorded; empty for none)? ', io)).trim();
+      reason = (await askLine('Reason for the release (logged; Enter to skip): ', io)).trim();
       return reason === '' ? undefined : reason;
     };
     const override: string[] = [];
@@ -81,7 +81,7 @@ export async function releaseOne(
       if (code !== exitCodes.refused) break;
       // In production a reason alone may be what was missing.
       const explained = reason === undefined && (await askReason()) !== undefined;
-      const question = 'Overrule a guard (GUARD=REASON; empty for none)? ';
+      const question = 'Safety check to override (NAME=REASON; Enter to skip): ';
       const overruled = (await askLine(question, io)).trim();
       if (overruled !== '') override.push(overruled);
       else if (!explained) break;

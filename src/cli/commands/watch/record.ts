@@ -25,7 +25,7 @@ export async function openRecording(
   };
   const recorder = await Recorder.open(file, facts, {
     onProblem: (problem) => {
-      const what = problem === undefined ? 'is written again' : `cannot be written: ${problem}`;
+      const what = problem === undefined ? 'is writable again' : `cannot be written: ${problem}`;
       io.err(`fencepost: the recording ${what}\n`);
     },
   });

@@ -87,7 +87,7 @@ function formOf({ output }: WatchOptions, io: Io): Form {
   const canDraw = io.outIsTerminal && io.inIsTerminal && io.env['TERM'] !== 'dumb';
   if (output !== 'screen') return output ?? (canDraw ? 'screen' : 'jsonl');
   if (canDraw) return output;
-  throw new UsageError('there is no terminal for a screen', {
+  throw new UsageError('-o screen requires an interactive terminal', {
     code: 'no-terminal',
     hint: 'use -o text or -o jsonl',
     definite: true,

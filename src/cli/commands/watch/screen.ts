@@ -124,7 +124,7 @@ class ScreenView implements WatchView {
       notes:
         this.#limited.size === 0
           ? []
-          : [`only ${countWord(options.limit)} locks are followed (--limit)`],
+          : [`watching only ${countWord(options.limit)} locks (--limit)`],
       locks: this.#locks,
       total: this.#live.begun ? this.#live.count : undefined,
       events: this.#live.events,

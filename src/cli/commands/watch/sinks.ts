@@ -26,7 +26,7 @@ export async function openSinks(
   const counted = ['events', 'resource'] as const;
   const without = counted.find((name) => options[name] !== undefined);
   if (without !== undefined && options.metrics === undefined) {
-    throw new UsageError(`--${without} counts events for --metrics, which was not given`, {
+    throw new UsageError(`--${without} requires --metrics`, {
       code: `${without}-without-metrics`,
       hint: 'add --metrics :9464',
       definite: true,

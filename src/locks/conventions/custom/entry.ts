@@ -24,7 +24,7 @@ const ownerShape = z.strictObject({
   field: fieldName.optional(),
   json: z
     .string()
-    .regex(/^[^.]+(?:\.[^.]+)*$/, 'names separated by dots')
+    .regex(/^[^.]+(?:\.[^.]+)*$/, 'expected field names separated by dots')
     .max(200)
     .optional(),
   pattern: templateShape.optional(),
@@ -34,7 +34,10 @@ export const commonFields = {
   system: z.string(),
   name: z
     .string()
-    .regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'a name has lower-case letters, digits and "-"'),
+    .regex(
+      /^[a-z0-9][a-z0-9-]{0,60}$/,
+      'a convention name may contain only lower-case letters, digits and "-"',
+    ),
   title: words.optional(),
   key: templateShape,
   owner: ownerShape.optional(),
@@ -68,14 +71,22 @@ export class FileEntry {
   /** @param hasFields whether the records of the system can have named fields */
   describe(file: z.output<z.ZodObject<typeof commonFields>>, hasFields = false): CustomDescription {
     if (file.key.parts.every((part) => 'capture' in part)) {
-      this.report(['key'], `"${file.key.source}" fits every key`, 'add text around the capture');
+      this.report(
+        ['key'],
+        `the key pattern "${file.key.source}" matches every key`,
+        'add a literal prefix or suffix, as in lock:<name>',
+      );
     }
     if (file.key.captures.includes(wholeKey)) {
-      const hint = 'it stands for the whole key elsewhere: choose another word';
-      this.report(['key'], `<${wholeKey}> is no name for a capture`, hint);
+      const hint = 'rename the placeholder, for example to <name>';
+      this.report(['key'], `the placeholder <${wholeKey}> is reserved for the whole key`, hint);
     }
     if (!hasFields && file.owner?.field !== undefined) {
-      this.report(['owner', 'field'], 'only a hash of Redis has fields', 'leave it out');
+      this.report(
+        ['owner', 'field'],
+        'owner.field applies only to Redis hashes',
+        'remove owner.field',
+      );
     }
     this.#captured(file.owner?.pattern);
     return {
@@ -92,8 +103,8 @@ export class FileEntry {
   #captured(pattern: Template | undefined): void {
     for (const name of pattern?.captures ?? []) {
       if (ownerCaptures.includes(name) || name.startsWith('any')) continue;
-      const hint = `known: <${ownerCaptures.join('>, <')}>; <any> for what is of no interest`;
-      this.report(['owner', 'pattern'], `<${name}> is not known here`, hint);
+      const hint = `use <${ownerCaptures.join('>, <')}>, or <any> for text to ignore`;
+      this.report(['owner', 'pattern'], `unknown placeholder <${name}> in the owner pattern`, hint);
     }
   }
 }

@@ -36,12 +36,12 @@ export function parseTemplate(text: string): ParsedTemplate {
   for (const [piece, name] of text.matchAll(pieces)) {
     if (name === undefined) {
       if (piece === '<')
-        return bad('"<" opens a capture that does not end; a literal one is "\\<"');
+        return bad('a placeholder is missing its closing ">"; write a literal "<" as "\\<"');
       literal += piece === '\\<' ? '<' : piece;
       continue;
     }
     if (!captureName.test(name)) {
-      return bad(`"<${name}>" is no capture: write a small word, such as <name>`);
+      return bad(`"<${name}>" is not a valid placeholder; use a lower-case word, such as <name>`);
     }
     flush();
     parts.push({ capture: name });
@@ -53,13 +53,13 @@ export function parseTemplate(text: string): ParsedTemplate {
 function checked(source: string, parts: readonly TemplatePart[]): ParsedTemplate {
   const captures = parts.flatMap((part) => ('capture' in part ? [part.capture] : []));
   const twice = captures.find((name, at) => captures.indexOf(name) !== at);
-  if (twice !== undefined) return bad(`<${twice}> is there twice`);
+  if (twice !== undefined) return bad(`the placeholder <${twice}> appears twice; rename one`);
   const touching = parts.findIndex((part, at) => {
     const next = parts[at + 1];
     return 'capture' in part && next !== undefined && 'capture' in next;
   });
   if (touching !== -1) {
-    return bad('two captures touch: put text between them, or nothing tells where one ends');
+    return bad('two placeholders are adjacent; put a separator between them');
   }
   return { ok: true, template: { source, parts, captures } };
 }

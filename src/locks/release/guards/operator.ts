@@ -73,7 +73,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
       ...base,
       state: 'refused',
       text: `a fence floor at ${key} is under the lock’s own path, so clients would treat it as a waiter`,
-      remedy: 'name a key that belongs to the resource',
+      remedy: 'choose a key that belongs to the resource',
     };
   }
   const floor = preview.fenceFloor;

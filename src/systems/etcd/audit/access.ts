@@ -8,17 +8,17 @@ export const openCluster: EtcdCheck = {
   id: 'E11',
   title: 'open access',
   severity: 'high',
-  reads: ['this connection', 'a read without a user'],
-  why: 'who reaches the port, or reads its traffic, can delete any lock',
-  fix: '--client-cert-auth with TLS, and users: `etcdctl auth enable` with a role for each application',
+  reads: ['this connection', 'an unauthenticated read'],
+  why: 'any client that can reach the port or read its traffic can delete any lock',
+  fix: 'enable TLS with --client-cert-auth, run `etcdctl auth enable`, and create a role for each application',
   judge: ({ server }) => {
     const { openToAll, encrypted, certificate } = server;
     const users = reading('get without a user', openToAll, (open) =>
       open ? 'answered' : 'refused',
     );
-    const wanted = 'TLS, and users or client certificates';
+    const wanted = 'TLS with authentication or client certificates';
     if (!encrypted) {
-      const open = valueOf(openToAll) === true ? ', and no user is asked for' : '';
+      const open = valueOf(openToAll) === true ? ', and authentication is disabled' : '';
       const line = { command: 'this connection', value: 'clear text' };
       return { state: 'fail', found: `clear text${open}`, wanted, evidence: [line] };
     }
@@ -26,14 +26,17 @@ export const openCluster: EtcdCheck = {
       return {
         state: 'unknown',
         reason:
-          'users are off, and whether a client without a certificate is turned away was not tried',
-        remedy: 'look at --client-cert-auth: true is right',
+          'authentication is disabled, and access without a client certificate was not tested',
+        remedy: 'check that --client-cert-auth is true',
         evidence: [],
       };
     }
     return judgeBy([users], ([answer = '']) => ({
       ok: answer === 'refused',
-      found: answer === 'refused' ? 'TLS, users are on' : 'TLS, but neither users nor certificates',
+      found:
+        answer === 'refused'
+          ? 'TLS and authentication are enabled'
+          : 'TLS without authentication or client certificates',
       wanted,
     }));
   },
@@ -41,21 +44,21 @@ export const openCluster: EtcdCheck = {
 
 export const wideRoles: EtcdCheck = {
   id: 'E12',
-  title: 'roles of applications',
+  title: 'application roles',
   severity: 'med',
   reads: ['role list', 'role get of each'],
-  why: 'an application that may write every key can delete the locks of all others by one slip',
-  fix: 'grant roles a prefix only: etcdctl role grant-permission ROLE readwrite PREFIX --prefix=true',
+  why: "an application that can write every key can accidentally delete other applications' locks",
+  fix: 'restrict each role to a prefix: etcdctl role grant-permission ROLE readwrite PREFIX --prefix=true',
   judge: ({ server }) => {
     if (valueOf(server.openToAll) === true) {
-      return notApplicable('users are off, so there are no roles: see E11');
+      return notApplicable('authentication is disabled, so there are no roles: see E11');
     }
     return judgeBy(
       [reading('role get', server.wideRoles, (roles) => roles.join(', '))],
       ([roles = '']) => ({
         ok: roles === '',
-        found: roles === '' ? 'none may write every key' : `${roles} may write every key`,
-        wanted: 'a prefix for each',
+        found: roles === '' ? 'no role can write every key' : `${roles} may write every key`,
+        wanted: 'a key prefix for each role',
       }),
     );
   },
@@ -63,11 +66,11 @@ export const wideRoles: EtcdCheck = {
 
 export const fenceInUse: EtcdCheck = {
   id: 'E16',
-  title: 'revision as fence',
+  title: 'revision as fencing token',
   severity: 'high',
   reads: ['the profile: fenceSource, checkedBy'],
-  why: 'a paused owner writes after its lease has ended, unless the resource refuses an older revision',
-  fix: 'send the create revision of the lock key with each write, and let the resource refuse smaller ones',
+  why: 'a paused holder can write after its lease expires, unless the resource rejects older revisions',
+  fix: 'send the create revision of the lock key with each write, and make the resource reject smaller ones',
   weights: { efficiency: 'low' },
   judge: judgeDeclaredFences,
 };

@@ -10,31 +10,31 @@ import type { EtcdCheck } from './facts.ts';
 
 export const immortalKeys: EtcdCheck = {
   id: 'E07',
-  title: 'leases of locks',
+  title: 'lock leases',
   severity: 'high',
   reads: [sampleReads],
-  why: 'a lock key without a lease stays when its owner dies; a plain put on a lock detaches it',
-  fix: 'put with the lease (--lease, or --ignore-lease when only the value changes); `fencepost show NAME` looks at one that is left',
+  why: 'a lock key without a lease remains after its holder dies; a plain put detaches the lease',
+  fix: 'put with the lease (--lease, or --ignore-lease when only the value changes); inspect existing locks with `fencepost show NAME`',
   judge: ({ locks }) =>
-    judgeLocks(locks, 'every lock on a lease', ({ state }) =>
+    judgeLocks(locks, 'a lease on every lock', ({ state }) =>
       state === 'no-ttl' ? 'no lease' : undefined,
     ),
 };
 
 const [minLease, maxLease] = [
-  { name: 'minLease', unit: 'duration', value: 5000, about: 'shortest lease that is granted' },
-  { name: 'maxLease', unit: 'duration', value: 300_000, about: 'longest lease that is granted' },
+  { name: 'minLease', unit: 'duration', value: 5000, about: 'minimum lease length' },
+  { name: 'maxLease', unit: 'duration', value: 300_000, about: 'maximum lease length' },
 ] as const satisfies readonly Threshold[];
 /** What etcd's own clients grant when nobody says how long. */
 const defaultMs = 60_000;
 
 export const leaseLength: EtcdCheck = {
   id: 'E08',
-  title: 'length of leases',
+  title: 'lease length',
   severity: 'high',
   reads: [sampleReads, 'lease timetolive of each'],
-  why: 'a short lease is lost at the first delay; after a crash a long one keeps the lock from everybody',
-  fix: 'grant a lease of 5 s to 5 min yourself, and keep it alive',
+  why: 'a short lease expires during a brief delay; a long lease blocks all clients after a crash',
+  fix: 'request a lease of 5 s to 5 min, and keep it alive',
   thresholds: [minLease, maxLease],
   judge: ({ locks }, limits) => {
     const wanted = [minLease, maxLease].map((one) => formatDuration(limit(limits, one)));
@@ -63,8 +63,8 @@ export const sharedLeases: EtcdCheck = {
   title: 'leases with one lock each',
   severity: 'med',
   reads: [sampleReads, 'lease timetolive --keys'],
-  why: 'revoking a lease takes every key on it: breaking one lock would break the others',
-  fix: 'a lease, or session, for each lock',
+  why: 'revoking a lease deletes all its keys, so it releases every lock that shares the lease',
+  fix: 'use a separate lease or session for each lock',
   judge: ({ server, locks }) => {
     const keys = reading('lease timetolive --keys', server.leaseKeys, (of) => `${of.size} leases`);
     const wanted = 'a lease for each lock';

@@ -15,11 +15,11 @@ import type { EtcdCheck } from './facts.ts';
 
 export const clusterSize: EtcdCheck = {
   id: 'E01',
-  title: 'size of the cluster',
+  title: 'cluster size',
   severity: 'high',
   reads: ['member list'],
-  why: 'locks need a majority: fewer than three members survive no loss, and an even number no more than one less',
-  fix: 'three or five voting members: `etcdctl member add`, and promote learners',
+  why: 'locks require a majority: fewer than three members tolerate no failure, and an even number adds no tolerance',
+  fix: 'run three or five voting members: `etcdctl member add`, and promote learners',
   judge: ({ server }) =>
     judgeBy(
       [
@@ -40,15 +40,15 @@ export const oneLeader: EtcdCheck = {
   title: 'one leader',
   severity: 'high',
   reads: ['endpoint status of every member'],
-  why: 'without a leader no lock is taken or renewed; members that name different ones are apart',
-  fix: 'bring the members together again: `etcdctl endpoint status --cluster` shows who sees whom',
+  why: 'without a leader, locks cannot be acquired or renewed; members that report different leaders are partitioned',
+  fix: 'restore connectivity between the members; check it with `etcdctl endpoint status --cluster`',
   judge: ({ server }) => {
     const leaders = statuses(server, ({ leader }) => leader ?? 'none');
     return judgeTogether(leaders, everyMember(server), {
       fault: (named) => {
         const distinct = new Set(named);
         if (!distinct.has('none') && distinct.size <= 1) return undefined;
-        return `the members name ${[...distinct].join(' and ')}`;
+        return `the members report ${[...distinct].join(' and ')}`;
       },
       sound: ([leader = '']) => `all name ${leader}`,
       wanted: 'one leader',
@@ -60,15 +60,15 @@ const maxChanges: Threshold = {
   name: 'maxChangesPerHour',
   unit: 'count',
   value: 3,
-  about: 'changes of the leader in an hour',
+  about: 'maximum leader changes per hour',
 };
 
 export const leaderChanges: EtcdCheck = {
   id: 'E03',
-  title: 'changes of the leader',
+  title: 'leader changes',
   severity: 'high',
   reads: ['/metrics etcd_server_leader_changes_seen_total, process_start_time_seconds'],
-  why: 'a new leader starts every lease again at its full length: locks of dead owners live on',
+  why: 'a new leader resets every lease to its full length, so the locks of dead holders last longer',
   fix: 'look for a slow disk (E04) or network between the members, and raise --election-timeout',
   thresholds: [maxChanges],
   judge: ({ server }, limits) => {
@@ -100,7 +100,7 @@ const oldest: Threshold = {
   name: 'oldest',
   unit: 'version',
   value: versionNumber('3.5'),
-  about: 'oldest version that somebody keeps up',
+  about: 'minimum supported version',
 };
 
 export const supportedVersions: EtcdCheck = {
@@ -108,8 +108,8 @@ export const supportedVersions: EtcdCheck = {
   title: 'supported version',
   severity: 'med',
   reads: ['endpoint status of every member'],
-  why: 'lines before 3.5 get no fixes upstream, of lease and lock bugs among them; mixed members hide new abilities',
-  fix: 'upgrade all members to 3.5 or later (or allow it knowingly, where a distribution carries fixes over)',
+  why: 'versions before 3.5 no longer receive lease and lock fixes; a mixed cluster has only the features of its oldest member',
+  fix: 'upgrade all members to 3.5 or later, unless your distribution provides patches',
   thresholds: [oldest],
   judge: ({ server }, limits) => {
     const min = limit(limits, oldest);
@@ -134,8 +134,8 @@ export const leaseLists: EtcdCheck = {
   title: 'leases on each member',
   severity: 'med',
   reads: ['lease list of every member, twice within a second'],
-  why: 'a lease that only some members know is a ghost: revoking or renewing it fails on the others',
-  fix: 'upgrade: 3.5.0 to 3.5.2 and some older lines lose leases on restart; then restart the odd member',
+  why: 'if only some members have a lease, revoking or renewing it fails on the others',
+  fix: 'upgrade, then restart the inconsistent member: 3.5.0 to 3.5.2 and some older versions lose leases on restart',
   judge: ({ server }) => {
     // A target may name members of two clusters: the list is that of whichever answered.
     const alone = server.peers.kind !== 'unknown' && server.peers.value.length === 1;

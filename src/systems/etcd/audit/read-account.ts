@@ -1,4 +1,5 @@
 /** Reads whether etcd has authentication enabled, and what the auditing account may do. */
+import { noUser } from '../../../audit/common.ts';
 import { EtcdConnection } from '../client/connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { EtcdFacts } from './facts.ts';
@@ -26,7 +27,7 @@ export async function readAccount(
     openToAll = await readsAs(probeName);
   return {
     openToAll,
-    account: known(stringToText(shownUser(target) ?? connection.username ?? 'no user')),
+    account: known(stringToText(shownUser(target) ?? connection.username ?? noUser)),
     mayWrite: valueOf(openToAll) === false ? await rolesMayWrite(connection, signal) : openToAll,
   };
 }

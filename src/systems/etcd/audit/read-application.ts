@@ -33,7 +33,7 @@ export async function readApplication(
   const tried = locks.flatMap((lock) => (lock.identity === undefined ? [] : [lock]));
   if (openToAll.kind === 'unknown') return openToAll;
   if (openToAll.value) {
-    const harm = ['users are off, so whoever connects may delete every lock'];
+    const harm = ['authentication is disabled, so any client can delete any lock'];
     return known({ user, locks: tried.length, denied: [], harm });
   }
   const rights = await readRights(connection, user, signal);
@@ -61,13 +61,13 @@ async function readRights(
     if (!(error instanceof FencepostError)) throw error;
     if (error.code === 'permission-denied') {
       return unknown(
-        `the roles of ${user} are told to root and to ${user} only`,
-        `needs the role root, or audit as ${user} itself`,
+        `the roles of ${user} are visible only to root and to ${user}`,
+        `run the audit with the root role, or as ${user}`,
       );
     }
     // The words in which etcd says that there is no user of that name.
     if (error.code !== 'password-needed') throw error;
-    return unknown(`there is no user ${user}`, '`etcdctl user list` names them');
+    return unknown(`there is no user ${user}`, '`etcdctl user list` lists the users');
   }
 }
 
@@ -113,7 +113,7 @@ function tryLock(
     lock: ref.name,
     step,
     command: stringToText(`${command} ${words}`),
-    why: stringToText(`no role of it ${right} all of that`),
+    why: stringToText(`none of its roles ${right} the whole range`),
   });
   const denied = [
     ...(mayWrite ? [] : [refused('take', 'put', 'writes')]),

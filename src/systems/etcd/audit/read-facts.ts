@@ -81,8 +81,8 @@ async function readEach(
   return target.endpoints.map((endpoint, index) => ({
     member: displayEndpoint(endpoint),
     status: statusOf(answers[index]),
-    metrics: metrics[index] ?? unknown('not asked'),
-    leases: bothPolls(polls.map((poll) => poll[index] ?? unknown('not asked'))),
+    metrics: metrics[index] ?? unknown('not queried'),
+    leases: bothPolls(polls.map((poll) => poll[index] ?? unknown('not queried'))),
   }));
 }
 
@@ -90,7 +90,7 @@ function statusOf(answer: MemberAnswer | undefined): Known<EtcdStatus> {
   if (answer?.error !== undefined) return unknown(answer.error.message, answer.error.hint);
   const status = answer?.status;
   if (status === undefined) {
-    return unknown('the status of a member is refused to this account', 'needs the role root');
+    return unknown('this account cannot read member status', 'requires the root role');
   }
   return known({
     version: status.version,
@@ -149,13 +149,13 @@ async function readLeaseKeys(
   return partial(
     keys,
     `the keys of ${gaps} of ${ids.length} leases were not read`,
-    'an account that may read every key is told those of every lease',
+    'use an account that can read every key',
   );
 }
 
 const rootNeeded = {
-  reason: 'the roles are told to root only',
-  remedy: 'needs the role root: audit with such a user once, or look at `etcdctl role get ROLE`',
+  reason: 'only root can list roles',
+  remedy: 'run the audit with the root role, or check `etcdctl role get ROLE`',
 } as const;
 
 async function readWideRoles(

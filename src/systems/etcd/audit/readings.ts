@@ -43,8 +43,8 @@ export function everyMember({ peers, members }: EtcdFacts): readonly Reading[] {
   const [all, requested] = [peers.value.length, members.length];
   if (requested >= all) return [];
   const answer = unknown(
-    `the target names ${requested} of ${all} members`,
-    'name them all: --target etcd://HOST1:2379,HOST2:2379,HOST3:2379',
+    `the target lists ${requested} of ${all} members`,
+    'list all members: --target etcd://HOST1:2379,HOST2:2379,HOST3:2379',
   );
   return [{ command, answer }];
 }

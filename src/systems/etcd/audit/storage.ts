@@ -20,11 +20,11 @@ const disks = [
 
 export const diskLatency: EtcdCheck = {
   id: 'E04',
-  title: 'speed of the disk',
+  title: 'disk latency',
   severity: 'high',
   reads: disks.map(({ name }) => `/metrics ${name}`),
-  why: 'every grant and every new leader waits for the disk; behind a slow one keepalives come late',
-  fix: 'a disk of its own, of SSD class; `etcdctl check perf` measures, on a quiet cluster only',
+  why: 'grants and elections wait for the disk, and a slow disk delays keepalives',
+  fix: 'use a dedicated SSD; measure it with `etcdctl check perf` on an idle cluster only',
   thresholds: disks.map(({ max }) => max),
   judge: ({ server }, limits) => {
     const [fsyncMs, commitMs] = disks.map(({ max }) => limit(limits, max));
@@ -73,13 +73,13 @@ const maxUsed: Threshold = {
   name: 'maxUsed',
   unit: 'share',
   value: 0.8,
-  about: 'share of the quota that the database fills',
+  about: 'maximum share of the quota in use',
 };
 const quotaName = 'etcd_server_quota_backend_bytes';
 
 export const databaseSize: EtcdCheck = {
   id: 'E05',
-  title: 'size of the database',
+  title: 'database size',
   severity: 'high',
   reads: ['endpoint status of every member', `/metrics ${quotaName}`],
   why: 'at its quota the cluster raises NOSPACE and refuses every write: no lock is taken or renewed',
@@ -103,7 +103,7 @@ export const alarms: EtcdCheck = {
   title: 'alarms',
   severity: 'crit',
   reads: ['alarm list'],
-  why: 'an alarm means a database that is full or corrupt: writes are refused, or reads are wrong',
+  why: 'an alarm means that the database is full or corrupt: writes fail, or reads are wrong',
   fix: 'NOSPACE: compact, defrag, `etcdctl alarm disarm`. CORRUPT: replace that member from the others',
   judge: ({ server }) =>
     judgeBy(
@@ -121,11 +121,11 @@ const maxBehind: Threshold = {
 
 export const applyLag: EtcdCheck = {
   id: 'E13',
-  title: 'entries that wait to be applied',
+  title: 'unapplied entries',
   severity: 'med',
   reads: ['endpoint status of every member'],
-  why: 'a member that applies slowly answers about locks late, and the leader slows everybody',
-  fix: 'less load on that member: big ranges, many watchers; a faster disk (E04)',
+  why: 'a member that applies entries slowly delays lock requests; a slow leader delays all clients',
+  fix: 'reduce large range reads and watchers on that member, or use a faster disk (E04)',
   thresholds: [maxBehind],
   judge: ({ server }, limits) =>
     judgeEach(
@@ -140,8 +140,8 @@ export const keptHistory: EtcdCheck = {
   title: 'kept history',
   severity: 'low',
   reads: ['/metrics etcd_debugging_mvcc_compact_revision, etcd_debugging_mvcc_current_revision'],
-  why: 'who held a lock before can be told only as far back as the last compaction',
-  fix: 'a longer --auto-compaction-retention, or keep a recording: fencepost watch --record FILE',
+  why: 'lock history is available only since the last compaction',
+  fix: 'increase --auto-compaction-retention, or record changes with fencepost watch --record FILE',
   judge: ({ server }) => {
     const name = 'etcd_debugging_mvcc_compact_revision';
     const readings = metrics(server, name, (values) => {
@@ -152,13 +152,13 @@ export const keptHistory: EtcdCheck = {
     });
     return judgeBy(readings.slice(0, 1), ([text = '']) => {
       const [from = 0, to = 0] = text.split(' to ').map(Number);
-      const wanted = 'revisions from before now';
+      const wanted = 'some retained history';
       if (from <= 0) return { ok: true, found: 'never compacted', wanted };
       if (from >= to) return { ok: false, found: `compacted up to now, revision ${to}`, wanted };
       return {
         state: 'unknown',
-        reason: `revisions ${text} are kept; etcd does not tell how long ago they were`,
-        remedy: 'compare --auto-compaction-retention with how far back you want to look',
+        reason: `revisions ${text} are retained; etcd does not report their age`,
+        remedy: 'check that --auto-compaction-retention covers the history that you need',
         evidence: [{ command: readings[0]?.command ?? name, value: text }],
       };
     });

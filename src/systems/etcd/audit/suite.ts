@@ -31,7 +31,7 @@ export const suite: AuditSuite<EtcdBackend, EtcdFacts> = {
     applicationCheck('user get, role get', {
       id: 'E17',
       reads: ['user get USER', 'role get of each of its roles'],
-      fix: 'etcdctl role grant-permission ROLE readwrite PREFIX --prefix=true, with the prefix of its locks and no more',
+      fix: "etcdctl role grant-permission ROLE readwrite PREFIX --prefix=true, using only the prefix of the application's locks",
     }),
     ...commonChecks({ account: 'the target', rights: 'get without a user, user get, role get' }),
   ],

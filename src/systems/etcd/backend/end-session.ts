@@ -44,7 +44,7 @@ export async function endSession(
   const { released } = of;
   const watching = await watchAfter(connection, of);
   if (watching === undefined) {
-    const text = 'left alone: this account may not watch what would fall with it';
+    const text = 'not revoked: this account cannot watch the other keys of the lease';
     return { ...released, session: { ended: known(false), text } };
   }
   const { watch, gap } = watching;
@@ -53,14 +53,14 @@ export async function endSession(
   try {
     const fallen = await readFallen(connection, watch, of);
     const fell = fallen.length === 0 ? 'nothing else' : fallen.map(({ key }) => key).join(', ');
-    const session = { ended, text: `${revoked.words}; with it fell ${fell}` };
+    const session = { ended, text: `${revoked.words}; this also deleted ${fell}` };
     const removed = fallen.filter((one) => one.newer === true).map(({ key }) => key);
     if (removed.length > 0)
       return { ...base(released), outcome: 'foreign-removed', removed, session };
     const untold = fallen.filter((one) => one.newer === undefined).map(({ key }) => key);
     const gaps = [
       ...(gap === undefined ? [] : [gap]),
-      ...(untold.length === 0 ? [] : [`of ${untold.join(', ')} it is not known whose it was`]),
+      ...(untold.length === 0 ? [] : [`the lease of ${untold.join(', ')} is unknown`]),
     ];
     return gaps.length === 0
       ? { ...released, session }
@@ -71,7 +71,7 @@ export async function endSession(
     return unsure(
       released,
       session,
-      `what fell with its session could not be read: ${error.message}`,
+      `the keys deleted with the lease could not be read: ${error.message}`,
     );
   } finally {
     watch.close();
@@ -148,7 +148,7 @@ async function revoke(
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     if (error.code === 'lease-not-found') {
-      return { ended: known(true), words: `${name} had ended by itself` };
+      return { ended: known(true), words: `${name} had already ended` };
     }
     return error.definite
       ? { ended: known(false), words: `${name} was not revoked: ${error.message}` }

@@ -29,7 +29,7 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
   if (target.path !== '') {
     throw new UsageError(`"${displayTarget(target)}" has a path`, {
       code: 'bad-target',
-      hint: 'etcd targets have none: give the prefix to the command, e.g. fencepost ls "/locks/*"',
+      hint: 'etcd URLs take no path: pass the prefix to the command, as in fencepost ls "/locks/*"',
       definite: true,
     });
   }
@@ -55,9 +55,8 @@ function etcdBackend(context: EtcdContext): Omit<Backend, 'preflight'> {
     columns: etcdColumns,
     cleaning: {
       can: false,
-      reason:
-        'etcd keeps no queue beside the keys of those who wait, and each of them ends with the lease of its waiter',
-      remedy: 'a key without a lease is a grant of its own: `fencepost show` names its release',
+      reason: "etcd removes a waiter's key when its lease expires",
+      remedy: 'to release a key without a lease, start with `fencepost show`',
     },
     display: connection.display,
     list(query, signal) {

@@ -45,8 +45,8 @@ function misplaced({ name, key }: StoredGrant, record: Text): NoFloor | undefine
   const own = record === name || record === key || record.startsWith(`${name}/`);
   if (!own && queue === undefined) return undefined;
   return no(
-    `a floor at ${record} would lie under the lock ${own ? name : (queue ?? '')} and be taken for a contender`,
-    'name a key that belongs to the resource',
+    `a fence floor at ${record} is under the lock ${own ? name : (queue ?? '')}, so clients would treat it as a waiter`,
+    'choose a key that belongs to the resource',
   );
 }
 
@@ -64,9 +64,9 @@ export async function planFloor(
   if (now !== undefined && (now.lease !== 0n || !/^\d{1,19}$/.test(now.value))) {
     return no(
       now.lease === 0n
-        ? `${record} holds "${now.value.slice(0, 40)}", which is no number: it is no floor`
-        : `${record} hangs on a lease and would go with it: it is no floor`,
-      'name another key, or delete that one',
+        ? `${record} cannot be a fence floor: its value "${now.value.slice(0, 40)}" is not a number`
+        : `${record} cannot be a fence floor: it is attached to a lease`,
+      'choose another key, or delete this one',
     );
   }
   if (now !== undefined && BigInt(now.value) >= atLeast) {

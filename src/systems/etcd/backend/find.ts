@@ -83,9 +83,14 @@ async function readCandidates(
     const found = queue instanceof FencepostError ? key !== undefined : queue.length > 0;
     if (!found) {
       const refusal = queue instanceof FencepostError ? queue : single;
-      throw await explainRefusal(connection, refusal, `${name} and what is under ${name}/`, signal);
+      throw await explainRefusal(
+        connection,
+        refusal,
+        `${name} and the keys under ${name}/`,
+        signal,
+      );
     }
-    hidden = queue instanceof FencepostError ? `what is under ${name}/` : `the key ${name} itself`;
+    hidden = queue instanceof FencepostError ? `the keys under ${name}/` : `the key ${name} itself`;
   }
   return {
     answer: single instanceof FencepostError ? await answerBesides(connection, signal) : single,
@@ -166,7 +171,7 @@ function bothNotes({ single, queued }: Places): LockNote[] {
     {
       code: 'two-layouts',
       severity: 'warn',
-      text: `there is a key ${single.name} and a queue of keys under ${single.name}/: a lock by the one layout does not exclude a lock by the other`,
+      text: `both the key ${single.name} and a queue under ${single.name}/ exist: these are separate locks that do not exclude each other`,
     },
   ];
 }
@@ -177,7 +182,7 @@ function hiddenNotes(hidden: string | undefined): LockNote[] {
     {
       code: 'part-unreadable',
       severity: 'info',
-      text: `this account may not read ${hidden}: a lock laid out there would not be seen`,
+      text: `this account cannot read ${hidden}, so a lock there would not be shown`,
     },
   ];
 }
@@ -193,9 +198,9 @@ function contenderNote(key: Text): LockNote {
 function wrongLayout(name: Text, convention: EtcdConvention): UsageError {
   const [single, queue] = ['a single key', `a queue of keys under ${name}/`];
   const [is, wants] = convention.layout === 'key' ? [queue, single] : [single, queue];
-  return new UsageError(`"${name}" is ${is}; the layout ${convention.id} is ${wants}`, {
+  return new UsageError(`"${name}" is ${is}; the convention ${convention.id} is ${wants}`, {
     code: 'wrong-type',
-    hint: 'see what it is without --convention',
+    hint: 'run the command without --convention to see what the record is',
     definite: true,
   });
 }

@@ -30,7 +30,7 @@ export function lockHistory(context: EtcdContext, ref: LockRef, signal: AbortSig
 }
 
 class HistoryReader {
-  complete: Known<string> = unknown('the history was not read to its end');
+  complete: Known<string> = unknown('the history was not read completely');
   readonly #context: EtcdContext;
   readonly #connection: EtcdConnection;
   readonly #signal: AbortSignal;
@@ -128,7 +128,7 @@ function toRecord(hold: PastHold, leaseLives: boolean): FenceRecord {
     fence: { kind: 'token', token: hold.createRevision, source: 'create-revision' },
     owner: known(hold.owner),
     record: hold.key,
-    grantedAt: unknown('etcd keeps no times of its revisions'),
+    grantedAt: unknown('etcd does not store the times of revisions'),
     ended:
       ended.how === 'deleted' && !leaseLives && hold.lease !== 0n
         ? { ...ended, how: 'lease-ended-or-deleted' }

@@ -79,7 +79,7 @@ async function olderKeyNotes(
   return reply.kvs.map(({ key }) => ({
     code: 'older-key-under-prefix',
     severity: 'warn',
-    text: `${bytesToText(key)} is older and lies under the prefix of this lock: Go's mutex waits for it as well`,
+    text: `${bytesToText(key)} is older and is under the prefix of this lock: Go's mutex waits for it as well`,
   }));
 }
 
@@ -93,7 +93,7 @@ function evidenceOf(
     name: 'owner-connection',
     source: 'etcd',
     points: 'none',
-    finding: unknown('etcd does not tell which client keeps a lease alive'),
+    finding: unknown('etcd does not report which client keeps a lease alive'),
   };
   return [connection, leaseEvidence(holder, states.get(holder.lease))];
 }
@@ -101,7 +101,7 @@ function evidenceOf(
 function leaseEvidence(holder: EtcdKey, state: LeaseState | undefined): OwnerEvidence {
   const base = { name: 'lease', source: 'LeaseTimeToLive' } as const;
   if (state === undefined) {
-    const finding = known('the key hangs on no lease: nobody has to renew anything');
+    const finding = known('the key has no lease, so it is never renewed');
     return { ...base, points: 'none', finding };
   }
   if (state.kind === 'unknown') return { ...base, points: 'none', finding: state };

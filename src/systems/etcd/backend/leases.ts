@@ -50,7 +50,7 @@ export async function readLease(
     if (error.code !== 'permission-denied') throw error;
     // Newer servers tell a lease's keys only to those who may read them all.
     if (how.keys) return readLease(connection, lease, { ...how, keys: false });
-    return { kind: 'unknown', reason: 'this account may not ask for leases' };
+    return { kind: 'unknown', reason: 'this account cannot read leases' };
   }
 }
 
@@ -130,7 +130,7 @@ export function toLease(
 ): Lease {
   if (lease === 0n) return { kind: 'never' };
   const state = states.get(lease);
-  if (state === undefined) return { kind: 'unknown', reason: 'not asked for in a listing' };
+  if (state === undefined) return { kind: 'unknown', reason: 'not queried by ls' };
   if (state.kind === 'unknown') return state;
   if (state.kind === 'gone') {
     return { kind: 'unknown', reason: `lease ${leaseHex(lease)} ended while the lock was read` };
@@ -146,7 +146,7 @@ export function toLease(
 }
 
 const sharingUnknown = unknown(
-  'which other keys hang on this lease was not asked, or not told to this account',
+  'the other keys of this lease were not queried, or are not visible to this account',
 );
 
 function sharedKeys(keys: readonly Text[] | undefined, lock: EtcdRecord): Known<readonly Text[]> {

@@ -20,13 +20,12 @@ export function impossible(
   const { forbidden } = conventions.byId(grant.convention);
   if (forbidden !== undefined) return { reason: forbidden };
   if (how.endSession === true && grant.lease === 0n) {
-    return { reason: 'the key hangs on no lease: there is no session to end' };
+    return { reason: 'the key has no lease, so there is no session to end' };
   }
   if (how.endSession === true && how.hold !== undefined) {
     return {
-      reason:
-        'a hold keeps the key under a lease of its own: it and ending the session are two acts',
-      remedy: 'leave --hold or --end-session out',
+      reason: '--hold moves the key to a new lease, so it cannot be combined with --end-session',
+      remedy: 'remove --hold or --end-session',
     };
   }
   return undefined;
@@ -34,11 +33,11 @@ export function impossible(
 
 function nothingToRelease(seen: LockSnapshot): { reason: string; remedy?: string } {
   if (seen.state === 'free' || seen.state === 'orphan-waiters') {
-    return { reason: 'nobody holds it: there is no key to release' };
+    return { reason: 'the lock is free: there is no key to release' };
   }
   return {
-    reason: 'no lock layout recognised',
-    remedy: 'name its layout with --convention if it is a lock',
+    reason: 'the lock format is not recognized',
+    remedy: 'if this is a lock, specify its format with --convention',
   };
 }
 
@@ -79,7 +78,7 @@ function layoutWarnings(
 function conditionOf(grant: StoredGrant): string {
   const { createRevision: created, modRevision: changed } = grant;
   const since = changed === created ? 'unchanged since' : `last changed at ${changed}`;
-  const lease = grant.lease === 0n ? 'on no lease' : `on lease ${leaseHex(grant.lease)}`;
+  const lease = grant.lease === 0n ? 'without a lease' : `on lease ${leaseHex(grant.lease)}`;
   return `it is still the key created at revision ${created}, ${since}, ${lease}`;
 }
 
@@ -87,19 +86,19 @@ function nextHolder({ waiters }: LockSnapshot): Known<Waiter | 'nobody'> {
   if (waiters.kind === 'exact') return known(waiters.list[0] ?? 'nobody');
   return waiters.kind === 'unknown'
     ? waiters
-    : unknown(`${waiters.count} wait; which is next is not known`);
+    : unknown(`${waiters.count} waiting; the next holder is unknown`);
 }
 
 /** Everything on the lease but the lock's key itself, which the transaction deletes. */
 function fallsWithLease({ lease }: LockSnapshot): Known<readonly Text[]> {
-  if (lease.kind !== 'ttl') return unknown('what hangs on this lease could not be read');
-  return lease.shared ?? unknown('what hangs on this lease was not asked');
+  if (lease.kind !== 'ttl') return unknown('the keys of this lease could not be read');
+  return lease.shared ?? unknown('the keys of this lease were not queried');
 }
 
 function revocation(seen: LockSnapshot, grant: StoredGrant): string {
   const falls = valueOf(fallsWithLease(seen)) ?? [];
   const now = falls.length === 0 ? '' : `, at present ${falls.join(', ')}`;
-  return `revoke lease ${leaseHex(grant.lease)}, in a step of its own without a condition: with it goes everything that is on it by then${now}`;
+  return `revoke lease ${leaseHex(grant.lease)} in a separate, unconditional step, which deletes all its keys${now}`;
 }
 
 function warnings(
@@ -111,21 +110,20 @@ function warnings(
   if (how.hold === undefined) return how.endSession === true ? [] : [untoldWarning(seen, grant)];
   return [
     `the fence stays ${grant.createRevision} under the hold: the key keeps its create revision`,
-    `the key keeps its name: the owner's own unlock would end the hold`,
+    'the key keeps its name, so an unlock by the old holder would end your hold',
     grant.lease === 0n
       ? unnotifiedWithoutLease
       : 'the holder is not notified: its lease lives on, and it may go on working',
   ];
 }
 
-const unnotifiedWithoutLease =
-  'the holder is not notified, and has no lease whose end could tell it';
+const unnotifiedWithoutLease = 'the holder is not notified, and has no lease to revoke';
 
 /** The one thing that tells an owner has its price. */
 function untoldWarning(seen: LockSnapshot, { lease }: StoredGrant): string {
   if (lease === 0n) return unnotifiedWithoutLease;
   const falls = fallsWithLease(seen);
   const price =
-    falls.kind === 'unknown' || falls.value.length > 0 ? ', and takes all else on it along' : '';
+    falls.kind === 'unknown' || falls.value.length > 0 ? ', and deletes its other keys' : '';
   return `the holder is not notified: lease ${leaseHex(lease)} lives on, and it may go on working; --end-session ends that lease${price}`;
 }

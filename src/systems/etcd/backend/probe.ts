@@ -23,7 +23,7 @@ export async function probeCluster(
     server: context.server,
     writable: writableOf(alarms),
     healthy: healthOf(alarms, answers),
-    clockOffsetMs: unknown('etcd does not tell its clock, and no decision needs it'),
+    clockOffsetMs: unknown('etcd does not report its clock, and no check depends on it'),
     capabilities,
   };
 }
@@ -33,7 +33,7 @@ const capabilities: Capabilities = {
   hold: { can: true },
   endSession: { can: true },
   history: { can: true },
-  clients: { can: false, reason: 'etcd does not tell which client keeps a lease alive' },
+  clients: { can: false, reason: 'etcd does not report which client keeps a lease alive' },
   waiters: { can: true },
 };
 
@@ -75,7 +75,7 @@ export async function readMembers(
 
 function versionOf(answers: readonly MemberAnswer[]): Known<string> {
   const versions = new Set(answers.flatMap(({ status }) => status?.version ?? []));
-  if (versions.size === 0) return unknown('no member tells its version to this account');
+  if (versions.size === 0) return unknown('no member reports its version to this account');
   return known(`etcd ${[...versions].join(' and ')}`);
 }
 
@@ -102,7 +102,7 @@ function writableOf(alarms: Known<readonly string[]>): Ability {
   if (full.length === 0) return { can: true };
   return {
     can: false,
-    reason: `alarm ${full.join(', ')}: deletions are taken, everything else is refused`,
+    reason: `alarm ${full.join(', ')}: all writes except deletions are refused`,
     remedy: 'compact, defragment and disarm the alarm',
   };
 }

@@ -106,7 +106,7 @@ export function toRecognition(recognised: Recognised | undefined): Recognition {
   if (recognised === undefined) {
     return {
       convention: unrecognised,
-      title: 'no lock layout recognised',
+      title: 'the lock format is not recognized',
       confidence: 'low',
       candidates: [],
       forced: false,

@@ -25,8 +25,8 @@ export async function explainRefusal(
       code: 'range-refused',
       hint:
         first === undefined
-          ? 'give a prefix that they may read, e.g. fencepost ls "/locks/*"'
-          : `give a prefix that they may read: ${ranges?.join(', ') ?? ''}; e.g. fencepost ls "${first}"`,
+          ? 'specify a readable prefix, as in fencepost ls "/locks/*"'
+          : `specify a readable prefix: ${ranges?.join(', ') ?? ''}; e.g. fencepost ls "${first}"`,
       cause: error,
       definite: true,
     },

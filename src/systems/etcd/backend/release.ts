@@ -50,7 +50,7 @@ export async function releaseLock(
   if (!('revision' in result)) return result;
   const released: ReleaseResult = {
     outcome: 'released',
-    woken: unknown('waiters watch the key: etcd tells each of them itself'),
+    woken: unknown('etcd notifies the waiters that watch the key'),
     reply: `transaction succeeded at revision ${result.revision}${floorWords(step)}`,
     fenceRaisedTo: floor?.raisedTo,
   };
@@ -72,7 +72,10 @@ async function recheckGrant(
 ): Promise<ReleaseResult | undefined> {
   const { clusterId, key } = await readKey(connection, grant.key, signal);
   if (clusterId === grant.clusterId) return compare(grant, key, 'nothing was sent');
-  return refused(`cluster ${clusterId} answers, and ${grant.clusterId} was seen`, 'plan again');
+  return refused(
+    `the cluster ID is now ${clusterId}, but the plan was made for ${grant.clusterId}`,
+    'plan again',
+  );
 }
 
 type Success = NonNullable<ITxnRequest['success']>;
@@ -138,8 +141,9 @@ function notApplied({ grant, floor }: Step, { header, responses }: ITxnResponse)
   const [now] = responses[0]?.response_range.kvs ?? [];
   const changed = compare(grant, now && toKey(now), words);
   if (changed !== undefined) return changed;
-  if (floor?.raisedTo === undefined) return unknownOutcome('the server contradicts itself', words);
-  const moved = `the floor ${floor.record} was written by somebody else meanwhile`;
+  if (floor?.raisedTo === undefined)
+    return unknownOutcome("the server's reply is inconsistent", words);
+  const moved = `the floor ${floor.record} was written by another client during the release`;
   return { ...refused(moved, 'plan again'), reply: words };
 }
 
@@ -161,7 +165,7 @@ async function replace(
   if (held) {
     return {
       outcome: 'released',
-      woken: unknown('nobody is woken: the operator holds it'),
+      woken: unknown('waiters are not notified, because you hold the lock'),
       reply: `held under lease ${leaseHex(lease)}${'revision' in result ? ` since revision ${result.revision}` : ', seen after the reply was lost'}${floorWords(step)}`,
       fenceRaisedTo: step.floor?.raisedTo,
     };
@@ -258,7 +262,7 @@ async function afterError(
     const now = await readKey(connection, grant.key, unabortable());
     return unknownOutcome(`the reply was lost; ${lostReason(grant, now.key)}`, error.message);
   } catch (second) {
-    const why = second instanceof Error ? second.message : 'the look at it failed';
+    const why = second instanceof Error ? second.message : 'the follow-up read failed';
     return unknownOutcome(
       `the reply was lost, and the key could not be read again: ${why}`,
       error.message,
@@ -267,10 +271,10 @@ async function afterError(
 }
 
 function lostReason(grant: StoredGrant, now: EtcdKey | undefined): string {
-  if (now === undefined) return 'the key is gone, by this release or by itself';
+  if (now === undefined) return 'the key is gone, but this release may not be the cause';
   return isGrant(grant, now)
-    ? 'the key is still there, but the request may be on its way: look again in a moment'
-    : `another grant is there (${describe(now)}); the one seen ended, by this release or by itself`;
+    ? 'the key still exists, but the request may still arrive: check again shortly'
+    : `the lock has a new grant (${describe(now)}); this release may or may not have ended the old one`;
 }
 
 function unknownOutcome(reason: string, reply: string): ReleaseResult {

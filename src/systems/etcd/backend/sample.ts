@@ -37,7 +37,7 @@ export async function sampleLease(
   if (seen.identity === undefined || seen.lease.kind !== 'ttl') {
     return noSample(
       'not-applicable',
-      seen.lease.kind === 'never' ? 'a key without a lease is never renewed' : 'nobody holds it',
+      seen.lease.kind === 'never' ? 'a key without a lease is never renewed' : 'the lock is free',
     );
   }
   const grant = readIdentity(seen.identity.record);

@@ -21,8 +21,8 @@ export async function readServerView(
   } catch (error) {
     if (!(error instanceof FencepostError) || error.code !== 'permission-denied') throw error;
     const role = unknown(
-      'this account may not ask for the status of a member',
-      'grant the root role, or ask with another account',
+      'this account cannot read member status',
+      'grant the root role, or use another account',
     );
     return {
       clusterId: await clusterIdBesides(connection, signal),

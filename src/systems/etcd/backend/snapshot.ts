@@ -41,7 +41,7 @@ export function toSnapshot(
     holders: decoded.holders,
     lease:
       holder === undefined
-        ? { kind: 'unknown', reason: 'nobody holds it' }
+        ? { kind: 'unknown', reason: 'the lock is free' }
         : toLease(holder.lease, states, record),
     waiters: withLeases(decoded.waiters, record, states),
     fence: decoded.fence,
@@ -83,7 +83,7 @@ function endedNotes(
     {
       code: 'lease-ended',
       severity: 'info',
-      text: `lease ${leaseHex(holder.lease)} has ended: its keys are going`,
+      text: `lease ${leaseHex(holder.lease)} has ended: its keys are being deleted`,
     },
   ];
 }
@@ -93,8 +93,8 @@ function undecoded(): Decoded {
     state: 'unknown',
     mode: 'exclusive',
     holders: unknown(
-      'a key in no known lock layout',
-      'name its layout with --convention if it is a lock',
+      'a key in an unrecognized format',
+      'if this is a lock, specify its format with --convention',
     ),
     waiters: { kind: 'unknown', reason: 'not recognised as a lock' },
     fence: { kind: 'unknown', reason: 'not recognised as a lock' },

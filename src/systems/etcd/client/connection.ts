@@ -301,7 +301,7 @@ function unusable(display: string, answers: readonly MemberAnswer[]): FencepostE
       `cannot reach ${display}: ${answers.map((one) => one.error?.message ?? '').join('; ')}`,
       {
         code: 'target-unreachable',
-        hint: 'is the cluster up, and are these the client ports?',
+        hint: 'check that the cluster is running and that these are its client ports',
         definite: true,
       },
     );
@@ -311,7 +311,7 @@ function unusable(display: string, answers: readonly MemberAnswer[]): FencepostE
   );
   return new TargetError(`${display} has no leader: ${each.join(', ')}`, {
     code: 'no-leader',
-    hint: 'a majority of the members must run and see each other; nothing can be read reliably until then',
+    hint: 'restore a majority of connected members; reads are unreliable until then',
     definite: true,
   });
 }
@@ -324,7 +324,7 @@ function noLeader(display: string, member: string): TargetError {
 }
 
 function passwordNeeded(display: string): PermissionError {
-  return new PermissionError(`${display} wants a password, and none was given`, {
+  return new PermissionError(`${display} requires a password, and none was given`, {
     code: 'password-needed',
     hint: 'the word before the @ is the user name; set FENCEPOST_PASSWORD, or use --password-file FILE',
     definite: true,

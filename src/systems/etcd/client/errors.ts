@@ -55,7 +55,7 @@ const rules: readonly Rule[] = [
     code: 'password-needed',
     kind: PermissionError,
     definite: true,
-    message: (at) => `${at.display} wants a user and a password, and none was given`,
+    message: (at) => `${at.display} requires a user and a password, and none was given`,
     hint: `write etcd://USER@host:port and ${passwordHint(etcdScheme)}`,
   },
   {
@@ -65,7 +65,7 @@ const rules: readonly Rule[] = [
     definite: true,
     message: (at) =>
       `the roles of user ${quoted(at.username ?? '')} do not allow this on ${at.display}`,
-    hint: 'see what they allow: etcdctl user get USER --detail',
+    hint: 'list its permissions: etcdctl user get USER --detail',
   },
   {
     sign: /invalid auth token|the auth token was refused|revision of auth store is old/,
@@ -73,7 +73,7 @@ const rules: readonly Rule[] = [
     kind: PermissionError,
     definite: true,
     message: (at) => `${at.display} no longer accepts the token of this session`,
-    hint: 'run the command again: it signs in anew',
+    hint: 'run the command again to reauthenticate',
   },
   {
     sign: /etcdserver: no leader/,
@@ -81,7 +81,7 @@ const rules: readonly Rule[] = [
     kind: TargetError,
     definite: true,
     message: (at) => `${at.member} of ${at.display} has no leader`,
-    hint: 'a majority of the members must run and see each other: etcdctl endpoint status --cluster',
+    hint: 'a majority of the members must be running and connected; check with etcdctl endpoint status --cluster',
   },
   {
     sign: /etcdserver: (?:request timed out|leader changed|server stopped|not capable)/,
@@ -89,8 +89,8 @@ const rules: readonly Rule[] = [
     kind: TargetError,
     definite: false,
     message: (at, text) =>
-      `${at.member} of ${at.display} could not get a majority's answer: ${quoted(text)}`,
-    hint: 'is a member down, or an election under way? etcdctl endpoint status --cluster',
+      `${at.member} of ${at.display} could not reach a quorum: ${quoted(text)}`,
+    hint: 'check for a failed member or an election: etcdctl endpoint status --cluster',
   },
   {
     sign: /database space exceeded/,
@@ -113,7 +113,7 @@ const rules: readonly Rule[] = [
     code: 'compacted',
     kind: TargetError,
     definite: true,
-    message: (at) => `${at.display} has compacted the revision that was asked for`,
+    message: (at) => `${at.display} has compacted the requested revision`,
     hint: 'run the command again',
   },
   {
@@ -129,8 +129,8 @@ const rules: readonly Rule[] = [
     code: 'reply-too-big',
     kind: TargetError,
     definite: false,
-    message: (at) => `${at.member} answered with more than may be read at once`,
-    hint: 'give a narrower pattern',
+    message: (at) => `the response from ${at.member} is too large`,
+    hint: 'use a narrower pattern',
   },
   {
     sign: /self.signed|certificate|unable to verify|altnames|wrong version number|ssl|tls/i,
@@ -138,7 +138,7 @@ const rules: readonly Rule[] = [
     kind: TargetError,
     definite: true,
     message: (at, text) => `no TLS connection to ${at.member}: ${quoted(text)}`,
-    hint: 'check ca=, cert=, key= and servername= in the URL, and whether this port speaks TLS',
+    hint: 'check ca=, cert=, key= and servername= in the URL, and whether this port uses TLS',
   },
   {
     sign: /Failed to connect/,
@@ -146,8 +146,8 @@ const rules: readonly Rule[] = [
     kind: TargetError,
     definite: true,
     message: (at) =>
-      `${at.member} of ${at.display} closes every connection: it is no clear-text etcd`,
-    hint: 'is this the client port? If the cluster speaks TLS, write etcds:// and ca=FILE',
+      `${at.member} of ${at.display} closes every connection: it is not a plaintext etcd endpoint`,
+    hint: 'check that this is the client port; for TLS, use etcds:// and ca=FILE',
   },
   {
     sign: /No connection established|Name resolution failed|ECONNREFUSED|EHOSTUNREACH|ENOTFOUND/,
@@ -155,14 +155,14 @@ const rules: readonly Rule[] = [
     kind: TargetError,
     definite: true,
     message: (at, text) => `cannot reach ${at.member} of ${at.display}: ${connectReason(text)}`,
-    hint: 'is the server up, and is this the right port? `fencepost lab up etcd` starts a throwaway one',
+    hint: 'check that the server is running on this port; `fencepost lab up etcd` starts a temporary one',
   },
   {
     sign: /^12 |404|415|Protocol error|http2/i,
     code: 'not-etcd',
     kind: TargetError,
     definite: true,
-    message: (at, text) => `${at.member} does not answer as etcd does: ${quoted(text)}`,
+    message: (at, text) => `${at.member} did not reply with the etcd protocol: ${quoted(text)}`,
     hint: 'check host and port of the target',
   },
 ];
@@ -191,7 +191,10 @@ export function toFencepostError(cause: unknown, at: ErrorContext): FencepostErr
   }
   return new TargetError(`${at.member} of ${at.display}: ${quoted(text)}`, {
     code: number === 14 ? 'target-lost' : 'server-error',
-    hint: number === 14 ? 'the connection broke: is the member up?' : 'see the log of that member',
+    hint:
+      number === 14
+        ? 'the connection was lost; check that the member is running'
+        : 'see the log of that member',
     cause,
     definite: harmless,
   });
@@ -212,7 +215,7 @@ function timedOut(at: ErrorContext, cause: unknown): FencepostError {
       : `${at.member} of ${at.display} did not answer within ${at.timeoutMs} ms`,
     {
       code: connecting ? 'target-unreachable' : 'target-timeout',
-      hint: 'is it overloaded, or cut off from the other members? etcdctl endpoint status --cluster',
+      hint: 'check whether the member is overloaded or partitioned: etcdctl endpoint status --cluster',
       cause,
       definite: at.doing !== 'write',
     },

@@ -6,7 +6,7 @@ import { httpGet, type HttpTls } from '../../../platform/http-get.ts';
 import { readCredentials } from './member.ts';
 
 const maxBodyBytes = 8 * 1024 * 1024;
-const remedy = 'open /metrics on the client port to this machine';
+const remedy = 'allow this machine to read /metrics on the client port';
 
 /** Values by name with labels, as `etcd_server_has_leader`. Never throws for a member that is closed. */
 export async function readMetrics(

@@ -12,7 +12,7 @@ export const etcdConcurrency: EtcdConvention = {
   id: 'etcd-concurrency',
   title: 'etcd concurrency mutex',
   renewal: everyThird,
-  recognises: '<name>/<lease id>, empty: Go concurrency, etcdctl lock, v3lock, jetcd',
+  recognises: '<name>/<lease id> with an empty value: Go concurrency, etcdctl lock, v3lock, jetcd',
   system: 'etcd',
   layout: 'prefix',
   matches: (record) => (record.keys.some(({ value }) => value !== '') ? undefined : sure(record)),

@@ -40,7 +40,7 @@ function decode({ type, owner }: CustomEtcd, record: EtcdRecord): Decoded {
       ? decodeQueue(record)
       : decodeKey(record, valueOf(record), {
           kind: 'unknown',
-          reason: 'this layout keeps no record of waiters',
+          reason: 'this convention does not record waiters',
         });
   return withOwners(decoded, owner, valueAt);
 }

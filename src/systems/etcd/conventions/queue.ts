@@ -100,7 +100,7 @@ function nameNotes(name: Text): LockNote[] {
     {
       code: 'trailing-slash',
       severity: 'info',
-      text: `"${name}" ends with a slash: it and "${name.replace(/\/+$/, '')}" are two locks`,
+      text: `"${name}" ends with a slash, so it is a different lock from "${name.replace(/\/+$/, '')}"`,
     },
   ];
 }
@@ -117,8 +117,8 @@ export function decodeKey(record: EtcdRecord, owner: OwnerToken, waiters: Waiter
 }
 
 const timeless = unknown(
-  'etcd keeps no times of its revisions',
-  'write the time of the grant into the owner value',
+  'etcd does not store timestamps for revisions',
+  'have the application store the acquire time in the owner value',
 );
 
 /** All fields in one place: an object put together from others takes five times the memory. */
@@ -135,7 +135,7 @@ function toDecoded(
     waiters,
     fence:
       key === undefined
-        ? { kind: 'unknown', reason: 'nobody holds it' }
+        ? { kind: 'unknown', reason: 'the lock is not held' }
         : { kind: 'token', token: key.createRevision, source: 'create-revision' },
     heldForMs: timeless,
     helpers: [],
@@ -151,7 +151,7 @@ function ownerInQueue(key: EtcdKey): OwnerToken {
 function holderOf(key: EtcdKey, owner: OwnerToken): Holder {
   const place =
     key.value === ''
-      ? unknown('etcd does not tell which client has a lease, and the key is empty')
+      ? unknown('etcd does not report which client owns a lease, and the key has no value')
       : placeInValue(key.value);
   return { owner, place, holds: 1, record: key.key };
 }
@@ -175,7 +175,7 @@ function leaseNotes(key: EtcdKey): readonly LockNote[] {
     {
       code: 'other-lease',
       severity: 'warn',
-      text: `on lease ${leaseHex(key.lease)}, not on the one in its name: ${key.key} was put again`,
+      text: `${key.key} was overwritten: it uses lease ${leaseHex(key.lease)}, not the lease in its name`,
     },
   ];
 }
@@ -184,6 +184,6 @@ function immortal(key: EtcdKey): LockNote {
   return {
     code: 'immortal-key',
     severity: 'warn',
-    text: `on no lease: ${key.key} stays until somebody deletes it`,
+    text: `${key.key} has no lease, so it never expires`,
   };
 }

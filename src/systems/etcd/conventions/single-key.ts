@@ -16,12 +16,12 @@ function onlyKey(record: EtcdRecord): EtcdKey | undefined {
 
 const polled: Waiters = {
   kind: 'unknown',
-  reason: 'this layout keeps no record of waiters: they poll or give up',
+  reason: 'this convention does not record waiters: clients poll or give up',
 };
 
 const watched: Waiters = {
   kind: 'unknown',
-  reason: 'waiters watch the key, and etcd does not show who watches',
+  reason: 'waiters watch the key, and etcd does not list watchers',
 };
 
 /**
@@ -33,7 +33,7 @@ export const etcd3Lock: EtcdConvention = {
   title: 'etcd3 (npm) lock',
   resemblesRegistration: true,
   renewal: everyThird,
-  recognises: '<name>, empty, on a lease',
+  recognises: '<name> with an empty value and a lease',
   system: 'etcd',
   layout: 'key',
   matches(record) {
@@ -87,7 +87,7 @@ export const shedLockEtcd: EtcdConvention = {
   system: 'etcd',
   layout: 'key',
   warnings: [
-    'a key may outlive its run: with lockAtLeastFor ShedLock leaves it there under a short lease',
+    'the job may have finished: with lockAtLeastFor, ShedLock keeps the key under a short lease',
   ],
   matches(record) {
     const key = onlyKey(record);
@@ -100,7 +100,9 @@ export const shedLockEtcd: EtcdConvention = {
     const decoded = withPlace(decodeKey(record, host, polled), known({ host, source: 'value' }));
     return {
       ...decoded,
-      heldForMs: unknown(`since ${since} by the owner's own clock, and etcd tells no time`),
+      heldForMs: unknown(
+        `acquired at ${since} by the holder's clock; etcd has no server time to compare it with`,
+      ),
     };
   },
 };
@@ -116,7 +118,7 @@ export const patroniEtcd: EtcdConvention = {
   system: 'etcd',
   layout: 'key',
   forbidden:
-    'this looks like the leader key of a Patroni cluster: deleting it makes PostgreSQL fail over; use patronictl, or name the layout with --convention if it is none',
+    'this looks like the leader key of a Patroni cluster, and deleting it triggers a PostgreSQL failover; use patronictl, or specify --convention if it is not a Patroni key',
   matches(record) {
     const key = onlyKey(record);
     if (key === undefined || key.value === '' || !patroniKey.test(key.key)) return undefined;
@@ -130,14 +132,14 @@ export const patroniEtcd: EtcdConvention = {
 export const plainEtcd: EtcdConvention = {
   id: 'plain',
   title: 'plain key',
-  recognises: 'any key with a lock’s name, on a lease',
+  recognises: 'any key with a lease and a lock-like name',
   system: 'etcd',
   layout: 'key',
   matches: (record) => (onlyKey(record) === undefined ? undefined : 'low'),
   decode: (record) =>
     decodeKey(record, record.keys[0]?.value ?? stringToText(''), {
       kind: 'unknown',
-      reason: 'this layout keeps no record of waiters',
+      reason: 'this convention does not record waiters',
     }),
 };
 

@@ -115,7 +115,7 @@ async function replaceMember(
     if (Date.now() > deadline) {
       throw new TargetError(`${member.name} cannot rejoin its cluster empty`, {
         code: 'lab-rejoin-failed',
-        hint: `a majority of the members must run; etcd says: ${stringToText(problem).slice(0, 200)}`,
+        hint: `a majority of the members must be running; etcd reports: ${stringToText(problem).slice(0, 200)}`,
         definite: true,
       });
     }
@@ -132,7 +132,7 @@ async function tryReplace(
   tls: ClientCertificate | undefined,
 ): Promise<string | undefined> {
   const [port] = livingPorts;
-  if (port === undefined) return 'no other member runs';
+  if (port === undefined) return 'no other member is running';
   const list = await postJson(port, '/v3/cluster/member/list', {}, tls);
   const present = findMember(list.body, peer);
   if (present?.isNew === true) return undefined;

@@ -7,5 +7,7 @@ export const recipe: LabRecipe = {
   programs: [etcdProgram],
   topologies: { etcd: { members: [1, 3], plan: planEtcd } },
   reservedOptions: /^(name|data-dir|config-file|listen-.*-urls|advertise-client-urls|initial-.*)$/,
-  tls: { unsupported: 'etcd takes certificates by --option cert-file=… --option key-file=…' },
+  tls: {
+    unsupported: 'for etcd, specify certificates with --option cert-file=… --option key-file=…',
+  },
 };

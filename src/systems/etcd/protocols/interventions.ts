@@ -66,7 +66,7 @@ async function removeRecord(
   const ttlMs = await observeTtlMs(connection, lease);
   return {
     fact: `${reply.deleted} key deleted at revision ${reply.header.revision}, its lease has ${ttlMs ?? 'no'} ms left`,
-    proves: 'the key was removed while its lease lived',
+    proves: 'the key was removed while its lease was valid',
     holds: reply.deleted === '1' && ttlMs !== undefined,
   };
 }
@@ -80,7 +80,7 @@ async function revokeLease(connection: EtcdConnection, { key, lease }: Held): Pr
   });
   return {
     fact: `lease ${hex(lease)}: TTL ${before ?? 'none'} ms before, ${after ?? 'none'} after; ${count} of its key left`,
-    proves: 'the lease was revoked, and its key went with it',
+    proves: 'the lease was revoked, and its key was deleted',
     holds: before !== undefined && after === undefined && count === '0',
   };
 }

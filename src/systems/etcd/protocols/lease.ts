@@ -48,15 +48,15 @@ export const etcdLease: LockProtocol = {
   mutations: {
     'release-without-owner-check': 'variant',
     'renew-without-owner-check': {
-      prevented: "a renewal names the lease of one contender and cannot lengthen another's",
+      prevented: "a renewal applies to the worker's own lease and cannot extend another",
     },
     'fence-does-not-grow': 'variant',
     'fence-outside-the-atomic-step': {
-      prevented: 'the fence is the revision of the very write that enters the queue',
+      prevented: 'the fencing token is the revision of the write that joins the queue',
     },
     'renew-drops-ttl': 'variant',
     'renew-re-creates': {
-      prevented: 'a lease that has ended cannot be kept alive, and its key went with it',
+      prevented: 'an expired lease cannot be renewed, and its key is already deleted',
     },
     'check-then-delete': 'variant',
     'expiry-in-a-second-request': {

@@ -142,7 +142,7 @@ class EtcdObserver implements LockObserver {
       return { ...base, cause: 'removed-early', witness };
     }
     if (gone?.last.ttlMs === undefined) {
-      const witness = `deleted at revision ${endedAt}, its lease is gone, and nobody looked in between`;
+      const witness = `deleted at revision ${endedAt}, its lease is gone, and it was not polled in between`;
       return { ...base, cause: 'unknown', witness };
     }
     const elapsedMs = Math.round(gone.atMs - gone.last.atMs);

@@ -37,13 +37,13 @@ export const etcdSingleKey: LockProtocol = {
   mutations: {
     'release-without-owner-check': 'variant',
     'renew-without-owner-check': {
-      prevented: "a renewal names the lease of one owner and cannot lengthen another's",
+      prevented: "a renewal applies to the worker's own lease and cannot extend another",
     },
     'fence-does-not-grow': noFence,
     'fence-outside-the-atomic-step': noFence,
     'renew-drops-ttl': 'variant',
     'renew-re-creates': {
-      prevented: 'a lease that has ended cannot be kept alive, and its key went with it',
+      prevented: 'an expired lease cannot be renewed, and its key is already deleted',
     },
     'check-then-delete': 'variant',
     'expiry-in-a-second-request': {

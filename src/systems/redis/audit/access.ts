@@ -12,8 +12,8 @@ export const openAccess: RedisCheck = {
   title: 'open access',
   severity: 'high',
   reads: ['ACL GETUSER default', 'CONFIG GET bind, protected-mode', 'this connection'],
-  why: 'who reaches the port, or reads its traffic, can delete any lock',
-  fix: 'a password (ACL SETUSER default …), accounts of their own for applications, and TLS',
+  why: 'any client that can reach the port or read its traffic can delete any lock',
+  fix: 'set a password (ACL SETUSER default …), create an account for each application, and enable TLS',
   judge: (facts) => {
     const { openToAll, encrypted } = facts.server;
     const users = reading('ACL GETUSER default', openToAll, (open) => (open ? 'nopass' : 'closed'));
@@ -35,7 +35,7 @@ export const openAccess: RedisCheck = {
     }
     return judgeBy(encrypted ? [users] : [users, bind], () => ({
       ok: true,
-      found: `the default user is closed, ${encrypted ? 'TLS' : 'loopback only'}`,
+      found: `anonymous access is disabled, ${encrypted ? 'TLS' : 'loopback only'}`,
       wanted,
     }));
   },

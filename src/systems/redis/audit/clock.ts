@@ -9,7 +9,7 @@ const minTtl: Threshold = {
   name: 'minTtl',
   unit: 'duration',
   value: 1000,
-  about: 'shortest lease that a lock is taken with',
+  about: 'minimum lease length',
 };
 /** A renewal, its retries and a pause must fit in a lease. */
 const roundTrips = 10;
@@ -23,8 +23,8 @@ export const shortTtl: RedisCheck = {
     'PTTL of at most 20 locks that are about to end, for 1.5 s',
     'the lease of --lease or the profile',
   ],
-  why: 'a lease of a few round trips is lost at the first pause of the owner or the network',
-  fix: 'a lease of several seconds, and of ten round trips at least; renew it every third of its length',
+  why: 'a very short lease expires during any brief pause of the holder or the network',
+  fix: 'use a lease of several seconds and at least ten round trips; renew it after a third of its length',
   thresholds: [minTtl],
   judge: ({ server: { clock, shortLocks } }, limits) =>
     judgeBy(
@@ -33,7 +33,7 @@ export const shortTtl: RedisCheck = {
           'TIME',
           clock,
           ({ roundTripMs, samples }) =>
-            `${roundTripMs.toFixed(1)} ms, longest round trip of ${samples}`,
+            `maximum round trip ${roundTripMs.toFixed(1)} ms (${samples} samples)`,
         ),
         reading('PTTL', shortLocks, (all) =>
           all
@@ -63,16 +63,16 @@ const maxOffset: Threshold = {
   name: 'maxOffset',
   unit: 'duration',
   value: 500,
-  about: 'offset of the clock, and its step while it was watched',
+  about: 'maximum clock offset or step',
 };
 
 export const steadyClock: RedisCheck = {
   id: 'R12',
-  title: 'clock of the server',
+  title: 'server clock',
   severity: 'med',
   reads: ['TIME, 20 times within a second, against the clock of this machine'],
-  why: 'Redis counts TTLs by its wall clock: when that jumps, locks end early or late',
-  fix: 'let the clock be slewed, never stepped (chrony: makestep only at boot); an offset may be this machine’s fault',
+  why: 'Redis expires keys by its wall clock, so a clock step ends leases early or late',
+  fix: 'slew the clock instead of stepping it (chrony: makestep only at boot); also check this machine’s clock',
   thresholds: [maxOffset],
   judge: ({ server: { clock } }, limits) =>
     judgeBy(
@@ -89,8 +89,8 @@ export const steadyClock: RedisCheck = {
         const [offset = 0, step = 0] = (found.match(/-?\d+ ms/g) ?? []).map(parseFloat);
         return {
           ok: Math.abs(offset) <= max && step <= max,
-          found: `${found}, against this machine`,
-          wanted: `at most ${formatDuration(max)} of either`,
+          found: `${found}, relative to this machine`,
+          wanted: `an offset and step of at most ${formatDuration(max)}`,
         };
       },
     ),

@@ -6,11 +6,11 @@ import { setting } from './readings.ts';
 
 export const allSlots: ClusterCheck = {
   id: 'C01',
-  title: 'slots that are served',
+  title: 'slot coverage',
   severity: 'high',
   reads: ['CLUSTER INFO of every primary'],
   why: 'locks in a slot that no node serves can be neither taken nor released',
-  fix: 'bring the failed primary back, or `redis-cli --cluster fix HOST:PORT`',
+  fix: 'restart the failed primary, or run `redis-cli --cluster fix HOST:PORT`',
   judge: ({ server }) =>
     judgeEach(
       server.nodes.map(({ endpoint, info }) =>
@@ -31,12 +31,12 @@ export const oneSlot: ClusterCheck = {
   title: 'keys of a lock in one slot',
   severity: 'high',
   reads: [sampleReads],
-  why: 'a lock whose fence or queue lies in another slot cannot change with it in one step',
-  fix: 'put the common part of their names in braces: {order:42}:lock and {order:42}:fence',
+  why: 'a lock cannot be updated atomically with a counter or queue in another slot',
+  fix: 'put the common part of the key names in braces: {order:42}:lock and {order:42}:fence',
   judge: ({ locks }) =>
     judgeLocks(
       locks,
-      'one hash tag for a lock and what belongs to it',
+      'one hash tag for a lock and its auxiliary keys',
       ({ notes }) => notes.find(({ code }) => code === 'split-slots')?.text.split(':')[0],
     ),
 };
@@ -46,7 +46,7 @@ export const replicated: ClusterCheck = {
   title: 'replicas of each primary',
   severity: 'med',
   reads: ['CLUSTER NODES of every primary'],
-  why: 'when a primary without a replica goes, its slots go, and the locks in them',
+  why: 'if a primary without a replica fails, the locks in its slots are unavailable',
   fix: 'add a replica: `redis-cli --cluster add-node NEW HOST:PORT --cluster-slave`',
   judge: ({ server }) =>
     judgeEach(
@@ -54,7 +54,7 @@ export const replicated: ClusterCheck = {
         lines(node, (all, own) => `${node.endpoint} has ${living(all, own)}`),
       ),
       (text) => (text.endsWith(' has 0') ? text.replace(/ has 0$/, ' has no replica') : undefined),
-      'a replica for each',
+      'a replica for each primary',
     ),
 };
 
@@ -82,7 +82,7 @@ export const noReadsWhenDown: ClusterCheck = {
   title: 'reads while the cluster is down',
   severity: 'med',
   reads: ['CONFIG GET cluster-allow-reads-when-down, cluster-require-full-coverage'],
-  why: 'a node that is cut off goes on telling who holds a lock that others have taken over',
+  why: 'a partitioned node keeps reporting a holder that has been replaced',
   fix: 'CONFIG SET cluster-allow-reads-when-down no (the default)',
   judge: ({ server, locks }) =>
     judgeEach(
@@ -105,21 +105,21 @@ function nodeSettings(
 
 export const restingSlots: ClusterCheck = {
   id: 'C05',
-  title: 'slots at rest',
+  title: 'slot migrations',
   severity: 'low',
   reads: ['CLUSTER NODES of every primary'],
-  why: 'while a slot moves, its locks are asked for at two nodes, and scripts on several keys are refused',
-  fix: 'wait until the move has ended; one that was broken off: `redis-cli --cluster fix HOST:PORT`',
+  why: "during a migration, a slot's keys are on two nodes, and multi-key scripts are refused",
+  fix: 'wait for the migration to finish; if it was interrupted, run `redis-cli --cluster fix HOST:PORT`',
   judge: ({ server }) =>
     judgeEach(
       server.nodes.map((node) =>
         lines(node, (_, own) =>
           own?.moving.length === 0
             ? 'at rest'
-            : `${node.endpoint}: ${(own?.moving ?? []).length} slots on the move`,
+            : `${node.endpoint}: ${(own?.moving ?? []).length} slots migrating`,
         ),
       ),
       (text) => (text === 'at rest' ? undefined : text),
-      'no slot on the move',
+      'no migrating slots',
     ),
 };

@@ -11,7 +11,7 @@ const maxLag: Threshold = {
   name: 'maxLag',
   unit: 'duration',
   value: 10_000,
-  about: 'a primary that has not heard of its replicas for longer must not grant locks',
+  about: 'maximum value of min-replicas-max-lag',
 };
 
 /** A lock that is lost and taken twice: a wasted query, a restarted task, or a broken order. */
@@ -22,8 +22,8 @@ export const replicasToWrite: RedisCheck = {
   title: 'replicas required to write',
   severity: 'high',
   reads: ['INFO connected_slaves', 'CONFIG GET min-replicas-to-write, min-replicas-max-lag'],
-  why: 'cut off from its replicas, a primary goes on granting locks that the promoted replica never saw',
-  fix: `min-replicas-to-write 1 or more, and min-replicas-max-lag ${maxLag.value / 1000} or less`,
+  why: 'a partitioned primary keeps granting locks that the promoted replica does not have',
+  fix: `set min-replicas-to-write to 1 or more, and min-replicas-max-lag to ${maxLag.value / 1000} or less`,
   thresholds: [maxLag],
   weights: lostLock,
   judge: (facts, limits) =>
@@ -35,25 +35,25 @@ export const replicasToWrite: RedisCheck = {
       ],
       ([needed = '', lagS = '', connected = '']) =>
         needed === '0' && connected === '0'
-          ? notApplicable('no replica is connected, and none is required: is one meant to be?')
+          ? notApplicable('no replica is connected or required; check whether that is intended')
           : {
               ok:
                 Number(needed) >= 1 &&
                 Number(lagS) >= 1 &&
                 Number(lagS) * 1000 <= limit(limits, maxLag),
               found: `min-replicas-to-write ${needed}, max-lag ${lagS} s, ${connected} connected`,
-              wanted: `1 or more, at most ${formatDuration(limit(limits, maxLag))}`,
+              wanted: `1 or more replicas, and a lag of at most ${formatDuration(limit(limits, maxLag))}`,
             },
     ),
 };
 
 export const persistence: RedisCheck = {
   id: 'R11',
-  title: 'persistence over a restart',
+  title: 'persistence',
   severity: 'high',
   reads: ['CONFIG GET appendonly, appendfsync (or INFO aof_enabled)'],
-  why: 'a server that restarts within a lease without having written it grants the lock a second time',
-  fix: 'appendonly yes with appendfsync always; or start it again only after the longest lease',
+  why: 'a server that restarts before it has persisted a lock can grant that lock twice',
+  fix: 'set appendonly yes and appendfsync always, or delay restarts by the longest lease',
   weights: lostLock,
   judge: (facts) => {
     const enabled = either(setting(facts, 'appendonly'), info(facts, 'aof_enabled'));

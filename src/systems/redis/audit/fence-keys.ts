@@ -11,20 +11,20 @@ const weights: Weights = { efficiency: 'low', undeclared: 'high' };
 
 export const lastingFences: RedisCheck = {
   id: 'R18',
-  title: 'fences that never fall',
+  title: 'fencing counter durability',
   severity: 'high',
   reads: [
     'PTTL of at most 100 counters',
     'CONFIG GET maxmemory, maxmemory-policy, appendonly, appendfsync',
     'INFO connected_slaves',
   ],
-  why: 'a counter that expires, is evicted or falls back with a restart or failover gives out old numbers again',
-  fix: 'no TTL on counters, noeviction, appendfsync always; over a failover only a counter in the resource’s own database lasts',
+  why: 'a counter that expires, is evicted or is rolled back issues old fencing tokens again',
+  fix: 'remove TTLs from counters, and set noeviction and appendfsync always; to survive a failover, keep the counter in the resource’s database',
   weights,
   judge: (facts) => {
     const { fenceKeys } = facts.server;
     if (fenceKeys.kind === 'known' && fenceKeys.value.length === 0) {
-      return nothingSeen(facts.locks, notApplicable('no lock has a counter beside it: see R17'));
+      return nothingSeen(facts.locks, notApplicable('no lock has a fencing counter: see R17'));
     }
     const keys = reading('PTTL', fenceKeys, (all) => {
       const [first, ...more] = all.filter(({ ttlMs }) => ttlMs !== undefined);
@@ -39,12 +39,12 @@ export const lastingFences: RedisCheck = {
       setting(facts, 'appendfsync'),
       info(facts, 'connected_slaves'),
     ];
-    const wanted = 'counters that last';
+    const wanted = 'durable counters';
     const hazards = hazardsOf(readings.map(({ answer }) => valueOf(answer)));
     if (hazards.length === 0) {
       return judgeBy(readings, () => ({
         ok: true,
-        found: 'without a TTL, not evicted, on disk at once',
+        found: 'no TTL, not evictable, and written to disk immediately',
         wanted,
       }));
     }
@@ -62,11 +62,11 @@ function hazardsOf(values: readonly (string | undefined)[]): readonly string[] {
     ttl === 'no TTL' ? '' : ttl,
     memory !== '0' && policy.startsWith('allkeys') ? `may be evicted (${policy})` : '',
     restartFault(aof, fsync),
-    replicas === '0' ? '' : 'may fall back by a failover (replicas follow later)',
+    replicas === '0' ? '' : 'may be rolled back by a failover (replication is asynchronous)',
   ].filter((hazard) => hazard !== '');
 }
 
 function restartFault(appendOnly: string, fsync: string): string {
-  if (['no', '0'].includes(appendOnly)) return 'lost by a restart (no append-only file)';
-  return fsync === 'always' ? '' : `may fall back by a restart (appendfsync ${fsync})`;
+  if (['no', '0'].includes(appendOnly)) return 'lost on restart (no append-only file)';
+  return fsync === 'always' ? '' : `may be rolled back by a restart (appendfsync ${fsync})`;
 }

@@ -30,8 +30,8 @@ export function requireWholeDeployment(facts: TopologyFacts, target: string): vo
   const hint =
     mode === 'cluster'
       ? 'audit the whole cluster: --target redis+cluster://HOST:PORT'
-      : 'name what it watches: --target redis+sentinel://HOST:PORT/PRIMARY_NAME';
-  const message = `${target} runs in ${mode} mode: one of several`;
+      : 'specify the monitored primary: --target redis+sentinel://HOST:PORT/PRIMARY_NAME';
+  const message = `${target} runs in ${mode} mode, and is only one server of a group`;
   throw new UsageError(message, { code: 'audit-target', hint, definite: true });
 }
 
@@ -52,7 +52,7 @@ function judgeEveryNode(
         ? {
             state: 'unknown',
             reason: facts.reason,
-            remedy: facts.remedy ?? 'is it up?',
+            remedy: facts.remedy ?? 'check that the server is running',
             evidence: [],
           }
         : check.judge({ server: facts.value, locks }, limits);
@@ -75,13 +75,13 @@ function joined(nodes: readonly OnNode[]): Judgement {
   );
   const [first] = nodes;
   if (first === undefined)
-    return { state: 'unknown', reason: 'no server was asked', remedy: 'name one', evidence };
+    return { state: 'unknown', reason: 'no server was queried', remedy: 'name one', evidence };
   const { judgement } = first;
   const words = (of: (one: Judgement) => string): string => byServers(nodes, of);
   switch (judgement.state) {
     case 'pass': {
       const more =
-        nodes.length > 1 ? ` (${first.endpoint}; ${nodes.length - 1} more are sound too)` : '';
+        nodes.length > 1 ? ` (${first.endpoint}; ${nodes.length - 1} more also passed)` : '';
       return { ...judgement, found: `${judgement.found}${more}`, evidence };
     }
     case 'fail':
@@ -96,7 +96,7 @@ function joined(nodes: readonly OnNode[]): Judgement {
   }
 }
 
-/** `10.0.0.1:6379 and 2 more: appendfsync no; 10.0.0.4:6379: no append-only file`. */
+/** `10.0.0.1:6379 and 2 more: appendfsync no; redis.example.com:6379: no append-only file`. */
 function byServers(nodes: readonly OnNode[], of: (one: Judgement) => string): string {
   const servers = new Map<string, string[]>();
   for (const { endpoint, judgement } of nodes) {

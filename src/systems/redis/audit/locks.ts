@@ -11,7 +11,7 @@ const maxTtl: Threshold = {
   name: 'maxTtl',
   unit: 'duration',
   value: 3_600_000,
-  about: 'longest TTL of a lock',
+  about: 'maximum lock TTL',
 };
 
 export const immortalLocks: RedisCheck = {
@@ -20,9 +20,9 @@ export const immortalLocks: RedisCheck = {
   severity: 'high',
   reads: [sampleReads],
   why: 'a lock without a TTL is never freed when its owner dies',
-  fix: 'take locks by SET key token NX PX lease, in one command; `fencepost show NAME` looks at one',
+  fix: 'acquire locks with one command, SET key token NX PX lease; inspect existing locks with `fencepost show NAME`',
   judge: ({ locks }) =>
-    judgeLocks(locks, 'every lock with a TTL', (lock) =>
+    judgeLocks(locks, 'a TTL on every lock', (lock) =>
       lock.state === 'no-ttl' ? 'no TTL' : undefined,
     ),
 };
@@ -32,8 +32,8 @@ export const longTtl: RedisCheck = {
   title: 'length of TTLs',
   severity: 'med',
   reads: [sampleReads],
-  why: 'after a crash nobody gets the lock until its TTL has run out',
-  fix: 'a short lease that the owner renews',
+  why: 'after a crash, the lock is unavailable until its TTL expires',
+  fix: 'use a short lease, and renew it',
   thresholds: [maxTtl],
   judge: ({ locks }, limits) => {
     const maxMs = limit(limits, maxTtl);
@@ -56,11 +56,11 @@ const fewLocks = 10;
 export const spreadTags: RedisCheck = {
   id: 'N03',
   enabledBy: 'keys',
-  title: 'hash tags that spread locks',
+  title: 'hash tag distribution',
   severity: 'med',
   reads: [sampleReads],
-  why: 'locks under one hash tag all lie in one slot: one node of the cluster serves them, and one loss takes them all',
-  fix: 'put the id into the braces, {order:42}:lock, not what all have in common',
+  why: 'locks with the same hash tag are all on one node, so one failure affects all of them',
+  fix: 'put the resource ID in the braces, as in {order:42}:lock, instead of a common prefix',
   judge: ({ locks }) => {
     const names = (valueOf(locks)?.locks ?? []).map(({ ref }) => ref.name);
     if (locks.kind !== 'unknown' && names.length < fewLocks) {
@@ -68,7 +68,7 @@ export const spreadTags: RedisCheck = {
     }
     const tags = new Set(names.map(tagOf));
     const [tag = ''] = tags;
-    return judgeLocks(locks, 'a tag for each', () =>
+    return judgeLocks(locks, 'a hash tag for each lock', () =>
       tags.size === 1 ? `all in {${tag}}` : undefined,
     );
   },
@@ -80,8 +80,8 @@ export const tagsTogether: RedisCheck = {
   title: 'lock and fence in one slot',
   severity: 'high',
   reads: [sampleReads],
-  why: 'in a cluster keys of different slots cannot change in one step: a fence beside its lock is then no fence',
-  fix: 'one hash tag for a lock and all that belongs to it: {order:42}:lock and {order:42}:fence',
+  why: 'a Cluster cannot update keys in different slots atomically, so fencing tokens can be issued out of order',
+  fix: 'use one hash tag for a lock and its auxiliary keys: {order:42}:lock and {order:42}:fence',
   judge: ({ locks }) =>
     judgeLocks(locks, 'one hash tag for all keys of a lock', ({ ref, helpers }) => {
       const apart = helpers.find((key) => tagOf(key) !== tagOf(ref.name));

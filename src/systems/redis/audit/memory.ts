@@ -13,7 +13,7 @@ const maxUsed: Threshold = {
   name: 'maxUsed',
   unit: 'share',
   value: 0.85,
-  about: 'share of the memory above which acquiring is about to fail',
+  about: 'maximum share of memory in use',
 };
 
 export const evictionPolicy: RedisCheck = {
@@ -21,8 +21,8 @@ export const evictionPolicy: RedisCheck = {
   title: 'eviction of locks',
   severity: 'high',
   reads: ['CONFIG GET maxmemory, maxmemory-policy (or INFO)'],
-  why: 'a full server with an eviction policy deletes keys, locks among them; volatile-* picks just those with a TTL',
-  fix: 'give locks an instance of their own with maxmemory-policy noeviction',
+  why: 'a full server evicts keys, including locks; volatile-* policies select exactly the keys that have a TTL',
+  fix: 'store locks on a dedicated instance with maxmemory-policy noeviction',
   judge: (facts) =>
     judgeBy(
       [
@@ -42,8 +42,8 @@ export const memoryHeadroom: RedisCheck = {
   title: 'memory headroom',
   severity: 'med',
   reads: ['INFO used_memory, used_memory_rss, maxmemory, total_system_memory'],
-  why: 'a server without memory refuses to take locks (OOM), and renewals that write',
-  fix: 'raise maxmemory or move other data away; `MEMORY STATS` shows what takes it',
+  why: 'a server that is out of memory rejects acquires and some renewals',
+  fix: 'raise maxmemory or move other data; `MEMORY STATS` shows the usage',
   thresholds: [maxUsed],
   judge: (facts, limits) => {
     const max = whole(info(facts, 'maxmemory'));
@@ -51,7 +51,7 @@ export const memoryHeadroom: RedisCheck = {
     const room = unlimited ? whole(info(facts, 'total_system_memory')) : max;
     const fullShare = limit(limits, maxUsed);
     const wanted = `at most ${Math.round(fullShare * 100)} %`;
-    const name = unlimited ? 'the machine; a limit of its container is not seen' : 'maxmemory';
+    const name = unlimited ? 'system memory; container limits are not visible' : 'maxmemory';
     const readings = [
       whole(info(facts, 'used_memory')),
       room,
@@ -63,7 +63,7 @@ export const memoryHeadroom: RedisCheck = {
       const [used = 0, all = 0, resident = 0, machine = all] = values.map(Number);
       const residentShare = machine === 0 ? 0 : resident / machine;
       if (used / all <= fullShare && residentShare > fullShare) {
-        const found = `${Math.round(residentShare * 100)} % of the machine with fragments and rewrites`;
+        const found = `${Math.round(residentShare * 100)} % of system memory, including fragmentation and rewrites`;
         return { ok: false, found, wanted };
       }
       const found = `${Math.round((used / all) * 100)} % of ${name}`;
@@ -77,14 +77,14 @@ export const evictedKeys: RedisCheck = {
   title: 'evicted keys',
   severity: 'high',
   reads: ['INFO evicted_keys, uptime_in_seconds'],
-  why: 'a lock may have been among the keys that the server threw away',
-  fix: 'noeviction on an instance of its own; CONFIG RESETSTAT then starts the count again',
+  why: 'the evicted keys may have included a lock',
+  fix: 'use noeviction on a dedicated instance, then reset the count with CONFIG RESETSTAT',
   judge: (facts) =>
     judgeBy(
       [whole(info(facts, 'evicted_keys')), whole(info(facts, 'uptime_in_seconds'))],
       ([evicted = '', uptimeS = '']) => ({
         ok: evicted === '0',
-        found: `${evicted} evicted since its start ${formatDuration(Number(uptimeS) * 1000)} ago, or CONFIG RESETSTAT`,
+        found: `${evicted} keys evicted since the server started ${formatDuration(Number(uptimeS) * 1000)} ago, or since CONFIG RESETSTAT`,
         wanted: 'none',
       }),
     ),
@@ -94,16 +94,16 @@ const maxOthers: Threshold = {
   name: 'maxOthers',
   unit: 'count',
   value: 1000,
-  about: 'keys beside the locks of an instance that are none, and belong to none',
+  about: 'maximum number of keys that are unrelated to locks',
 };
 
 export const sharedInstance: RedisCheck = {
   id: 'R22',
-  title: 'other data beside locks',
+  title: 'other data on the server',
   severity: 'med',
   reads: ['INFO keyspace', sampleReads],
-  why: 'other data shares memory, eviction policy, FLUSHALL and the one thread with the locks, in another numbered database too',
-  fix: 'move the other data to an instance of its own, not to another database number',
+  why: 'other data shares memory, the eviction policy, FLUSHALL and the server thread with the locks, even in another database',
+  fix: 'move the other data to a separate instance, not to another database number',
   thresholds: [maxOthers],
   judge: ({ server, locks: sample }, limits) => {
     const { locks = [], others = 0 } = valueOf(sample) ?? {};
@@ -114,9 +114,9 @@ export const sharedInstance: RedisCheck = {
       sample,
       () => `locks ${locks.length}, other keys ${others}`,
     );
-    const wanted = 'locks alone, in one database';
+    const wanted = 'only locks, in one database';
     if (crowded) {
-      const found = `${countWord(others)} other keys beside ${locks.length} locks`;
+      const found = `${countWord(others)} other keys and ${locks.length} locks`;
       return judgeBy([listed], () => ({ ok: false, found, wanted }));
     }
     return judgeBy([databases, listed], ([used = '']) => ({

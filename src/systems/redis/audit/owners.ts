@@ -6,10 +6,10 @@ import type { RedisCheck } from './facts.ts';
 
 export const tokens: RedisCheck = {
   id: 'R07',
-  title: 'one token for each grant',
+  title: 'unique owner tokens',
   severity: 'high',
   reads: [sampleReads],
-  why: 'with a value that every holder writes alike, a release can delete the lock of the next one',
+  why: "if all holders write the same value, a release can delete the next holder's lock",
   fix: 'write a new random value at each acquire, and delete by a script that compares it',
   judge: ({ locks }) =>
     judgeLocks(locks, 'a random value in every lock', ({ notes }) => {
@@ -20,26 +20,26 @@ export const tokens: RedisCheck = {
 
 export const ownersNamed: RedisCheck = {
   id: 'R08',
-  title: 'owners that can be found',
+  title: 'identifiable holders',
   severity: 'low',
   reads: [sampleReads],
-  why: 'when a lock is stuck, nobody can say which process has it, and whether that still lives',
-  fix: 'write host and process beside the random part, as in "web-3@10.0.3.7:8f14e45f…"',
+  why: 'without a host in the value, you cannot find the process that holds a stuck lock',
+  fix: 'add the host and process to the random value, as in "web-3@10.0.3.7:8f14e45f…"',
   judge: ({ locks }) =>
     judgeLocks(locks, 'a host or process in every value', ({ holders }) =>
       (valueOf(holders) ?? []).some(({ place }) => place.kind === 'unknown')
-        ? 'its value names no host'
+        ? 'its value contains no host'
         : undefined,
     ),
 };
 
 export const fenced: RedisCheck = {
   id: 'R17',
-  title: 'fence of each lock',
+  title: 'fencing tokens',
   severity: 'high',
   reads: [sampleReads],
-  why: 'an owner that was paused beyond its lease writes on, and nothing tells its writes from the next owner’s',
-  fix: 'take a number with each grant (INCR in the script that takes the lock), and let the resource refuse smaller ones',
+  why: 'without a fencing token, the resource cannot reject writes from a holder whose lease has expired',
+  fix: 'issue a token with each grant (INCR in the acquire script), and make the resource reject smaller tokens',
   weights: { efficiency: 'low' },
   judge: ({ locks }, { groups = [] }) =>
     judgeLocks(locks, 'a fencing token for every lock', ({ ref, fence }) =>
@@ -52,10 +52,10 @@ export const leftovers: RedisCheck = {
   title: 'queues without a lock',
   severity: 'med',
   reads: [sampleReads],
-  why: 'the next to acquire waits behind members of a queue that are gone: nobody gets the lock',
-  fix: '`fencepost show NAME` names the keys that are left and says when they may be removed',
+  why: 'new clients wait behind dead queue entries, so the lock is never granted',
+  fix: 'run `fencepost show NAME` to see the remaining entries and when they can be removed',
   judge: ({ locks }) =>
-    judgeLocks(locks, 'no queue that has lost its lock', ({ state }) =>
+    judgeLocks(locks, 'no queue without a lock', ({ state }) =>
       state === 'orphan-waiters' ? 'waiters, but no lock' : undefined,
     ),
 };

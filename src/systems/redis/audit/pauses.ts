@@ -10,8 +10,7 @@ const maxPause: Threshold = {
   name: 'maxPause',
   unit: 'share',
   value: 0.1,
-  about:
-    'share of a lease for which the server may stand still: a tenth makes the second renewal late',
+  about: 'maximum server pause, as a share of the lease',
 };
 
 function longestPauseMs(limits: Limits): number {
@@ -29,8 +28,8 @@ export const slowCommands: RedisCheck = {
   title: 'slow commands',
   severity: 'med',
   reads: ['SLOWLOG GET 128', 'CONFIG GET slowlog-log-slower-than'],
-  why: 'one thread runs all commands: while a slow one runs, no lock is renewed',
-  fix: 'find the command in SLOWLOG GET and its caller; KEYS and big ranges become SCAN and pages',
+  why: 'Redis runs one command at a time, so a slow command blocks all renewals',
+  fix: 'find the command and its client with SLOWLOG GET; replace KEYS and large ranges with paged reads',
   thresholds: [maxPause],
   judge: (facts, limits) => {
     const wantedMs = longestPauseMs(limits);
@@ -58,7 +57,7 @@ export const slowCommands: RedisCheck = {
         return {
           state: 'unknown',
           reason: `slowlog-log-slower-than ${logged}: commands over ${formatDuration(wantedMs)} are not all logged`,
-          remedy: `needs slowlog-log-slower-than between 0 and ${wantedMs * 1000}`,
+          remedy: `set slowlog-log-slower-than between 0 and ${wantedMs * 1000}`,
           evidence: [{ command: 'CONFIG GET slowlog-log-slower-than', value: logged }],
         };
       },
@@ -68,21 +67,21 @@ export const slowCommands: RedisCheck = {
 
 export const forkTime: RedisCheck = {
   id: 'R14',
-  title: 'time of forks',
+  title: 'fork time',
   severity: 'med',
   reads: ['INFO latest_fork_usec, total_forks'],
-  why: 'while it forks for a snapshot or a rewrite, the server answers nobody',
-  fix: 'turn transparent huge pages off; less memory for one server; snapshots on a replica',
+  why: 'the server does not respond while it forks for a snapshot or rewrite',
+  fix: 'disable transparent huge pages, reduce the data per server, or take snapshots on a replica',
   thresholds: [maxPause],
   judge: (facts, limits) => {
     const forks = info(facts, 'total_forks', '');
     if (forks.answer.kind !== 'unknown' && forks.answer.value === '0') {
-      return notApplicable('it has not forked since its start, or CONFIG RESETSTAT');
+      return notApplicable('no fork since the server started, or since CONFIG RESETSTAT');
     }
     const wantedMs = longestPauseMs(limits);
     return judgeBy([whole(info(facts, 'latest_fork_usec'))], ([micros = '']) => ({
       ok: Number(micros) / 1000 <= wantedMs,
-      found: `the latest took ${formatDuration(Number(micros) / 1000)}`,
+      found: `the latest fork took ${formatDuration(Number(micros) / 1000)}`,
       wanted: `at most ${pauseWords(limits)}`,
     }));
   },
@@ -93,8 +92,8 @@ export const idleConnections: RedisCheck = {
   title: 'idle and dead connections',
   severity: 'low',
   reads: ['CONFIG GET timeout, tcp-keepalive'],
-  why: 'a timeout below the lease cuts owners that work; without keepalive dead owners stay connected',
-  fix: 'timeout 0 (or above the lease) and tcp-keepalive 300 or less',
+  why: 'a timeout shorter than the lease disconnects active holders; without keepalive, dead holders appear connected',
+  fix: 'set timeout to 0 or above the lease, and tcp-keepalive to 300 or less',
   judge: (facts, { leaseMs }) =>
     judgeBy(
       [whole(setting(facts, 'timeout')), whole(setting(facts, 'tcp-keepalive'))],

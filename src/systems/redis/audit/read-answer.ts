@@ -13,8 +13,8 @@ export function answered<T>(
   if (isRefusal(reply)) {
     return unknown(`${command} was refused (NOPERM)`, `needs ${permission}`);
   }
-  const remedy = `ask whoever runs this server for the answer to ${command}`;
-  if (isUnknownCommand(reply)) return unknown(`${command} is not offered by this server`, remedy);
+  const remedy = `ask the server's administrator for the output of ${command}`;
+  if (isUnknownCommand(reply)) return unknown(`${command} is not supported by this server`, remedy);
   if ('code' in reply && reply.code === 'server-error') {
     return unknown(`${command}: ${reply.message}`, remedy);
   }

@@ -78,7 +78,7 @@ function settingOf(name: AuditedSetting, reply: unknown): Known<Text> {
   const found = answered(reply, command, '+config|get', (answer, what) => asArray(answer, what)[1]);
   if (found.kind === 'unknown') return found;
   return found.value === undefined
-    ? unknown(`this server tells no ${name}`, `ask whoever runs this server for ${name}`)
+    ? unknown(`this server does not report ${name}`, `ask the server's administrator for ${name}`)
     : known(asText(found.value, command));
 }
 

@@ -36,7 +36,7 @@ export async function readFenceKeys(
     }
   }
   return all.length > sampled.length
-    ? partial(keys, `of ${all.length} counters ${sampled.length} were looked at`)
+    ? partial(keys, `only ${sampled.length} of ${all.length} counters were checked`)
     : known(keys);
 }
 
@@ -73,7 +73,7 @@ export async function readUsers(
     rights.push({ user, may: may.value });
   }
   return users.length > maxUsers
-    ? partial(rights, `of ${users.length} users ${maxUsers} were looked at`)
+    ? partial(rights, `only ${maxUsers} of ${users.length} users were checked`)
     : known(rights);
 }
 

@@ -22,7 +22,7 @@ export function info({ server }: RedisAuditFacts, field: string, absent?: string
     command,
     answer:
       value === undefined
-        ? unknown(`INFO has no ${field}`, `ask whoever runs this server for ${field}`)
+        ? unknown(`INFO has no ${field}`, `ask the server's administrator for ${field}`)
         : { kind: 'known', value },
   };
 }

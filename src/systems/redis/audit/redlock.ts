@@ -17,8 +17,8 @@ export const majority: RedlockCheck = {
   title: 'number of servers',
   severity: 'high',
   reads: ['the target'],
-  why: 'a majority of fewer than three survives no loss, and an even number no more than one less',
-  fix: 'three or five servers, in the target and in every client',
+  why: 'fewer than three servers tolerate no failure, and an even number adds no tolerance',
+  fix: 'use three or five servers, in the target and in every client',
   judge: ({ server: { nodes } }) => ({
     state: nodes.length >= 3 && nodes.length % 2 === 1 ? 'pass' : 'fail',
     found: `${nodes.length} servers`,
@@ -41,11 +41,11 @@ function infos(
 
 export const independent: RedlockCheck = {
   id: 'K02',
-  title: 'servers that are independent',
+  title: 'server independence',
   severity: 'high',
   reads: ['INFO run_id, role, master_replid of every server'],
-  why: 'two names for one server, or a replica of another, give one vote twice',
-  fix: 'name each server once; replicas have no place among them',
+  why: 'a server that is listed twice, or together with its replica, votes twice',
+  fix: 'list each server once, and list no replicas',
   judge: ({ server: { nodes } }) =>
     judgeTogether(
       infos(
@@ -61,8 +61,8 @@ export const independent: RedlockCheck = {
             return `${replicas} of them ${replicas === 1 ? 'is a replica' : 'are replicas'}`;
           return oneServer(nodes);
         },
-        sound: (reported) => `${reported.length} primaries of their own`,
-        wanted: 'servers that know nothing of each other',
+        sound: (reported) => `${reported.length} independent primaries`,
+        wanted: 'independent servers',
       },
     ),
 };
@@ -75,7 +75,7 @@ function oneServer(nodes: readonly RedisNode[]): string | undefined {
     const runId = info?.get('run_id');
     if (runId === undefined) continue;
     const before = seen.get(runId);
-    if (before !== undefined) return `${before} and ${endpoint} are one server`;
+    if (before !== undefined) return `${before} and ${endpoint} are the same server`;
     seen.set(runId, endpoint);
   }
   return undefined;
@@ -85,9 +85,9 @@ export const spread: RedlockCheck = {
   id: 'K03',
   title: 'servers on several machines',
   severity: 'med',
-  reads: ['the hosts in the target; of zones nothing is known'],
+  reads: ['the hosts in the target; zones are not checked'],
   why: 'when a majority shares a machine, one failure ends every lock',
-  fix: 'no more than a minority of the servers on one machine, or in one zone',
+  fix: 'run only a minority of the servers on any one machine or in any one zone',
   judge: ({ server: { nodes } }) => {
     const counts = new Map<string, number>();
     for (const { endpoint } of nodes) {
@@ -98,7 +98,7 @@ export const spread: RedlockCheck = {
     return {
       state: count > nodes.length / 2 ? 'fail' : 'pass',
       found: `${count} of ${nodes.length} on ${host}`,
-      wanted: 'a minority on each',
+      wanted: 'a minority on each machine',
       evidence: [
         { command: 'the target', value: nodes.map(({ endpoint }) => endpoint).join(', ') },
       ],
@@ -115,8 +115,8 @@ export const remembered: RedlockCheck = {
     'CONFIG GET appendonly, appendfsync',
     'the lease of --lease or the profile, and the longest TTL',
   ],
-  why: 'a server that started again without its locks votes a second time for what it had granted',
-  fix: 'appendfsync always; or start a server again only after the longest lease has run out',
+  why: 'a server that restarts without its locks can grant them a second time',
+  fix: 'set appendfsync always, or delay restarts by the longest lease',
   judge: ({ server: { nodes }, locks }, { leaseMs }) => {
     const ttls = (valueOf(locks)?.locks ?? []).map(({ lease }) =>
       lease.kind === 'ttl' ? lease.ttlMs : 0,
@@ -152,11 +152,11 @@ export const remembered: RedlockCheck = {
 
 export const wholeLocks: RedlockCheck = {
   id: 'K05',
-  title: 'locks that a majority has',
+  title: 'locks on a majority',
   severity: 'med',
   reads: [sampleReads],
-  why: 'a lock on a minority, or with several owners, is what a client left behind that failed or gave up half way',
-  fix: '`fencepost show NAME` tells what each server has; let clients release on every server when they fail',
+  why: 'a lock on a minority of servers, or with several owners, was left by an incomplete acquire',
+  fix: 'inspect each server with `fencepost show NAME`; make clients release on all servers after a failed acquire',
   judge: ({ locks }) =>
     judgeLocks(locks, 'one owner on a majority', ({ state }) =>
       state === 'partial' ? 'on a minority only' : state === 'split' ? 'several owners' : undefined,
@@ -170,11 +170,11 @@ function allowedDriftMs(leaseMs: number): number {
 
 export const clocksTogether: RedlockCheck = {
   id: 'K06',
-  title: 'clocks of the servers',
+  title: 'server clocks',
   severity: 'high',
   reads: ['TIME of every server, 20 times within a second'],
-  why: 'a lease is as long as the quickest clock makes it; clocks that are apart were stepped, or will be',
-  fix: 'one time source for all servers, slewed and never stepped',
+  why: 'the fastest clock shortens the lease, and clocks that differ are likely to be stepped',
+  fix: 'use one time source for all servers, and slew the clocks instead of stepping them',
   judge: ({ server: { nodes } }, { leaseMs }) => {
     const clocks = nodes.map(({ endpoint, facts }): Reading => {
       const command = `TIME of ${endpoint}`;
@@ -188,7 +188,7 @@ export const clocksTogether: RedlockCheck = {
     return judgeBy(clocks, (reported) => ({
       ok: offsets(reported) <= allowedDriftMs(leaseMs),
       found: `${offsets(reported)} ms apart`,
-      wanted: `at most ${Math.round(allowedDriftMs(leaseMs))} ms, what a lease of ${formatDuration(leaseMs)} allows for`,
+      wanted: `at most ${Math.round(allowedDriftMs(leaseMs))} ms, the drift allowance of a ${formatDuration(leaseMs)} lease`,
     }));
   },
 };

@@ -25,8 +25,8 @@ export const sentinelCount: SentinelCheck = {
   title: 'number of sentinels',
   severity: 'high',
   reads: ['SENTINEL MASTER of every sentinel: num-other-sentinels'],
-  why: 'a failover needs a majority: with fewer than three the loss of one stops it, and an even number adds nothing',
-  fix: 'three or five sentinels, each on a machine of its own',
+  why: 'a failover requires a majority: fewer than three sentinels tolerate no failure, and an even number adds no tolerance',
+  fix: 'run three or five sentinels on separate machines',
   judge: ({ server }) =>
     judgeEach(
       words(server, 'SENTINEL MASTER', ({ others }) => `${others + 1} sentinels`),
@@ -40,8 +40,8 @@ export const quorumMajority: SentinelCheck = {
   title: 'quorum of the sentinels',
   severity: 'high',
   reads: ['SENTINEL MASTER of every sentinel: quorum, num-other-sentinels'],
-  why: 'with a quorum below the majority a few sentinels, cut off, call a living primary down',
-  fix: 'SENTINEL SET NAME quorum N on every sentinel, N more than half of them',
+  why: 'with a quorum below the majority, a few partitioned sentinels can declare a healthy primary down',
+  fix: 'run SENTINEL SET NAME quorum N on every sentinel, where N is a majority',
   judge: ({ server }) =>
     judgeEach(
       words(server, 'SENTINEL MASTER', ({ quorum, others }) => `${quorum} of ${others + 1}`),
@@ -62,19 +62,19 @@ export const failoverInLease: SentinelCheck = {
     sampleReads,
     'the lease of --lease or the profile',
   ],
-  why: 'the promoted replica may not know a lock whose owner still works: it grants it a second time',
-  fix: 'fence the resource, or take locks by majority (Redlock) or from a consensus store; a shorter lease only makes it rarer',
+  why: 'the promoted replica may not have a lock that is still in use, and can grant it again',
+  fix: 'use fencing tokens, Redlock or a consensus store; a shorter lease only reduces the risk',
   weights: lostLock,
   judge: ({ server, locks }, { leaseMs, groups = [] }) => {
     const downAfter = words(server, 'SENTINEL MASTER', ({ downAfterMs }) => `${downAfterMs} ms`);
-    const wanted = 'a fence for locks whose lease outlives a failover';
+    const wanted = 'a fencing token for locks whose lease outlives a failover';
     const judged = judgeLocks(locks, wanted, ({ ref, fence }) =>
       fence.kind === 'token' || isFencedElsewhere(ref.name, groups) ? undefined : 'no fence',
     );
     if (judged.state !== 'fail') return judged;
     return judgeBy(downAfter.slice(0, 1), ([after = '']) => ({
       ok: leaseMs < parseInt(after, 10),
-      found: `a lease of ${formatDuration(leaseMs)}, failover from ${formatDuration(parseInt(after, 10))} on: ${judged.found}`,
+      found: `lease ${formatDuration(leaseMs)}, failover after ${formatDuration(parseInt(after, 10))}: ${judged.found}`,
       wanted,
     }));
   },
@@ -85,8 +85,8 @@ export const failoverPossible: SentinelCheck = {
   title: 'a failover is possible',
   severity: 'high',
   reads: ['SENTINEL CKQUORUM on every sentinel'],
-  why: 'when the primary goes now, nobody takes its place: no lock is taken or renewed',
-  fix: 'start the sentinels that are missing; SENTINEL CKQUORUM NAME says how many are',
+  why: 'if the primary fails now, no replica is promoted, and locks cannot be acquired or renewed',
+  fix: 'start the missing sentinels; SENTINEL CKQUORUM NAME reports how many are usable',
   judge: ({ server }) =>
     judgeEach(
       server.sentinels.map(({ sentinel, word }) => {
@@ -103,8 +103,8 @@ export const onePrimary: SentinelCheck = {
   title: 'one primary for all sentinels',
   severity: 'high',
   reads: ['SENTINEL MASTER of every sentinel'],
-  why: 'clients of sentinels that name different primaries take the same lock twice',
-  fix: 'wait for a failover that is under way; else SENTINEL RESET NAME on the one that is wrong',
+  why: 'if sentinels report different primaries, two clients can acquire the same lock',
+  fix: 'wait for any failover to finish, or run SENTINEL RESET NAME on the sentinel that disagrees',
   judge: ({ server }) =>
     judgeTogether(
       words(server, 'SENTINEL MASTER', ({ primary }) => primary),

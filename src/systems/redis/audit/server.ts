@@ -7,10 +7,10 @@ import type { RedisCheck } from './facts.ts';
 
 export const lockRole: RedisCheck = {
   id: 'R09',
-  title: 'role of the server',
+  title: 'server role',
   severity: 'high',
   reads: ['ROLE (or INFO role)'],
-  why: 'a replica is behind its primary and takes no locks: what it says of them may be over',
+  why: 'a replica cannot grant locks, and its data may be stale',
   fix: 'point the lock clients, and this audit, at the primary',
   judge: (facts) =>
     judgeBy(
@@ -27,7 +27,7 @@ const oldest: Threshold = {
   name: 'oldest',
   unit: 'version',
   value: versionNumber('6.2'),
-  about: 'oldest version that somebody keeps up; given, it also speaks for 7.0',
+  about: 'minimum supported version; if set, it also applies to 7.0',
 };
 
 /** Release lines that upstream has ended: below 6.2, and 7.0. Valkey began at 7.2. */
@@ -43,17 +43,15 @@ export const supportedVersion: RedisCheck = {
   title: 'supported version',
   severity: 'med',
   reads: ['INFO redis_version, valkey_version'],
-  why: 'an ended release line gets no fixes, unless your distribution carries them over',
-  fix: 'upgrade to 7.2 or later (or allow it knowingly, where a distribution patches it)',
+  why: 'an end-of-life version receives no fixes unless your distribution provides them',
+  fix: 'upgrade to 7.2 or later, unless your distribution provides patches',
   thresholds: [oldest],
   judge: (facts, limits) =>
     judgeBy(
       [inForm(either(info(facts, 'valkey_version'), info(facts, 'redis_version')), /^\d+\.\d+/)],
       ([version = '']) => ({
         ok: !ended(version, limits),
-        found: ended(version, limits)
-          ? `${version}, which upstream has ended; a server does not tell whether its distribution patches it`
-          : version,
+        found: ended(version, limits) ? `${version} is end-of-life` : version,
         wanted: limits.overrides?.has(oldest)
           ? `${versionWord(limit(limits, oldest))} or later`
           : '6.2, or 7.2 and later',

@@ -44,10 +44,10 @@ const serverChecks = [
   applicationCheck('ACL DRYRUN', {
     id: 'R23',
     reads: [
-      'ACL DRYRUN USER, the commands of its library on the sampled locks that it may take',
+      "ACL DRYRUN USER with the library's commands, on the sampled locks",
       'ACL DRYRUN USER FLUSHALL, KEYS, CONFIG SET, DEBUG',
     ],
-    fix: 'ACL SETUSER with a ~ pattern for each helper key that is named, or %RW~; channels by &; -@dangerous',
+    fix: 'use ACL SETUSER to add a ~ or %RW~ pattern for each listed key, an & pattern for each channel, and -@dangerous',
   }),
   locks.spreadTags,
   locks.tagsTogether,

@@ -4,14 +4,14 @@ import type { RedisCheck } from './facts.ts';
 
 export const dangerousRights: RedisCheck = {
   id: 'R15',
-  title: 'dangerous rights of users',
+  title: 'dangerous permissions',
   severity: 'high',
   reads: ['ACL LIST', 'ACL DRYRUN USER FLUSHALL, KEYS, CONFIG SET, DEBUG'],
-  why: 'one slip of an application with FLUSHALL drops every lock; KEYS and DEBUG stop the server for all',
+  why: 'an accidental FLUSHALL deletes every lock; KEYS and DEBUG block the server',
   fix: 'ACL SETUSER app -@dangerous -@admin, with ~ patterns for its own keys; waive this for an operator’s account',
   judge: ({ server: { users } }) => {
     if (users.kind === 'known' && users.value.length === 0) {
-      return notApplicable('no user but this account is switched on');
+      return notApplicable('no other user is enabled');
     }
     return judgeBy(
       [
@@ -24,8 +24,8 @@ export const dangerousRights: RedisCheck = {
       ],
       ([found = '']) => ({
         ok: found === '',
-        found: found === '' ? 'none may FLUSHALL, KEYS, CONFIG SET or DEBUG' : found,
-        wanted: 'none of these for an application',
+        found: found === '' ? 'no user can run FLUSHALL, KEYS, CONFIG SET or DEBUG' : found,
+        wanted: 'no application account with these permissions',
       }),
     );
   },

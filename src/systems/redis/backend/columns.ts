@@ -2,22 +2,22 @@
 import type { ColumnMeanings } from '../../../domain/lock/column-meanings.ts';
 
 export const redisColumns: ColumnMeanings = {
-  NAME: 'The key, as it is on the server.',
+  NAME: 'The Redis key.',
   STATE:
-    'held: a record with a TTL. NO-TTL: a record that nothing but a deletion ends. ORPHAN: waiters are queued and nobody holds it. free: the layout keeps a record, and nobody holds it.',
+    'held: the key has a TTL. NO-TTL: the key never expires. ORPHAN: there are waiters but no holder. free: the key exists but has no holder.',
   OWNER:
-    'The value of the key, or the field of its hash. A random token names no host; @HOST is told by the value or by CLIENT LIST.',
-  TTL: 'PTTL of the key, counted by the server. "never": the key has none.',
-  HELD: 'Only where the record says since when. It is never computed from the TTL: a renewal would hide how long it is held.',
+    "The key's value or hash field. @HOST comes from the value or from CLIENT LIST; a random token identifies no host.",
+  TTL: 'The key\'s PTTL. "never" means that it has no TTL.',
+  HELD: 'Shown only if the record contains its acquisition time. The TTL is not used, because renewals reset it.',
   WAITERS:
-    'Entries of the queue that the layout keeps (Redisson fair locks), or subscribers of its channel. "?" where waiters only poll: the server does not see them.',
+    'Queue entries (Redisson fair locks) or channel subscribers. "?" means that waiters poll, so the server cannot count them.',
   FENCE:
-    'The counter beside the lock, where the layout has one. It protects a resource only if that refuses smaller numbers.',
+    "The lock's fencing counter, if it has one. It protects only a resource that rejects smaller tokens.",
 };
 
 export const redlockColumns: ColumnMeanings = {
   ...redisColumns,
   STATE:
-    'Over all servers: held when one value is on a majority, PARTIAL when it is on fewer, SPLIT when several values are there and none has a majority, UNKNOWN when too few servers answer.',
+    'held: one value is on a majority of servers. PARTIAL: it is on a minority. SPLIT: several values exist and none has a majority. UNKNOWN: too few servers respond.',
   TTL: 'The time until the owner loses its majority. Without a majority, the time until the last copy expires.',
 };

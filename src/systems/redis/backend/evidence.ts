@@ -35,12 +35,12 @@ export async function idleTime(
 function toIdleTime(answer: unknown): IdleTime {
   if (typeof answer === 'number') return known(answer * 1000);
   if (answer === null) return unknown('there is no such key');
-  if (isRefusal(answer)) return unknown('OBJECT IDLETIME was refused', 'needs +object|idletime');
+  if (isRefusal(answer)) return unknown('OBJECT IDLETIME was refused', 'grant +object|idletime');
   if (answer instanceof Error && answer.message.includes('LFU')) {
-    return unknown('the server keeps no idle times under an LFU maxmemory-policy');
+    return unknown('the server does not track idle times under an LFU maxmemory-policy');
   }
   if (answer instanceof Error && !isUnknownCommand(answer)) return unknown(answer.message);
-  return unknown('the server does not tell idle times');
+  return unknown('the server does not report idle times');
 }
 
 export async function gatherEvidence(
@@ -92,7 +92,7 @@ async function connectionEvidence(
     points: 'none',
     finding: named
       ? known(`none of the ${rows.length} connections comes from the address in the owner value`)
-      : unknown('the owner value names no connection, so none of the clients can be matched'),
+      : unknown('the owner value does not identify a client connection'),
   };
 }
 

@@ -21,15 +21,15 @@ const pageLength = 200;
 const streamSource = 'acquire stream';
 
 export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef): LockHistory {
-  let complete: Known<string> = unknown('the history was not read to its end');
+  let complete: Known<string> = unknown('the history was not read completely');
   async function* records(): AsyncGenerator<FenceRecord> {
     const open = await context();
     const found = await findLock(open, ref);
     const fenced = found?.recognised?.convention === fencepostFenced;
     if (found === undefined || !fenced) {
       complete = unknown(
-        'Redis keeps no history of this layout: only the present holder is known',
-        'a fenced lock of fencepost keeps one',
+        'Redis stores no history for this convention: only the current holder is known',
+        'record changes with `fencepost watch --record FILE`',
       );
       if (found !== undefined) yield* presentHolders(open, found);
       return;
@@ -47,7 +47,7 @@ function* presentHolders(context: InspectContext, found: Found): Generator<Fence
     yield {
       fence: snapshot.fence,
       owner: known(holder.owner),
-      grantedAt: unknown('the record does not say since when'),
+      grantedAt: unknown('the record has no acquisition time'),
       ended: { how: 'holding' },
       source: 'present record',
     };
@@ -114,7 +114,7 @@ class StreamReading {
     if (this.#first === undefined) {
       return unknown(
         'the lock has no history stream',
-        'it was made by other means, or the stream was deleted',
+        'the lock was created without one, or the stream was deleted',
       );
     }
     const since = this.#first.at ?? `entry ${this.#first.id}`;
@@ -143,7 +143,7 @@ function toRecord(entry: StreamEntry, ended: FenceRecord['ended']): FenceRecord 
   return {
     fence:
       fence === undefined
-        ? { kind: 'unknown', reason: 'the entry has no number' }
+        ? { kind: 'unknown', reason: 'the entry has no fencing token' }
         : { kind: 'token', token: fence, source: 'counter' },
     owner: owner === undefined ? unknown('the entry has no owner') : known(owner),
     grantedAt: at === undefined ? unknown('the entry of the grant was trimmed') : known(at),

@@ -98,7 +98,7 @@ async function findRecord(
   if (record === undefined) return findAbsent(backendContext, page, forced);
   return {
     ...(await readRecognised(backendContext, record, forced)),
-    idle: idle.get(record.key) ?? { kind: 'unknown', reason: 'not asked' },
+    idle: idle.get(record.key) ?? { kind: 'unknown', reason: 'not queried' },
     notes: [],
   };
 }
@@ -222,7 +222,7 @@ function force(record: RedisRecord, convention: RedisConvention): Recognised {
       `"${record.key}" holds a ${record.type}, and a ${convention.title} is a ${wanted}: that library's lock attempts fail with WRONGTYPE`,
       {
         code: 'wrong-type',
-        hint: 'the name is taken by something else; see what it is without --convention',
+        hint: 'the key is used for other data; run the command without --convention to see it',
         definite: true,
       },
     );
@@ -235,7 +235,7 @@ function helperNote(requested: Text): LockNote {
   return {
     code: 'asked-for-helper',
     severity: 'info',
-    text: `${requested} belongs to this lock and is no lock itself`,
+    text: `${requested} is an auxiliary key of this lock`,
   };
 }
 

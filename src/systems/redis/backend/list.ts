@@ -69,7 +69,7 @@ async function otherServerSince(
 ): Promise<string | undefined> {
   const now = await backendContext.context().catch(tolerated);
   if (now instanceof Error) {
-    return `whether ${server.endpoint} was the same server to the end is not known: ${now.message}`;
+    return `cannot confirm that ${server.endpoint} did not restart during the listing: ${now.message}`;
   }
   return now.runId === runId
     ? undefined
@@ -282,7 +282,7 @@ function sharedNote(owner: string, row: LockSnapshot): LockNote {
     code: 'shared-owner',
     severity: weak ? 'warn' : 'info',
     text: weak
-      ? `the owner value ${owner} is shared with another lock here: it names no single holder`
+      ? `another lock has the same owner value ${owner}, so it does not identify one holder`
       : `the owner ${owner} also holds another lock here`,
   };
 }

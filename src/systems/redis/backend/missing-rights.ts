@@ -23,7 +23,7 @@ export const inspectorRights =
 export function permissionRemedy(text: string, doing: 'connect' | 'read' | 'write'): string {
   const command = refusedCommand(text);
   if (command === undefined) {
-    return 'needs a key or channel pattern that covers it (ACL SETUSER … ~pattern &pattern)';
+    return 'grant a matching key or channel pattern (ACL SETUSER … ~pattern &pattern)';
   }
   const needed = command.startsWith('cluster|')
     ? `needs ${[...new Set([`+${command}`, '+cluster|slots', '+cluster|info'])].join(' ')}`
@@ -32,5 +32,5 @@ export function permissionRemedy(text: string, doing: 'connect' | 'read' | 'writ
   const rights = text.includes('or its subcommand')
     ? inspectorRights.replaceAll(/ \+\w+_ro/g, '')
     : inspectorRights;
-  return doing === 'write' ? needed : `${needed}\nall that reading takes: ${rights}`;
+  return doing === 'write' ? needed : `${needed}\npermissions for inspection: ${rights}`;
 }

@@ -86,7 +86,7 @@ export function joined(pages: readonly Page[]): Page {
     cursor: '0',
     scanned: 0,
     hidden: pages.reduce((sum, { hidden }) => sum + hidden, 0),
-    serverTimeMs: pages[0]?.serverTimeMs ?? unknown('no node was asked'),
+    serverTimeMs: pages[0]?.serverTimeMs ?? unknown('no node was queried'),
     records: pages.flatMap(({ records }) => records),
   };
 }
@@ -135,7 +135,7 @@ export function typeNamed(name: string): RedisType {
 /** TIME's {seconds, microseconds}; anything else is a refusal. */
 export function parseTime(reply: unknown): Known<number> {
   if (isUnknownCommand(reply)) return unknown('the server has no TIME command');
-  if (!Array.isArray(reply)) return unknown('the server’s clock was refused', 'needs +time');
+  if (!Array.isArray(reply)) return unknown('the server refused TIME', 'needs +time');
   return known(Math.floor(epochMs(reply)));
 }
 

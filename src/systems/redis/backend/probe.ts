@@ -99,11 +99,11 @@ async function capabilities(
   return {
     release: other?.conditionalDelete === true ? writable : hold,
     hold,
-    endSession: { can: false, reason: 'a Redis lock hangs on no session' },
+    endSession: { can: false, reason: 'Redis locks have no session' },
     history: {
       can: false,
-      reason: 'Redis keeps no history; only fencepost’s own fenced locks carry one',
-      remedy: 'a fenced lock of fencepost keeps one',
+      reason: 'Redis stores history only for fencepost’s own fenced locks',
+      remedy: 'record changes with `fencepost watch --record FILE`',
     },
     clients: allowed(clients, 'CLIENT LIST was refused', '+client|list'),
     waiters: allowed(subscribers, 'PUBSUB NUMSUB was refused', '+pubsub|numsub'),

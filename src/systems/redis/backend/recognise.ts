@@ -182,7 +182,7 @@ export function toRecognition(
   if (recognised === undefined) {
     return {
       convention: unrecognised,
-      title: 'no lock layout recognised',
+      title: 'the lock format is not recognized',
       confidence: 'low',
       candidates: [],
       forced: false,

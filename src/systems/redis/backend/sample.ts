@@ -42,10 +42,10 @@ export async function sampleLease(
   if (seen.identity === undefined || lease.kind !== 'ttl') {
     return noSample(
       'not-applicable',
-      lease.kind === 'never' ? 'a lock without a TTL is never renewed' : 'nobody holds it',
+      lease.kind === 'never' ? 'a lock without a TTL is never renewed' : 'the lock is free',
     );
   }
-  if (lease.ttlMs <= 0) return noSample('not-applicable', 'its own time has run out');
+  if (lease.ttlMs <= 0) return noSample('not-applicable', 'the holder’s lease has expired');
   const stored = readIdentity(seen.identity.record, context.conventions);
   const role = valueOf(seen.server.role);
   // The lease of a Redlock summarizes several servers: compare with this server's own TTL.

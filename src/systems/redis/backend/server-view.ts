@@ -64,7 +64,7 @@ function toRole(word: string | undefined, isProxy: boolean): ServerFacts['role']
 }
 
 export function oneNode(endpoint: string): string {
-  return `this is one node of a cluster, without the locks of the others: use redis+cluster://${endpoint}`;
+  return `this is one node of a cluster, so locks on other nodes are not shown: use redis+cluster://${endpoint}`;
 }
 
 /** The view that goes with every answer of this one server. */
@@ -106,15 +106,15 @@ function lag(info: ReadonlyMap<string, string>): Known<number> {
   const received = Number(info.get('slave_read_repl_offset'));
   const applied = Number(info.get('slave_repl_offset'));
   if (info.get('master_link_status') === 'down') {
-    return unknown('the link is down: what the primary did since is not known here');
+    return unknown('the replication link is down, so recent writes are missing');
   }
   if (Number.isNaN(received) || Number.isNaN(applied)) {
-    return unknown('this server does not tell', 'ask the primary (INFO replication)');
+    return unknown('not reported by this server', 'run INFO replication on the primary');
   }
   return {
     kind: 'partial',
     value: Math.max(0, received - applied),
-    reason: 'counts only what was received and not applied',
+    reason: 'counts only data that was received but not yet applied',
   };
 }
 

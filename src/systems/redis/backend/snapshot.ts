@@ -73,7 +73,7 @@ function splitNotes(
         {
           code: 'split-slots',
           severity: 'warn',
-          text: `${apart.join(', ')} ${apart.length === 1 ? 'lies' : 'lie'} in another hash slot than the lock: they cannot change in one step`,
+          text: `${apart.join(', ')} ${apart.length === 1 ? 'lies' : 'lie'} in another hash slot than the lock: they cannot be updated atomically`,
         },
       ];
 }
@@ -125,11 +125,11 @@ function identityOf(
 
 function leaseOf(record: RedisRecord, decoded: Decoded): Lease {
   if (decoded.lease !== undefined) return decoded.lease;
-  if (record.type === 'none') return { kind: 'unknown', reason: 'nobody holds it' };
+  if (record.type === 'none') return { kind: 'unknown', reason: 'the lock is free' };
   if (record.ttlMs === undefined) return { kind: 'never' };
   const own = decoded.holders.kind === 'known' ? decoded.holders.value[0]?.lease : undefined;
   const grantedMs =
-    own?.kind === 'ttl' ? own.grantedMs : unknown('Redis keeps only what is left of a TTL');
+    own?.kind === 'ttl' ? own.grantedMs : unknown('Redis stores only the remaining TTL');
   return { kind: 'ttl', ttlMs: record.ttlMs, grantedMs };
 }
 
@@ -138,8 +138,8 @@ function undecoded(record: RedisRecord): Decoded {
     state: 'unknown',
     mode: 'exclusive',
     holders: unknown(
-      `a ${record.type} in no known lock layout`,
-      'name its layout with --convention if it is a lock',
+      `a ${record.type} in an unrecognized format`,
+      'if this is a lock, specify its format with --convention',
     ),
     waiters: { kind: 'unknown', reason: 'not recognised as a lock' },
     fence: { kind: 'unknown', reason: 'not recognised as a lock' },

@@ -143,7 +143,7 @@ function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[
   }
   const state = info.get('cluster_state');
   if (state !== 'ok') {
-    return { can: false, reason: `cluster_state is ${stringToText(state ?? 'not told')}` };
+    return { can: false, reason: `cluster_state is ${stringToText(state ?? 'not reported')}` };
   }
   const failing = Number(info.get('cluster_slots_fail') ?? 0);
   const doubtful = Number(info.get('cluster_slots_pfail') ?? 0);
@@ -161,7 +161,9 @@ export function disagreements(
     const slot = differingSlot(chosen, map);
     if (slot === undefined) return [];
     const [here, there] = [chosen.ownerOf(slot), map.ownerOf(slot)].map(nameOf);
-    return [`${displayEndpoint(source)} sees slot ${slot} at ${there}, the latest news is ${here}`];
+    return [
+      `${displayEndpoint(source)} reports slot ${slot} at ${there}, but the newest configuration has ${here}`,
+    ];
   });
 }
 

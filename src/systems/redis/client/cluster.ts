@@ -144,14 +144,14 @@ export class Cluster extends ConnectionPool {
       throw (
         errors.find((one) => one instanceof PermissionError || one instanceof UsageError) ??
         errors[0] ??
-        new TargetError(`${this.display} names no host`, { code: 'target-unreachable' })
+        new TargetError(`${this.display} has no host`, { code: 'target-unreachable' })
       );
     }
     const disputes = disagreements(first.map, rest);
     this.#disputed = disputes.length > 0;
     this.#doubts = [
       ...disputes,
-      ...errors.map((error) => `a node cannot be asked: ${error.message}`),
+      ...errors.map((error) => `a node cannot be queried: ${error.message}`),
     ];
     // A cluster that is still forming has an empty map, which must not be cached.
     if (first.map.nodes.length === 0) this.invalidate();
@@ -188,7 +188,7 @@ export class Cluster extends ConnectionPool {
   }
 
   #notClustered(endpoint: Endpoint): UsageError {
-    return new UsageError(`${displayEndpoint(endpoint)} is no node of a Redis Cluster`, {
+    return new UsageError(`${displayEndpoint(endpoint)} is not a node of a Redis Cluster`, {
       code: 'not-a-cluster',
       hint: 'use redis:// for a single server, redis+sentinel:// for its sentinels, redlock:// for independent ones',
       definite: true,

@@ -42,7 +42,7 @@ const replies: readonly Rule[] = [
       PermissionError,
       'wrong-password',
       `${loginOf(at)} refused the user name or password`,
-      'check FENCEPOST_PASSWORD or the password file, and the user name in the URL; a password without a name wants a colon before it',
+      'check FENCEPOST_PASSWORD or the password file, and the user name in the URL; for a password without a user name, use redis://:PASSWORD@HOST',
     ],
   },
   {
@@ -51,7 +51,7 @@ const replies: readonly Rule[] = [
     make: (_text, at) => [
       PermissionError,
       'password-needed',
-      `${at.display} wants a password and none was given`,
+      `${at.display} requires a password and none was given`,
       missingPasswordHint,
     ],
   },
@@ -91,8 +91,8 @@ const replies: readonly Rule[] = [
     make: (_text, at) => [
       TargetError,
       'slot-moving',
-      `${at.display} is handing this slot over: some of the keys are there, some on the next node`,
-      'try again when the slot has arrived (CLUSTER NODES tells, also if the move is stuck)',
+      `${at.display} is migrating this slot, and its keys are on two nodes`,
+      'try again after the migration; check its progress with CLUSTER NODES',
     ],
   },
   {
@@ -102,7 +102,7 @@ const replies: readonly Rule[] = [
       TargetError,
       'cluster-down',
       `${at.display} serves nothing: ${quoted(text)}`,
-      'mend the cluster first: see CLUSTER INFO',
+      'repair the cluster first: see CLUSTER INFO',
     ],
   },
   {
@@ -122,7 +122,7 @@ const replies: readonly Rule[] = [
       TargetError,
       'unknown-command',
       `${at.display} answered ${quoted(text)}`,
-      'is it a Sentinel? redis+sentinel://HOST:PORT/PRIMARY_NAME; or a proxy or old version that lacks the command?',
+      'for a Sentinel, use redis+sentinel://HOST:PORT/PRIMARY_NAME; otherwise, a proxy or an old version may lack the command',
     ],
   },
   {
@@ -131,7 +131,7 @@ const replies: readonly Rule[] = [
     make: (_text, at) => [
       TargetError,
       'replica-stale',
-      `${at.display} is a replica that lost its primary and refuses to answer from old data`,
+      `${at.display} is a replica that lost its primary and refuses to serve stale data`,
       'point fencepost at the primary, or set replica-serve-stale-data yes',
     ],
   },
@@ -141,7 +141,7 @@ const replies: readonly Rule[] = [
     make: (_text, at) => [
       TargetError,
       'target-busy',
-      `${at.display} is busy running somebody's script`,
+      `${at.display} is busy running a script`,
       'try again later',
     ],
   },
@@ -152,7 +152,7 @@ const replies: readonly Rule[] = [
       TargetError,
       'writes-refused',
       `${at.display} refuses writes: ${quoted(text)}`,
-      'mend the server first',
+      'fix the server error, then try again',
     ],
   },
   {
@@ -171,7 +171,7 @@ const replies: readonly Rule[] = [
     make: (text, at) => [
       TargetError,
       'connection-refused-by-server',
-      `${at.display} turned the connection away: ${quoted(text)}`,
+      `${at.display} rejected the connection: ${quoted(text)}`,
       'see the server’s protected-mode and maxclients settings',
     ],
   },
@@ -185,14 +185,14 @@ const socketSentences: Readonly<Record<string, string>> = {
   EHOSTUNREACH: 'host unreachable',
   ENETUNREACH: 'network unreachable',
   ENOTFOUND: 'no such host name',
-  EAI_AGAIN: 'the host name could not be looked up',
+  EAI_AGAIN: 'the host name could not be resolved',
 };
 
 /** Any error of ioredis, Node's sockets or our own deadlines as a FencepostError. */
 export function toFencepostError(error: unknown, at: ErrorContext): FencepostError {
   if (error instanceof FencepostError) return error;
   if (!(error instanceof Error)) {
-    return new InternalError('something that is no error was thrown', { code: 'internal' });
+    return new InternalError('an unknown error occurred', { code: 'internal' });
   }
   const rule = replies.find(({ sign }) => sign.test(error.message));
   if (rule !== undefined) {
@@ -216,15 +216,15 @@ function connectionError(error: Error, at: ErrorContext): FencepostError {
   if (isTlsFailure(error, code)) {
     return new TargetError(`no secure connection to ${at.display}: ${tlsSentence(error, code)}`, {
       code: 'tls-failed',
-      hint: 'check ca=, cert=, key= and servername= in the URL; a clear-text port wants redis://',
+      hint: 'check ca=, cert=, key= and servername= in the URL; for a plaintext port, use redis://',
       cause,
       definite,
     });
   }
   if (/RESP type|Please report this/.test(error.message)) {
-    return new TargetError(`${at.display} does not speak the Redis protocol`, {
+    return new TargetError(`${at.display} does not use the Redis protocol`, {
       code: 'not-redis',
-      hint: 'is this the right port?',
+      hint: 'check the port in the URL',
       cause,
       definite,
     });
@@ -249,11 +249,11 @@ function connectionError(error: Error, at: ErrorContext): FencepostError {
 function unreachableHint(code: string, at: ErrorContext): string {
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return 'check the host name';
   if (code === 'ECONNREFUSED') {
-    return 'is the server up, and is this the right port? `fencepost lab up redis` starts a throwaway one';
+    return 'check that the server is running on this port; `fencepost lab up redis` starts a temporary one';
   }
   return at.tls
-    ? 'is the server up, and does it speak TLS on this port?'
-    : 'is the server up, and does it speak clear text on this port? TLS wants rediss://. A proxy may also disconnect on a command that it does not support.';
+    ? 'check that the server is running and uses TLS on this port'
+    : 'check that the server is running; if it uses TLS, write rediss://. A proxy may also disconnect on a command that it does not support.';
 }
 
 /** A request timed out. The server may have executed it. */
@@ -263,7 +263,7 @@ export function requestTimeout(timeoutMs: number, at: ErrorContext): TargetError
     hint:
       at.doing === 'connect'
         ? unreachableHint('', at)
-        : 'is the server up and not stopped or overloaded?',
+        : 'check that the server is not paused or overloaded',
     cause: new Error(`no reply within ${timeoutMs} ms`),
     definite: at.doing !== 'write',
   });
@@ -280,9 +280,9 @@ export function unreadable(key: Text): PermissionError {
 
 /** A reply with an unexpected structure. */
 export function badReply(what: string): TargetError {
-  return new TargetError(`the server's answer to ${what} has an unexpected shape`, {
+  return new TargetError(`the server's answer to ${what} has an unexpected format`, {
     code: 'bad-reply',
-    hint: 'is this a Redis, or a proxy that imitates one?',
+    hint: 'check that the target is a Redis server, not an incompatible proxy',
   });
 }
 
@@ -347,21 +347,21 @@ function isTlsFailure(error: Error, code: string): boolean {
 
 function tlsSentence(error: Error, code: string): string {
   if (/wrong version number|packet length/i.test(error.message) || code === 'EPROTO') {
-    return 'the server does not speak TLS on this port';
+    return 'the server does not use TLS on this port';
   }
   if (/alert certificate required|alert handshake failure/i.test(error.message)) {
-    return 'the server wants a client certificate (cert= and key=)';
+    return 'the server requires a client certificate (cert= and key=)';
   }
   if (/alert (?:unknown ca|bad certificate|certificate unknown)/i.test(error.message)) {
-    return 'the server does not trust the client certificate that was shown';
+    return 'the server does not trust the client certificate';
   }
   const known: Readonly<Record<string, string>> = {
     CERT_HAS_EXPIRED: 'its certificate has expired',
-    DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is signed by itself only',
+    DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is self-signed',
     SELF_SIGNED_CERT_IN_CHAIN: 'its certificate chain ends in an authority that is not trusted',
     UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is not signed by a trusted authority',
     UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'its certificate is not signed by a trusted authority',
-    ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate names another host',
+    ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is for another host',
   };
   return known[code] ?? stringToText(error.message);
 }

@@ -107,7 +107,7 @@ export function connectionOptions({
 export function serverConnection(options: ClientOptions, endpoint: Endpoint): ServerConnection {
   const { target } = options;
   if (!/^\d{0,5}$/.test(databaseOf(target))) {
-    throw new UsageError(`${displayTarget(target)} names no database number`, {
+    throw new UsageError(`${displayTarget(target)} has no valid database number`, {
       code: 'protocol-target',
       hint: 'put the database number after the hosts, as in redis://host:port/0',
       definite: true,

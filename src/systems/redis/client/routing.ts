@@ -49,11 +49,14 @@ function connectionFor(options: ClientOptions): ServerConnection | SentinelRoute
   if (target.kind === 'redis') return serverConnection(options, target.endpoints[0]);
   if (target.kind === 'redis-sentinel') return new SentinelRouter(options);
   if (target.kind === 'redis-cluster') return new ClusterRouter(options);
-  throw new UsageError(`${displayTarget(target)} is no Redis with one lock server`, {
-    code: 'protocol-target',
-    hint: 'this protocol runs on redis://, redis+sentinel:// and redis+cluster:// targets',
-    definite: true,
-  });
+  throw new UsageError(
+    `${displayTarget(target)} is not a Redis target with one primary for each lock`,
+    {
+      code: 'protocol-target',
+      hint: 'this protocol runs on redis://, redis+sentinel:// and redis+cluster:// targets',
+      definite: true,
+    },
+  );
 }
 
 /** The addresses that Sentinel or Cluster announce to clients. Empty for a single server. */

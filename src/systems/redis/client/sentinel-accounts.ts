@@ -45,7 +45,7 @@ function readPassword(file: string): Secret {
 function unusable(what: string): UsageError {
   return new UsageError(`${what}, which should hold the password of the sentinels`, {
     code: 'password-file',
-    hint: 'give sentinel-password-file= in the URL a readable file with the password and nothing else',
+    hint: 'set sentinel-password-file= in the URL to a readable file that contains only the password',
     definite: true,
   });
 }

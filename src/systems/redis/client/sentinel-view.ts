@@ -53,9 +53,9 @@ export function doubts(view: SentinelView): readonly string[] {
   return [
     ...others.map(
       ({ sentinel, primary }) =>
-        `sentinel ${sentinel} names ${stringToText(displayEndpoint(primary))} as primary, the others ${stringToText(named)}`,
+        `sentinel ${sentinel} reports ${stringToText(displayEndpoint(primary))} as primary, but the others report ${stringToText(named)}`,
     ),
-    ...silent.map((why) => `a sentinel cannot be asked: ${why}`),
+    ...silent.map((why) => `a sentinel cannot be queried: ${why}`),
   ];
 }
 
@@ -69,7 +69,7 @@ export function health(view: SentinelView): Ability {
       /^(s_down|o_down|failover_in_progress|disconnected)$/.test(flag),
     );
     if (bad.length > 0) {
-      return { can: false, reason: `sentinel ${sentinel} says of the primary: ${bad.join(', ')}` };
+      return { can: false, reason: `sentinel ${sentinel} flags the primary as: ${bad.join(', ')}` };
     }
   }
   // Epoch 0 means that there has been no failover. A restart also resets a sentinel's timer, so a
@@ -83,14 +83,14 @@ export function health(view: SentinelView): Ability {
     return {
       can: false,
       reason: `sentinel ${latest.sentinel} changed the primary ${ago}s ago: locks may have been lost`,
-      remedy: `look at the lock again in ${settledMs / 1000}s`,
+      remedy: `check the lock again in ${settledMs / 1000}s`,
     };
   }
   const total = view.reports.length + view.silent.length;
   if (agreeing(view.reports).length * 2 <= total) {
     return {
       can: false,
-      reason: `no majority of the ${total} sentinels names one primary`,
+      reason: `no majority of the ${total} sentinels agrees on one primary`,
       remedy: doubts(view).join('; '),
     };
   }
@@ -110,8 +110,8 @@ export function stillPrimary({ primary, reports }: SentinelView, endpoint: strin
   if (leaving !== undefined) {
     return {
       can: false,
-      reason: `sentinel ${leaving.sentinel} is replacing this primary by another`,
-      remedy: 'plan again when the failover is over',
+      reason: `sentinel ${leaving.sentinel} is failing over this primary`,
+      remedy: 'run the command again after the failover',
     };
   }
   const epoch = Math.max(-1, ...naming.map(({ configEpoch }) => configEpoch));
@@ -123,7 +123,7 @@ export function stillPrimary({ primary, reports }: SentinelView, endpoint: strin
   if (named === endpoint) return { can: true };
   return {
     can: false,
-    reason: `the sentinels name ${stringToText(named)} as primary by now, not ${stringToText(endpoint)}`,
+    reason: `the sentinels now report ${stringToText(named)} as primary, not ${stringToText(endpoint)}`,
     remedy: 'plan again',
   };
 }

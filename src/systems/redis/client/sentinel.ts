@@ -134,10 +134,10 @@ export class Sentinels {
     const clear = errors.find((one) => one instanceof UsageError || one instanceof PermissionError);
     if (clear !== undefined) return clear;
     return new TargetError(
-      `none of the ${errors.length} sentinels of ${displayTarget(this.#target)} can be asked: ${errors[0]?.message ?? ''}`,
+      `none of the ${errors.length} sentinels of ${displayTarget(this.#target)} can be queried: ${errors[0]?.message ?? ''}`,
       {
         code: 'target-unreachable',
-        hint: 'are these the ports of the sentinels (usually 26379)?',
+        hint: 'check that these are the Sentinel ports (usually 26379)',
         definite: true,
       },
     );
@@ -204,12 +204,10 @@ export class Sentinel implements SessionSource {
   }
 
   #loginRefused(cause: PermissionError | undefined): PermissionError {
-    const account = this.#hasSentinelAccount
-      ? 'the account given for it'
-      : 'the account of the servers';
-    return new PermissionError(`sentinel ${this.endpoint} does not let in ${account}`, {
+    const account = this.#hasSentinelAccount ? 'the Sentinel account' : 'the Redis account';
+    return new PermissionError(`sentinel ${this.endpoint} rejected ${account}`, {
       code: cause?.code ?? 'wrong-password',
-      hint: 'sentinels have users of their own: add sentinel-user=NAME&sentinel-password-file=FILE to the URL',
+      hint: 'sentinels have separate accounts: add sentinel-user=NAME&sentinel-password-file=FILE to the URL',
       cause,
       definite: true,
     });
@@ -217,7 +215,7 @@ export class Sentinel implements SessionSource {
 
   #unknownPrimary(name: string): UsageError {
     return new UsageError(
-      `sentinel ${displayEndpoint(this.#endpoint)} watches no primary named "${stringToText(name)}"`,
+      `sentinel ${displayEndpoint(this.#endpoint)} monitors no primary named "${stringToText(name)}"`,
       {
         code: 'unknown-primary',
         hint: 'the name is the first word of `sentinel monitor` in its configuration; list them: redis-cli -p PORT SENTINEL MASTERS',
@@ -234,7 +232,7 @@ export class Sentinel implements SessionSource {
 function primaryName(target: Target): string {
   const [name = '', ...more] = primaryNameOf(target).split('/');
   if (name !== '' && more.length === 0) return name;
-  throw new UsageError(`${displayTarget(target)} names no primary`, {
+  throw new UsageError(`${displayTarget(target)} has no primary name`, {
     code: 'bad-target',
     hint: urlHint,
     definite: true,

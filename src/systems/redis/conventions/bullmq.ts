@@ -28,11 +28,11 @@ const base = stringLock({
   // Workers wait for jobs.
   waiters: 'nobody',
   warnings: [
-    'the job is then stalled: another worker starts it again, while this one may still be at it',
+    'after the release, BullMQ treats the job as stalled and restarts it, possibly while the current worker is still running it',
   ],
   hold: {
     as: 'nothing',
-    reason: 'a job whose lock is another’s is stalled: hold its queue instead',
+    reason: 'BullMQ treats a job as stalled if its lock is replaced; pause the queue instead',
   },
 });
 
@@ -53,5 +53,5 @@ function workerNotes({ key, siblings }: RedisRecord): LockNote[] {
   const worker = siblings.get(jobKey(key))?.fields?.get(processedBy);
   return worker === undefined
     ? []
-    : [{ code: 'worker', severity: 'info', text: `the job names its worker: ${worker}` }];
+    : [{ code: 'worker', severity: 'info', text: `the job's worker is ${worker}` }];
 }

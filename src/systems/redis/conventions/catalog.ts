@@ -58,20 +58,32 @@ type Fields = z.output<typeof entryShape>;
 
 function checkHash(entry: FileEntry, { owner, grant }: Fields): void {
   if (owner?.field === undefined) {
-    const hint = 'owner: { field: NAME }';
-    entry.report(['owner'], 'a hash needs the field that holds the owner', hint);
+    const hint = 'add owner: { field: NAME }';
+    entry.report(
+      ['owner'],
+      'type: hash requires owner.field, the hash field that stores the owner token',
+      hint,
+    );
   } else if (grant?.includes(owner.field) === false) {
-    entry.report(['grant'], `"${owner.field}", the owner, is not among them`, 'add it');
+    entry.report(
+      ['grant'],
+      `"grant" does not include the owner field "${owner.field}"`,
+      'add the owner field to the "grant" list',
+    );
   }
 }
 
 function checkString(entry: FileEntry, { owner, grant }: Fields): void {
   if (owner?.field !== undefined) {
-    entry.report(['owner', 'field'], 'a string has no fields', 'type: hash, or leave it out');
+    entry.report(
+      ['owner', 'field'],
+      'a Redis string has no fields',
+      'set type: hash, or remove owner.field',
+    );
   }
   if (grant !== undefined) {
-    const hint = 'leave it out: the whole value is compared';
-    entry.report(['grant'], 'a string has no fields', hint);
+    const hint = 'remove "grant"; a release compares the whole string value';
+    entry.report(['grant'], 'a Redis string has no fields', hint);
   }
 }
 
@@ -83,8 +95,8 @@ function parseWake(
 ): Wake | undefined {
   const words = new Map(entriesOf(value));
   if (words.has('publish') === words.has('push')) {
-    const hint = 'write a list entry for each';
-    entry.report(path, 'a wake-up has either "publish" or "push"', hint);
+    const hint = 'write a separate "wake" entry for each action';
+    entry.report(path, 'a "wake" entry requires exactly one of "publish" and "push"', hint);
     return undefined;
   }
   return words.has('publish')
@@ -129,12 +141,16 @@ function checkHelperKey(
   const named = [...template.captures];
   const missing = file.key.captures.filter((name) => !named.includes(name));
   if (template.source === file.key.source || template.source === `<${wholeKey}>`) {
-    entry.report(path, 'it is the key of the lock itself', 'name another key');
+    entry.report(
+      path,
+      'this auxiliary key is the same as the lock key',
+      'use a different key pattern',
+    );
   } else if (missing.length > 0 && !named.includes(wholeKey)) {
     entry.report(
       path,
-      `<${missing.join('>, <')}> of the key is not in "${template.source}"`,
-      `each lock needs one of its own: use every capture of the key, or <${wholeKey}>`,
+      `"${template.source}" is missing <${missing.join('>, <')}> from the key pattern`,
+      `the name must be unique to each lock: include every placeholder of the key pattern, or <${wholeKey}>`,
     );
   }
 }
@@ -148,6 +164,10 @@ function checkCaptures(
   const known = [...file.key.captures, wholeKey];
   for (const name of template.captures) {
     if (known.includes(name)) continue;
-    entry.report(path, `<${name}> is no capture of the key`, `known: <${known.join('>, <')}>`);
+    entry.report(
+      path,
+      `the placeholder <${name}> is not defined in the key pattern`,
+      `known: <${known.join('>, <')}>`,
+    );
   }
 }

@@ -111,7 +111,9 @@ function decode(description: CustomRedis, record: RedisRecord): Decoded {
     mode: 'exclusive',
     holders:
       holder === undefined
-        ? unknown(`the record names no owner in the way that ${description.id} says`)
+        ? unknown(
+            `the record has no owner in the format that the convention ${description.id} defines`,
+          )
         : known([{ ...holder, holds: 1 }]),
     waiters: waitersOf(description, record, captures),
     fence: fenceOf(description, record, captures),
@@ -157,8 +159,8 @@ function waitersOf(
   return {
     kind: 'unknown',
     reason: list
-      ? 'waiters sleep on a list, and the server does not tell who sleeps on which'
-      : 'this layout keeps no record of waiters',
+      ? 'waiters block on a list, and Redis does not report which list a client is blocked on'
+      : 'this convention does not record waiters',
   };
 }
 
@@ -171,7 +173,10 @@ function fenceOf(
   const [key] = filled([fence], captures);
   const token = key === undefined ? undefined : parseToken(record.siblings.get(key)?.value);
   return token === undefined
-    ? { kind: 'unknown', reason: `its counter ${key ?? fence.source} holds no number` }
+    ? {
+        kind: 'unknown',
+        reason: `the fencing counter ${key ?? fence.source} does not contain a number`,
+      }
     : { kind: 'token', token, source: 'counter' };
 }
 
@@ -209,5 +214,8 @@ function release(description: CustomRedis, record: RedisRecord): RedisRelease {
 function holdOf({ type, owner, id }: CustomRedis): RedisRelease['hold'] {
   return type === 'string' && owner.json === undefined && owner.pattern === undefined
     ? { as: 'string' }
-    : { as: 'nothing', reason: `${id} says how an owner reads, not how one is written` };
+    : {
+        as: 'nothing',
+        reason: `the convention ${id} defines how to read an owner value, but not how to write one`,
+      };
 }

@@ -51,7 +51,7 @@ export const distributedLockReadWrite: RedisConvention = {
     publish: [],
     push: [],
     warnings: [],
-    hold: { as: 'nothing', reason: 'a read/write lock cannot be replaced in one step' },
+    hold: { as: 'nothing', reason: 'a read/write lock cannot be replaced atomically' },
   }),
 };
 
@@ -118,7 +118,7 @@ function decode(record: RedisRecord): Decoded {
             {
               code: 'shared-ttl',
               severity: 'info',
-              text: 'all readers have one TTL: a dead one stays while another renews it',
+              text: 'all readers share one TTL, so a dead reader remains while any other reader renews the lock',
             },
           ]
         : [],
@@ -142,7 +142,8 @@ function leaseOf(record: RedisSibling | undefined): Lease {
 
 /** Of the others only a writer that waits leaves a mark. */
 function waitersOf(writer: Writer | undefined): Decoded['waiters'] {
-  if (writer?.waiting !== true) return { kind: 'unknown', reason: 'waiters poll' };
+  if (writer?.waiting !== true)
+    return { kind: 'unknown', reason: 'waiters poll and are not recorded' };
   return {
     kind: 'exact',
     list: [
@@ -152,7 +153,7 @@ function waitersOf(writer: Writer | undefined): Decoded['waiters'] {
         mode: 'write',
         place: handlePlace(writer.handle),
         lease: leaseOf(writer.record),
-        note: 'other waiters poll and leave no mark',
+        note: 'other waiters poll and are not recorded',
       },
     ],
   };

@@ -84,10 +84,10 @@ function decode(record: RedisRecord): Decoded {
     holders: holdersOf(record, owner),
     waiters: {
       kind: 'unknown',
-      reason: 'waiters of this protocol poll; no record is kept of them',
+      reason: 'waiters poll and are not recorded',
     },
     fence: fenceOf(fence ?? counter),
-    heldForMs: held ? heldFor(record) : unknown('nobody holds it'),
+    heldForMs: held ? heldFor(record) : unknown('the lock is not held'),
     helpers: keysOf(record.key).filter((key) => hasSibling(record, key)),
     notes: notesOf(fence, counter),
     weakOwner: false,
@@ -107,7 +107,10 @@ function holdersOf(record: RedisRecord, owner: Text | undefined): Decoded['holde
 
 function fenceOf(token: bigint | undefined): Fence {
   return token === undefined
-    ? { kind: 'unknown', reason: 'neither the record nor its counter holds a number' }
+    ? {
+        kind: 'unknown',
+        reason: 'neither the lock record nor its counter contains a fencing token',
+      }
     : { kind: 'token', token, source: 'counter' };
 }
 
@@ -125,8 +128,8 @@ function notesOf(fence: bigint | undefined, counter: bigint | undefined): LockNo
       severity: 'warn',
       text:
         counter === undefined
-          ? `the fence counter is missing although token ${fence} was given: the next grant would start again at 1`
-          : `the fence counter is at ${counter}, behind the token ${fence} already given`,
+          ? `the fencing counter is missing although token ${fence} was issued: the next grant would restart at 1`
+          : `the fencing counter is ${counter}, lower than the already issued token ${fence}`,
     },
   ];
 }
@@ -156,7 +159,7 @@ function release(record: RedisRecord): RedisRelease {
     warnings:
       record.fields?.has(field.grantedAt) === true
         ? []
-        : ['the record has no grant time: it was not written whole'],
+        : ['the lock record is incomplete: it has no grant time'],
     hold: {
       as: 'hash',
       fields: [

@@ -60,5 +60,5 @@ function titleOf(key: Text, value: Text | undefined): string {
 const slotNote = {
   code: 'one-slot',
   severity: 'info',
-  text: 'one slot of a limiter: each of its slots is a key of its own',
+  text: 'this key is one slot of a concurrency limiter; each slot has a separate key',
 } as const;

@@ -50,7 +50,7 @@ export function scoredHolders(
 /** `Decoded.holders` of them. */
 export function knownHolders({ holders, capped }: ScoredHolders): Decoded['holders'] {
   return capped
-    ? { kind: 'partial', value: holders, reason: 'there are more members than were read' }
+    ? { kind: 'partial', value: holders, reason: 'only some members of the set were read' }
     : known(holders);
 }
 
@@ -105,8 +105,8 @@ export function expiredNote(expired: number): readonly LockNote[] {
   if (expired === 0) return [];
   const text =
     expired === 1
-      ? 'one hold has run out and lingers in the record; the next acquire removes it'
-      : `${expired} holds have run out and linger in the record; the next acquire removes them`;
+      ? '1 expired holder is still in the record; the next acquire removes it'
+      : `${expired} expired holders are still in the record; the next acquire removes them`;
   return [
     {
       code: 'expired-members',
@@ -138,7 +138,7 @@ export function orphansOn(record: RedisRecord, channel: Text): number {
 export function subscribedWaiters(record: RedisRecord, channel: Text): Waiters {
   const subscribers = record.siblings.get(channel)?.subscribers;
   if (subscribers === undefined) {
-    return { kind: 'unknown', reason: 'the subscribers of its channel were not counted' };
+    return { kind: 'unknown', reason: "the subscribers of the lock's channel were not counted" };
   }
   return subscribers.kind === 'unknown'
     ? subscribers

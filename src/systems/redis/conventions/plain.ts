@@ -9,9 +9,9 @@ export const plainRedis: RedisConvention = {
   ...stringLock({
     id: 'plain',
     title: 'plain string',
-    recognises: 'a string with a lock’s name, or a random value',
+    recognises: 'a string key with a lock-like name or a random value',
     matches: () => 'low',
-    warnings: ['a library whose renewal sets the key again may bring the lock back'],
+    warnings: ['the lock may reappear if the client library recreates the key when it renews'],
   }),
   // Also one whose value is too big to be fetched.
   matches: ({ type }) => (type === 'string' ? 'low' : undefined),

@@ -55,7 +55,7 @@ export const pythonRedisLock: RedisConvention = {
   release: (record, decoded) => ({
     ...base.release(record, decoded),
     push: [{ key: signalKey(record.key), value: '1', ttlMs: 1000 }],
-    warnings: ['with auto-renewal its owner finds out at its next renewal, not before'],
+    warnings: ['a holder that uses auto-renewal detects the release only at its next renewal'],
   }),
 };
 
@@ -73,13 +73,16 @@ function signalOf({ key, siblings }: RedisRecord): RedisSibling | undefined {
 function waitersOf({ key, siblings }: RedisRecord): Waiters {
   const blocked = siblings.get(signalKey(key))?.blocked;
   if (blocked === undefined) {
-    return { kind: 'unknown', reason: 'waiters sleep in BLPOP; blocked clients were not counted' };
+    return {
+      kind: 'unknown',
+      reason: 'waiters block in BLPOP, and blocked clients were not counted',
+    };
   }
   if (blocked.kind === 'unknown') return blocked;
   return blocked.value === 0
     ? { kind: 'count', count: 0, source: 'no client is blocked on a list' }
     : {
         kind: 'unknown',
-        reason: `${blocked.value} client${blocked.value === 1 ? ' is' : 's are'} blocked on lists, and the server does not tell on which`,
+        reason: `${blocked.value} client${blocked.value === 1 ? ' is' : 's are'} blocked on lists, but Redis does not report which lists`,
       };
 }

@@ -20,7 +20,7 @@ const latchChannel = (name: Text): Text => parseText(`redisson_countdownlatch__c
 export const redissonSemaphore: RedisConvention = {
   id: 'redisson-semaphore',
   title: 'Redisson semaphore',
-  recognises: 'a bare number: only by --convention, and never released',
+  recognises: 'an integer value; requires --convention and cannot be released',
   system: 'redis',
   types: ['string', 'none'],
   matches: (record) => sureOfOrphans(record, semaphoreChannel(record.key)),
@@ -34,21 +34,21 @@ export const redissonSemaphore: RedisConvention = {
       mode: 'semaphore',
       state:
         record.type === 'none' ? absentState(record, channel) : free === 0 ? 'held' : 'unknown',
-      holders: unknown('free permits are counted, and nobody records who has the others'),
+      holders: unknown('Redisson stores only the number of free permits, not their holders'),
       notes: semaphoreNotes(record, free),
       weakOwner: false,
     };
   },
   release: () => ({
     ...noRelease,
-    forbidden: 'who holds a permit is not recorded: there is no grant that could be taken back',
+    forbidden: 'this semaphore does not record its holders, so there is no grant to release',
   }),
 };
 
 export const redissonLatch: RedisConvention = {
   id: 'redisson-latch',
   title: 'Redisson count-down latch',
-  recognises: 'a bare number: only by --convention',
+  recognises: 'an integer value; requires --convention',
   wakes: 'PUBLISH redisson_countdownlatch__channel__{<name>} 0',
   system: 'redis',
   types: ['string', 'none'],
@@ -64,7 +64,11 @@ export const redissonLatch: RedisConvention = {
         mode: 'latch',
         state: absentState(record, channel),
         holders: known([]),
-        notes: orphanNotes(record, channel, `it is open: PUBLISH ${channel} 0 wakes them`),
+        notes: orphanNotes(
+          record,
+          channel,
+          `the latch is open; to notify them, run PUBLISH ${channel} 0`,
+        ),
         weakOwner: false,
       };
     }
@@ -80,7 +84,9 @@ export const redissonLatch: RedisConvention = {
   release: ({ key }) => ({
     ...noRelease,
     publish: [{ channel: latchChannel(key), message: '0', sharded: true }],
-    warnings: ['this opens the latch: everybody who waits goes on, whatever was still to be done'],
+    warnings: [
+      'the release opens the latch: all waiters continue, even if the work they wait for is unfinished',
+    ],
   }),
   leftovers: (record) =>
     orphansOn(record, latchChannel(record.key)) > 0
@@ -99,17 +105,24 @@ function absentState(record: RedisRecord, channel: Text): Decoded['state'] {
 function orphanNotes(record: RedisRecord, channel: Text, remedy: string): LockNote[] {
   return orphansOn(record, channel) === 0
     ? []
-    : [{ code: 'orphan-waiters', severity: 'warn', text: `somebody still waits, and ${remedy}` }];
+    : [
+        {
+          code: 'orphan-waiters',
+          severity: 'warn',
+          text: `clients are still waiting, and ${remedy}`,
+        },
+      ];
 }
 
 /** A holder that died never gives its permit back: what would let the others go on is said. */
 function semaphoreNotes(record: RedisRecord, free: number | undefined): LockNote[] {
   const { key, type } = record;
   const channel = semaphoreChannel(key);
-  const add = `INCRBY ${key} 1 and PUBLISH ${channel} 1 give one permit more`;
-  if (type === 'none') return orphanNotes(record, channel, `there are no permits: ${add}`);
-  const count = free === undefined ? 'it holds no number' : `${free} permits are free`;
-  const text = free === 0 ? `${count}; where a holder died with one, ${add}` : count;
+  const add = `to add a permit, run INCRBY ${key} 1 and PUBLISH ${channel} 1`;
+  if (type === 'none') return orphanNotes(record, channel, `there are no permits; ${add}`);
+  const count =
+    free === undefined ? 'the semaphore key does not contain a number' : `${free} permits are free`;
+  const text = free === 0 ? `${count}; a crashed holder never returns its permit; ${add}` : count;
   return [{ code: 'permits', severity: 'info', text }];
 }
 
@@ -136,5 +149,5 @@ const noRelease: RedisRelease = {
   publish: [],
   push: [],
   warnings: [],
-  hold: { as: 'nothing', reason: 'a counter has no holder that could be replaced' },
+  hold: { as: 'nothing', reason: 'a counter has no holder to replace' },
 };

@@ -33,8 +33,8 @@ export const redissonFasterMultiLock: RedisConvention = {
     fenceKey: undefined,
     publish: [{ channel: channelOf(key), message: '0', sharded: true }],
     push: [],
-    warnings: ['all values of the group that this owner holds are released'],
-    hold: { as: 'nothing', reason: 'a group of values cannot be replaced in one step' },
+    warnings: ['the release frees every value that this holder has locked in the multilock'],
+    hold: { as: 'nothing', reason: 'a multilock cannot be replaced atomically' },
   }),
 };
 
@@ -83,12 +83,12 @@ function toHolder(record: RedisRecord, one: LockedValue): Holder {
   const now = valueOf(record.serverTimeMs);
   return {
     owner: one.owner,
-    place: unknown('the id is random for each client process and names no host'),
+    place: unknown('the Redisson client ID is random and contains no host name'),
     holds: holdCount(record.fields?.get(one.countField)) ?? 1,
     record: one.hash,
     lease:
       now === undefined || !Number.isFinite(endsAt)
-        ? { kind: 'unknown', reason: 'its own end cannot be told' }
+        ? { kind: 'unknown', reason: 'the expiry time of this holder cannot be determined' }
         : { kind: 'ttl', ttlMs: Math.max(0, endsAt - now), grantedMs: unknown('not recorded') },
   };
 }

@@ -78,7 +78,9 @@ function channelOf(name: Text): Text {
 
 function decode(record: RedisRecord): Decoded {
   const name = nameOf(record.key) ?? record.key;
-  const scored = scoredHolders(record, () => unknown('a permit id is random and names no host'));
+  const scored = scoredHolders(record, () =>
+    unknown('a permit ID is random and contains no host name'),
+  );
   const lease = longestLease(scored.holders);
   const waiters = subscribedWaiters(record, channelOf(name));
   const orphaned = scored.holders.length === 0 && waiters.kind === 'count' && waiters.count > 0;
@@ -116,7 +118,7 @@ function countNotes({ siblings }: RedisRecord, name: Text): LockNote[] {
     {
       code: 'count-missing',
       severity: 'warn',
-      text: `the count of free permits (${name}) is gone: nobody gets one until permits are set again`,
+      text: `the counter of free permits (${name}) is missing: no client can acquire a permit until the permits are set again`,
     },
   ];
 }
@@ -125,7 +127,7 @@ function orphanNote(name: Text): LockNote {
   return {
     code: 'orphan-waiters',
     severity: 'warn',
-    text: `no permit is held and somebody waits: PUBLISH ${channelOf(name)} 1 wakes them, and the next acquire takes expired permits back`,
+    text: `clients are waiting although no permit is held; to notify them, run PUBLISH ${channelOf(name)} 1 (the next acquire reclaims expired permits)`,
   };
 }
 
@@ -139,6 +141,6 @@ function release({ key }: RedisRecord): RedisRelease {
     publish: [{ channel: channelOf(name), message: { put: 'count' }, sharded: true }],
     push: [],
     warnings: [],
-    hold: { as: 'nothing', reason: 'a permit of a semaphore cannot be replaced in one step' },
+    hold: { as: 'nothing', reason: 'a semaphore permit cannot be replaced atomically' },
   };
 }

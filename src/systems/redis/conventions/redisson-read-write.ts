@@ -31,7 +31,7 @@ export const redissonReadWrite: RedisConvention = {
   id: 'redisson-read-write',
   title: 'Redisson read/write lock',
   renewal: redissonWatchdog,
-  recognises: '<name>, hash with mode',
+  recognises: '<name>, hash with a "mode" field',
   wakes: 'PUBLISH redisson_rwlock:{<name>} 1',
   system: 'redis',
   types: ['hash', 'none'],
@@ -110,8 +110,8 @@ function decode(record: RedisRecord): Decoded {
     waiters: subscribedWaiters(record, channelOf(record.key)),
     fence: { kind: 'none' },
     heldForMs: unknown(
-      'the record does not say since when',
-      'write the time of the grant into the owner value',
+      'the record does not store the acquire time',
+      'have the application store the acquire time in the owner value',
     ),
     helpers: [...record.siblings.values()]
       .filter((one) => one.subscribers === undefined)
@@ -130,7 +130,7 @@ function orphanNote(name: Text): LockNote {
   return {
     code: 'orphan-waiters',
     severity: 'warn',
-    text: `nobody holds it and somebody waits: PUBLISH ${channelOf(name)} 1 wakes them all`,
+    text: `the lock is free but has waiters; to notify them, run PUBLISH ${channelOf(name)} 1`,
   };
 }
 
@@ -138,7 +138,7 @@ function expiredNote(one: Hold): LockNote {
   return {
     code: 'reader-expired',
     severity: 'warn',
-    text: `the time of reader ${one.owner} has run out; its entry stays until the lock is next used`,
+    text: `the lease of reader ${one.owner} has expired; its entry remains until the lock is next used`,
   };
 }
 
@@ -146,7 +146,7 @@ function toHolder(record: RedisRecord, one: Hold): Holder {
   const lease = leaseOf(record, one);
   return {
     owner: one.owner,
-    place: unknown('the id is random for each client process and names no host'),
+    place: unknown('the Redisson client ID is random and contains no host name'),
     holds: one.holds,
     mode: one.mode,
     ...(lease === undefined ? {} : { lease }),
@@ -209,8 +209,10 @@ function release(record: RedisRecord, _: Decoded, holder?: Text): RedisRelease {
     ],
     tidy: timed && !alone ? [remainingLease(record.key)] : [],
     push: [],
-    warnings: alone ? [] : ['the others stay; writers wait until the last of them is gone'],
-    hold: { as: 'nothing', reason: 'a read/write lock cannot be replaced in one step' },
+    warnings: alone
+      ? []
+      : ['the other holders keep the lock; writers wait until all of them have released it'],
+    hold: { as: 'nothing', reason: 'a read/write lock cannot be replaced atomically' },
   };
 }
 

@@ -40,7 +40,7 @@ export const redisson: RedisConvention = {
   shapeOnly: { confidence: 'medium', maxTtlMs: Infinity },
   renewal: redissonWatchdog,
   recognises: '<name>, hash: <uuid>:<thread> → holds',
-  wakes: 'PUBLISH redisson_lock__channel:{<name>} 0; of a fair queue its head',
+  wakes: 'PUBLISH redisson_lock__channel:{<name>} 0; for a fair lock, only to the first waiter',
   system: 'redis',
   types: ['hash', 'none'],
   matches,
@@ -123,15 +123,15 @@ function decode(record: RedisRecord): Decoded {
     holders: known(
       [...(record.fields ?? [])].map(([owner, count]) => ({
         owner,
-        place: unknown('the id is random for each client process and names no host'),
+        place: unknown('the Redisson client ID is random and contains no host name'),
         holds: holdCount(count) ?? 1,
       })),
     ),
     waiters,
     fence: fenceOf(token),
     heldForMs: unknown(
-      'the record does not say since when',
-      'write the time of the grant into the owner value',
+      'the record does not store the acquire time',
+      'have the application store the acquire time in the owner value',
     ),
     helpers: [...record.siblings.values()]
       .filter((one) => one.subscribers === undefined)
@@ -155,7 +155,7 @@ function fenceOf(token: Text | undefined): Fence {
   if (token === undefined) return { kind: 'none' };
   return /^\d{1,19}$/.test(token)
     ? { kind: 'token', token: BigInt(token), source: 'counter' }
-    : { kind: 'unknown', reason: 'the token key holds no number' };
+    : { kind: 'unknown', reason: 'the fencing token key does not contain a number' };
 }
 
 /** Waiters of the plain lock sleep on a channel; only their number is known, never their names. */
@@ -163,7 +163,7 @@ function subscribed(record: RedisRecord): Waiters {
   const channel = prefixed(channelPrefix, record.key);
   const subscribers = record.siblings.get(channel)?.subscribers;
   if (subscribers === undefined) {
-    return { kind: 'unknown', reason: 'the subscribers of its channel were not counted' };
+    return { kind: 'unknown', reason: "the subscribers of the lock's channel were not counted" };
   }
   return subscribers.kind === 'unknown'
     ? subscribers
@@ -191,7 +191,7 @@ function fairWaiters(record: RedisRecord): Waiters {
   return { kind: 'exact', list };
 }
 
-const staleNote = 'gave up: its time in the queue has passed';
+const staleNote = "expired: the waiter's queue deadline has passed";
 
 function notesOf(record: RedisRecord, waiters: Waiters): LockNote[] {
   const held = record.type !== 'none';
@@ -202,8 +202,8 @@ function notesOf(record: RedisRecord, waiters: Waiters): LockNote[] {
         code: 'dead-waiter',
         severity: 'warn',
         text: held
-          ? 'the first waiter in the queue gave up; the next contender removes it'
-          : 'a dead waiter is at the head of the queue; the next contender removes it',
+          ? 'the first waiter in the queue has expired; the next acquire removes it'
+          : 'a dead waiter is at the head of the queue; the next acquire removes it',
       },
     ];
   }
@@ -217,7 +217,7 @@ function orphanNote({ key }: RedisRecord, head: Waiter | undefined): LockNote {
   return {
     code: 'orphan-waiters',
     severity: 'warn',
-    text: `nobody holds it and somebody waits: PUBLISH ${wake} 0 wakes ${head === undefined ? 'them' : 'the head of the queue'}, or the next contender takes it`,
+    text: `the lock is free but has waiters; to notify ${head === undefined ? 'them' : 'the first waiter'}, run PUBLISH ${wake} 0, or wait for the next acquire`,
   };
 }
 
@@ -244,9 +244,11 @@ function release(record: RedisRecord): RedisRelease {
     push: [],
     warnings: [
       ...(fair
-        ? ['the queue is left as it is but for heads that gave up: only its head is woken']
+        ? [
+            'the release removes only expired waiters at the head of the queue, and notifies only the first remaining waiter',
+          ]
         : []),
-      'it may be one of several that a multi-lock took together: each of them is released by itself',
+      'if this lock is part of a multilock, release each of the other locks separately',
     ],
     hold: { as: 'hash', fields: [[{ put: 'owner' }, { text: stringToText('1') }]] },
   };

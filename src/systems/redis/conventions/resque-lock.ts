@@ -16,10 +16,10 @@ export const resqueLock = stringLock({
   recognises: 'lock:<Class>-<args> → true',
   matches,
   owner: () => undefined,
-  shared: 'is the word true, the same for every job',
+  shared: 'is "true" for every job',
   warnings: [
-    'the job may still be queued or running: nothing in the record tells',
-    'its own release deletes by name: it may free the next holder’s lock',
+    'the job may still be queued or running; the lock record does not show its state',
+    'resque-lock releases without checking the owner, so the old job may delete the next holder’s lock',
   ],
 });
 

@@ -22,7 +22,7 @@ export const rueidislock: RedisConvention = {
   id: 'rueidislock',
   title: 'rueidislock',
   renewal: everyHalf,
-  recognises: '<prefix>:<n>:<name>, one value in most of them',
+  recognises: '<prefix>:<n>:<name>, with the same value in a majority of the keys',
   system: 'redis',
   types: ['string', 'none'],
   matches: (record) =>
@@ -70,7 +70,7 @@ export const rueidislock: RedisConvention = {
       publish: [],
       push: [],
       warnings: [],
-      hold: { as: 'nothing', reason: 'several keys cannot be replaced in one step' },
+      hold: { as: 'nothing', reason: 'a lock with several keys cannot be replaced atomically' },
     };
   },
 };
@@ -123,11 +123,17 @@ function decode(record: RedisRecord): Decoded {
     holders: known(
       owner === undefined
         ? []
-        : [{ owner, place: unknown('the value is random and names no host'), holds: 1 }],
+        : [
+            {
+              owner,
+              place: unknown('the owner value is random and contains no host name'),
+              holds: 1,
+            },
+          ],
     ),
     waiters: {
       kind: 'unknown',
-      reason: 'waiters track the keys; the server does not tell who does',
+      reason: 'waiters use client-side key tracking, which Redis does not report per key',
     },
     fence: { kind: 'none' },
     heldForMs: heldForUnknown,
@@ -157,6 +163,6 @@ function minorityNote({ copies, majority }: Votes): Decoded['notes'][number] {
   return {
     code: 'no-majority',
     severity: 'warn',
-    text: `its commonest value is on ${copies.length} keys, and ${majority} make a holder`,
+    text: `no owner has a majority: the most common value is in ${copies.length} keys, and ${majority} are required`,
   };
 }

@@ -20,12 +20,12 @@ const base = stringLock({
   place(value) {
     const host = hostIn(value);
     return host === undefined
-      ? unknown('the value is not of this layout')
+      ? unknown('the value does not match this convention')
       : known({ host, source: 'value' });
   },
   grantedAtMs: (value) => Date.parse(shape.exec(value)?.[1] ?? ''),
   warnings: [
-    'without its safe update, ShedLock ends a run by deleting the key whoever holds it: the old run may free the next one’s lock',
+    'unless safe update is enabled, ShedLock releases without checking the owner, so the old run may delete the next run’s lock',
   ],
 });
 
@@ -42,7 +42,7 @@ export const shedlockRedis: RedisConvention = {
         {
           code: 'may-be-finished',
           severity: 'info',
-          text: 'a finished job may leave the key until lockAtLeastFor is over: it proves no runner',
+          text: 'the job may have finished: ShedLock keeps the key until lockAtLeastFor has elapsed',
         },
       ],
     };

@@ -43,15 +43,17 @@ export const sidekiqUniqueJobs: RedisConvention = {
       tidy: [{ command: 'ZREM', key: digests, argument: digestOf(record.key), when: 'emptied' }],
       publish: [],
       push: [],
-      warnings: ['the job itself is not touched: it may still run, and another like it may start'],
-      hold: { as: 'nothing', reason: 'a job would take another job’s place' },
+      warnings: [
+        'the release does not stop the job, so a duplicate job may start while it is still running',
+      ],
+      hold: { as: 'nothing', reason: 'this lock can be held only by a Sidekiq job' },
       ...(older ? { forbidden: olderVersion } : {}),
     };
   },
 };
 
 const olderVersion =
-  'an older version of the library keeps queues beside it: release it by its own tools';
+  "this lock has queue keys from an older sidekiq-unique-jobs version; release it with that library's tools";
 
 function digestOf(key: Text): Text {
   return parseText(key.slice(0, -suffix.length));
@@ -67,9 +69,12 @@ function decode(record: RedisRecord): Decoded {
     state: jobs.length === 0 ? 'free' : record.ttlMs === undefined ? 'no-ttl' : 'held',
     mode: jobs.length > 1 ? 'semaphore' : 'exclusive',
     holders: known(
-      jobs.map((owner) => ({ owner, place: unknown('a job id names no host'), holds: 1 })),
+      jobs.map((owner) => ({ owner, place: unknown('a job ID contains no host name'), holds: 1 })),
     ),
-    waiters: { kind: 'unknown', reason: 'jobs like it are dropped or tried again later' },
+    waiters: {
+      kind: 'unknown',
+      reason: 'duplicate jobs do not wait: they are dropped or retried later',
+    },
     fence: { kind: 'none' },
     heldForMs: heldForUnknown,
     helpers: [...record.siblings.keys()],

@@ -38,10 +38,10 @@ export interface StringLayout {
 
 /** Renewal that does not look whether the key is still there. */
 export const recreates =
-  'its renewal sets a deleted key again: the lock may come back while the owner lives';
+  'this library recreates a deleted key when it renews, so the lock may reappear while the holder is alive';
 /** Clients of a quorum have the same key on other servers. */
 export const oneOfSeveral =
-  'the same lock may be on other servers too (a quorum): release it on most of them';
+  'if this is a quorum lock on several servers, release it on a majority of them';
 
 /** A convention of this family. Waiters poll unless the layout says otherwise. */
 export function stringLock(layout: StringLayout): RedisConvention {
@@ -86,7 +86,7 @@ function decodeString(layout: StringLayout, record: RedisRecord): Decoded {
 
 function waitersOf({ waiters }: StringLayout): Waiters {
   if (waiters === 'nobody') return { kind: 'exact', list: [] };
-  return { kind: 'unknown', reason: waiters?.hidden ?? 'this layout keeps no record of waiters' };
+  return { kind: 'unknown', reason: waiters?.hidden ?? 'this convention does not record waiters' };
 }
 
 /** By the owner's clock against the server's: a time ahead of the server's says nothing. */
@@ -108,8 +108,8 @@ export function expiresAt({ ttlMs, serverTimeMs }: RedisRecord, epochMs: number)
 
 /** For layouts whose record carries no time of the grant. */
 export const heldForUnknown = unknown(
-  'the record does not say since when',
-  'write the time of the grant into the owner value',
+  'the record does not store the acquire time',
+  'have the application store the acquire time in the owner value',
 );
 
 function weaknessOf(layout: StringLayout, { value }: RedisRecord): string | undefined {
@@ -121,7 +121,7 @@ export function weakNote(why: string): LockNote {
   return {
     code: 'weak-owner',
     severity: 'warn',
-    text: `the owner value ${why}: a release guarded by it cannot tell one holder from the next`,
+    text: `the owner value ${why}, so a release cannot use it to distinguish one holder from the next`,
   };
 }
 
@@ -129,10 +129,12 @@ function holdersOf(layout: StringLayout, record: RedisRecord): Decoded['holders'
   const { value, tooBig } = record;
   if (record.type === 'none') return known([]);
   if (value === undefined) {
-    return unknown(`the value is ${tooBig ?? 'too many'} bytes long: no owner token`);
+    return unknown(
+      `the value is too long to be an owner token${tooBig === undefined ? '' : ` (${tooBig} bytes)`}`,
+    );
   }
   const owner = layout.owner === undefined ? value : layout.owner(value);
-  if (owner === undefined) return unknown('the value names no owner');
+  if (owner === undefined) return unknown('the value contains no owner token');
   const place = layout.place === undefined ? placeInValue(value) : layout.place(value);
   return known([{ owner, place, holds: 1 }]);
 }

@@ -48,16 +48,16 @@ const hangfire = stringLock({
   title: 'Hangfire lock',
   recognises: '{hangfire}:<name> → uuid',
   matches: shaped('uuid', 'high', '{hangfire}:'),
-  shared: 'is the same for all threads of its process',
+  shared: "is shared by all threads of the holder's process",
 });
 
 /** A UUID names no library: this one claims it, the next three are its candidates. */
 const uuidString = stringLock({
   id: 'uuid-string',
   title: 'uuid string lock',
-  recognises: '<name> → uuid, by whichever library',
+  recognises: '<name> → uuid, from any library',
   matches: shaped('uuid', 'low'),
-  warnings: ['which library wrote it is not known: its renewal may set a deleted key again'],
+  warnings: ['the client library is unknown; it may recreate the deleted key when it renews'],
 });
 
 /**
@@ -72,9 +72,9 @@ const springIntegration: RedisConvention = {
     wakes: 'PUBLISH <registry>-channel:<registry>:<name> and the key',
     matches: (value, key) =>
       key.indexOf(':') > 0 && tokenShape(value) === 'uuid' ? 'low' : undefined,
-    shared: 'is the same for all threads of its registry',
+    shared: 'is shared by all threads that use the same lock registry',
     waiters: {
-      hidden: 'waiters listen by a pattern, and the server does not count those per lock',
+      hidden: 'waiters use pattern subscriptions, which Redis does not count per lock',
     },
   }),
   release: ({ key }) => ({
@@ -141,7 +141,9 @@ const celeryOnce = stringLock({
   recognises: 'qo_<task> → time-based uuid in hex',
   matches: shaped('uuid1-hex', 'medium', 'qo_'),
   ...timeToken,
-  warnings: ['its own clear deletes the key whoever holds it: the lock may go without its holder'],
+  warnings: [
+    'celery-once releases without checking the owner, so the old task may delete the next holder’s lock',
+  ],
 });
 
 /** @see redis/redis-py@34817ce redis/lock.py */
@@ -163,7 +165,7 @@ const nodeRedlock = stringLock({
   matches: shaped('hex-32', 'low'),
   warnings: [
     oneOfSeveral,
-    'one lock of this library may be several keys with the same value: only this key is released',
+    'a node-redlock lock can span several keys with the same value; only this key is released',
   ],
 });
 
@@ -175,7 +177,7 @@ const redsync = stringLock({
   recognises: '<name> → 24 base64 characters that end in ==',
   matches: shaped('base64-16', 'medium'),
   warnings: [
-    'if it was made with touch-on-extend, its renewal sets a deleted key again',
+    'if the redsync mutex sets its key on extend, a renewal recreates the deleted key',
     oneOfSeveral,
   ],
 });
@@ -185,7 +187,7 @@ const bsmRedislock = stringLock({
   id: 'bsm-redislock',
   title: 'bsm/redislock lock',
   shapeOnly: { confidence: 'medium' },
-  recognises: '<name> → 22 url-safe base64 characters, perhaps metadata',
+  recognises: '<name> → 22 url-safe base64 characters and optional metadata',
   matches(value) {
     if (!beginsWithToken(value)) return undefined;
     // More of the same alphabet may be any longer token: metadata of another kind tells.

@@ -55,7 +55,7 @@ export function tokenSet(library: TokenSetLibrary): RedisConvention {
         publish: [],
         push: [],
         warnings: [],
-        hold: { as: 'nothing', reason: 'a member of a sorted set cannot be replaced in one step' },
+        hold: { as: 'nothing', reason: 'a member of a sorted set cannot be replaced atomically' },
       };
     },
   };

@@ -45,14 +45,14 @@ export function createCrashPrimary(
 ): Fault {
   return {
     name: 'crash-primary',
-    title: 'kill the primary; a replica takes its place, and it comes back as a replica',
+    title: 'kill the primary, wait for a failover, and restart it as a replica',
     options: z.strictObject({}),
     kind: 'instant',
     silences: false,
     needsServers: 3,
     unavailable,
     live: ({ kind }) => (kind === 'redis' ? ['kill', 'start', 'promote'] : ['kill', 'start']),
-    undo: 'the killed server is started again with its data; the new primary stays it',
+    undo: 'restart the killed server with its data; the new primary remains',
     begin: (context) => beginCrash(context, { ...byKilling, ...broken }, withinMs),
   };
 }
@@ -61,7 +61,7 @@ export const crashPrimary: Fault = createCrashPrimary();
 
 function unavailable(place: FaultPlace): string | undefined {
   if (place.kind === 'redis' && place.live === undefined) {
-    return 'without Sentinel or Cluster nobody puts a replica in its place';
+    return 'automatic failover requires Sentinel or Cluster';
   }
   return withoutReplicas(place);
 }
@@ -119,11 +119,13 @@ async function requireKeptData(
   { target, signal }: FaultContext,
 ): Promise<void> {
   if (!(await untilTrue(() => isOnDisk(primary), inStepWithinMs, signal, 250))) {
-    const risk = 'it could come back without its data';
+    const risk = 'it could restart without its data';
     throw notApplied(`${primary.name} has no complete append-only file: ${risk}`);
   }
   if (target.kind === 'redis' && (await isWatched(primary.connection))) {
-    throw notApplied(`a Sentinel watches ${primary.name}, or may: name it in the target`);
+    throw notApplied(
+      `a Sentinel may be monitoring ${primary.name}: use a redis+sentinel:// target`,
+    );
   }
   const { offset: had } = await factsOf(primary.connection);
   for (const { name, connection } of replicas) {
@@ -132,7 +134,9 @@ async function requireKeptData(
       return linkUp && had !== undefined && offset !== undefined && offset >= had;
     };
     if (await untilTrue(inStep, inStepWithinMs, signal)) continue;
-    throw notApplied(`${name} is not in step with ${primary.name}: writes of others could be lost`);
+    throw notApplied(
+      `${name} is not in sync with ${primary.name}: other clients' writes could be lost`,
+    );
   }
 }
 
@@ -150,7 +154,7 @@ async function promoteFurthest(
   refusal: string | undefined,
 ): Promise<void> {
   if (refusal === undefined) {
-    throw notApplied(`${primary.name} lets clients in again: no replica is promoted beside it`);
+    throw notApplied(`${primary.name} accepts connections again, so no replica is promoted`);
   }
   let furthest: { readonly name: string; readonly offset: bigint } | undefined;
   for (const { name, connection } of replicas) {
@@ -177,7 +181,7 @@ async function promotedOf(
   };
   await untilTrue(found, withinMs, context.signal);
   if (promoted !== undefined) return promoted;
-  throw notApplied(`no replica took its place within ${withinMs} ms`);
+  throw notApplied(`no replica was promoted within ${withinMs} ms`);
 }
 
 function notApplied(message: string): FaultNotApplied {
@@ -190,11 +194,11 @@ function goneEvidence(
   anew: boolean,
   { nowNs }: FaultContext,
 ): Evidence {
-  const since = `its run id is ${anew ? 'new' : 'as before, or not known'}`;
+  const since = `its run id is ${anew ? 'new' : 'unchanged or unknown'}`;
   return {
     source: name,
     atNs: nowNs(),
-    fact: `${refusal ?? `${name} still let clients in`}; ${since}`,
+    fact: `${refusal ?? `${name} still accepted connections`}; ${since}`,
     proves: 'the primary died',
     holds: refusal !== undefined && anew,
   };
@@ -209,8 +213,8 @@ function placeEvidence(
   return {
     source: 'observer',
     atNs: nowNs(),
-    fact: state === undefined ? `${name} could not be asked` : `${name} leads and ${held}`,
-    proves: 'a replica took its place',
+    fact: state === undefined ? `${name} could not be queried` : `${name} leads and ${held}`,
+    proves: 'a replica was promoted',
     holds: state !== undefined,
   };
 }
@@ -229,7 +233,7 @@ function backEvidence(
       elsewhere === undefined
         ? `${name} follows ${promoted.name}`
         : `${name} does not follow ${promoted.name}: it ${elsewhere}`,
-    proves: 'it is back, and there is one primary',
+    proves: 'the server has recovered, and there is one primary',
     holds: elsewhere === undefined,
   };
 }

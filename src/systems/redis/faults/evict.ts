@@ -39,14 +39,14 @@ const evictedWithinMs = 3000;
 export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evictedWithinMs): Fault {
   return {
     name: 'evict',
-    title: "let a full server evict the lock's key before its lease ends",
+    title: "make a full server evict the lock's key before its lease ends",
     options: z.strictObject({ policy: z.enum(policies).optional() }),
     kind: 'instant',
     silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => 'locks of others would be evicted, too',
-    undo: 'maxmemory and its policy are set back; by the reaper: the server ends',
+    live: () => "other clients' locks would also be evicted",
+    undo: 'restore maxmemory and its policy; after a crash: stop the server',
     begin: (context) => beginEvict(context, { ...byConfig, ...broken }, withinMs),
   };
 }
@@ -65,7 +65,7 @@ async function beginEvict(
   try {
     const before = await infoOf(connection);
     const [limit, policy] = memoryLimits(before);
-    await context.willDo(`maxmemory of ${name} taken away`, { type: 'ends-with-run' });
+    await context.willDo(`maxmemory of ${name} reduced`, { type: 'ends-with-run' });
     await taker.take(connection, lock, String(options['policy'] ?? policies[0]));
     const gone = async (): Promise<boolean> => (await observer.state(lock)).kind === 'absent';
     const absent = await untilTrue(gone, withinMs, signal);
@@ -78,21 +78,21 @@ async function beginEvict(
         source: name,
         atNs: nowNs(),
         fact: `${grew('evicted_keys')} keys evicted, ${grew('expired_keys')} expired`,
-        proves: 'it evicted, and nothing had run out',
+        proves: 'keys were evicted, and none expired',
         holds: grew('evicted_keys') > 0 && grew('expired_keys') === 0,
       },
       {
         source: 'observer connection',
         atNs: nowNs(),
-        fact: `${absent ? 'no lock' : 'the lock is there'}; its TTL was ${held.ttlMs} ms before`,
-        proves: 'the lock went before its time',
+        fact: `${absent ? 'no lock' : 'the lock exists'}; its TTL was ${held.ttlMs} ms before`,
+        proves: 'the lock was removed before its lease expired',
         holds: absent && held.ttlMs > 0,
       },
       {
         source: name,
         atNs: nowNs(),
         fact: `maxmemory ${back.join(', policy ')}`,
-        proves: 'its memory is given back',
+        proves: 'the memory limit is restored',
         holds: back[0] === limit && back[1] === policy,
       },
     ];

@@ -74,20 +74,20 @@ const withinMsByDefault = 60_000;
 export function createFailover(start = byCommand, withinMs = withinMsByDefault): Fault {
   return {
     name: 'failover',
-    title: 'let the primary hand over to a replica that has everything',
+    title: 'fail over to a fully synchronized replica',
     options: z.strictObject({}),
     kind: 'instant',
     silences: false,
     needsServers: 3,
     unavailable: (place) =>
       place.kind === 'redis'
-        ? 'without Sentinel or Cluster nobody tells clients of a new primary'
+        ? 'clients need Sentinel or Cluster to discover a new primary'
         : withoutReplicas(place),
     live: ({ kind }) =>
       kind === 'redis-sentinel'
-        ? 'Sentinel lets the old primary take writes of others that are then lost'
+        ? "during a Sentinel failover, other clients' writes to the old primary are lost"
         : [],
-    undo: 'nothing to undo: every server serves on, and the new primary stays it',
+    undo: 'nothing to undo: all servers keep running, and the new primary remains',
     begin: (context) => beginFailover(context, start, withinMs),
   };
 }
@@ -153,7 +153,7 @@ async function rolesEvidence(
     fact:
       `${promoted.name} is ${now.role ?? 'unknown'}, ${old.name} is its replica, ` +
       `its run id ${alive ? 'as before' : 'new'}`,
-    proves: 'the primary handed over, and nobody died',
+    proves: 'the failover completed without a restart',
     holds: before.role === 'master' && now.role === 'master' && alive,
   };
 }
@@ -169,7 +169,7 @@ async function historyEvidence(
   return {
     source: promoted.name,
     atNs: nowNs(),
-    fact: `${promoted.name} goes on after ${had ?? '?'} bytes of writes; there were ${before.offset ?? '?'}`,
+    fact: `${promoted.name} continues from replication offset ${had ?? '?'}; the primary was at ${before.offset ?? '?'}`,
     proves: `${promoted.name} had every write of the old primary`,
     holds: all,
   };
@@ -186,8 +186,8 @@ function keptEvidence(
   return {
     source: 'observer',
     atNs: nowNs(),
-    fact: state === undefined ? `${name} could not be asked for the lock` : `${name} ${now}`,
-    proves: 'the grant went over with the primary',
+    fact: state === undefined ? `${name} could not be queried for the lock` : `${name} ${now}`,
+    proves: 'the new primary has the grant',
     holds: same,
   };
 }

@@ -44,14 +44,14 @@ export function createFillMemory(
 ): Fault {
   return {
     name: 'fill-memory',
-    title: 'let a server be full, and refuse what would need memory',
+    title: "fill a server's memory, so that it rejects writes",
     options: z.strictObject({}),
     kind: 'lasting',
     silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => 'writes of others would be refused, too',
-    undo: 'maxmemory and its policy are set back; by the reaper: the server ends',
+    live: () => "other clients' writes would also be rejected",
+    undo: 'restore maxmemory and its policy; after a crash: stop the server',
     begin: (context) => beginFill(context, { ...byConfig, ...broken }, withinMs),
   };
 }
@@ -81,28 +81,28 @@ async function beginFill(
       withinMs,
       signal,
     );
-    return { source: name, atNs: nowNs(), fact: `a write is answered ${reported}`, proves, holds };
+    return { source: name, atNs: nowNs(), fact: `a write returned ${reported}`, proves, holds };
   };
   const keeps = async (): Promise<Evidence> => {
     const state = await observer.state(lock);
     const grew =
       Number((await infoOf(connection))('evicted_keys')) - Number(before('evicted_keys'));
     const held = state.kind === 'held' && state.owner === owner;
-    const fact = `${held ? 'the lock is there' : 'the lock is gone'}, ${grew} keys evicted`;
-    const proves = 'a full server keeps the locks that it has';
+    const fact = `${held ? 'the lock exists' : 'the lock is gone'}, ${grew} keys evicted`;
+    const proves = 'a full server keeps its existing locks';
     return { source: name, atNs: nowNs(), fact, proves, holds: held && grew === 0 };
   };
   const end = async (): Promise<readonly Evidence[]> => {
-    const lasted = await writes('OOM', 'it was full until now');
+    const lasted = await writes('OOM', 'the server stayed full during the fault');
     await filler.giveBack(connection, limit, policy);
-    const evidence = [lasted, await writes('OK', 'its memory is given back')];
+    const evidence = [lasted, await writes('OK', 'the memory limit is restored')];
     connection.close();
     return evidence;
   };
   try {
     await context.willDo(`memory of ${name} used up`, { type: 'ends-with-run' });
     await filler.fill(connection);
-    const evidence = [await writes('OOM', 'it is full'), await keeps()];
+    const evidence = [await writes('OOM', 'the server is full'), await keeps()];
     return { target: name, evidence, end: endOnce(end) };
   } catch (error) {
     await setMemory(connection, limit, policy);

@@ -29,14 +29,14 @@ const arrivesWithinMs = 3000;
 export function createHoldReplication(broken: Partial<Holder> = {}): ServerFault {
   return {
     name: 'hold-replication',
-    title: 'let no write of the primary reach its replicas, or the one that `replica` numbers',
+    title: 'block replication to all replicas, or to the one selected by `replica`',
     options: z.strictObject(replicaOption),
     kind: 'lasting',
     silences: false,
     needsServers: 3,
     unavailable: (place, options) => withoutReplicas(place) ?? cannotChoose(place, options),
-    live: () => 'it takes proxies between the servers, which only --lab has',
-    undo: 'replicas follow the primary directly again; by the reaper: the servers end',
+    live: () => 'this fault requires --lab, which has proxies between the servers',
+    undo: 'restore direct replication; after a crash: stop the servers',
     begin: (context) => beginHold(context, { ...holder, ...broken }),
   };
 }
@@ -61,7 +61,7 @@ async function beginHold(context: ServerFaultContext, how: Holder): Promise<Acti
     return evidence;
   };
   try {
-    await context.willDo(`replication of ${primary.name} held`, { type: 'ends-with-run' });
+    await context.willDo(`replication of ${primary.name} blocked`, { type: 'ends-with-run' });
     const prepared = await prepareHold(nodes, cutOff, context, how);
     lift = () => prepared.lift();
     await prepared.hold();
@@ -91,11 +91,11 @@ async function markerEvidence(
   const words = (found: boolean | undefined): string =>
     found === undefined
       ? 'does not answer'
-      : `${found ? 'has' : 'lacks'} what was written meanwhile`;
+      : `${found ? 'has' : 'lacks'} the writes made during the fault`;
   const ofCutOff = cutOff.map(async (server): Promise<Evidence> => {
     const found = await has(server);
     const fact = `${server.name} ${words(found)}`;
-    const proves = 'replication is held';
+    const proves = 'replication is blocked';
     return { source: server.name, atNs: nowNs(), fact, proves, holds: found === false };
   });
   const ofOthers = others.map(async (server): Promise<Evidence> => {
@@ -104,8 +104,8 @@ async function markerEvidence(
       arrivesWithinMs,
       signal,
     );
-    const fact = `${server.name} ${arrived ? words(true) : 'did not get what was written meanwhile'}`;
-    const proves = 'this replica still follows';
+    const fact = `${server.name} ${arrived ? words(true) : 'did not receive the writes made during the fault'}`;
+    const proves = 'this replica still replicates';
     return { source: server.name, atNs: nowNs(), fact, proves, holds: arrived };
   });
   return Promise.all([...ofCutOff, ...ofOthers]);

@@ -10,14 +10,14 @@ import { infoOf, reachOneRedis, withoutDecidingRedis } from './one-redis.ts';
 
 export const keepDataFault: Fault = {
   name: 'keep-data',
-  title: 'keep what a server has on its disk now, for restart-older',
+  title: "save a copy of a server's data files for restart-older",
   options: z.strictObject({}),
   kind: 'instant',
   silences: false,
   needsServers: 1,
   unavailable: withoutDecidingRedis,
-  live: () => 'it is for restart-older, which would lose writes of others',
-  undo: 'nothing to undo: a copy beside the data of the server, gone with it',
+  live: () => "it is used by restart-older, which would lose other clients' writes",
+  undo: 'nothing to undo: the copy is deleted with the server',
   begin: beginKeep,
 };
 
@@ -28,7 +28,7 @@ async function beginKeep(context: FaultContext): Promise<ActiveFault> {
   try {
     const data = await dataFolder(connection);
     if (data === undefined) {
-      throw new FaultNotApplied(`${name} does not say where its data is`, {
+      throw new FaultNotApplied(`${name} does not report its data directory`, {
         code: 'fault-not-applied',
         definite: true,
       });
@@ -43,7 +43,7 @@ async function beginKeep(context: FaultContext): Promise<ActiveFault> {
           source: name,
           atNs: nowNs(),
           fact: `${bytes} bytes on disk, last write ${writes ?? 'unknown'}`,
-          proves: 'what it had by now is kept',
+          proves: 'the current data is saved',
           holds: bytes > 0 && writes === 'ok',
         },
       ],

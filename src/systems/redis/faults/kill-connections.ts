@@ -26,7 +26,7 @@ const goneWithinMs = 2000;
 export function createKillConnections(kill: ConnectionKiller = byCommand): Fault {
   return {
     name: 'kill-connections',
-    title: 'let the Redis servers close the connections of a worker',
+    title: 'make the Redis servers close the connections of a worker',
     options: z.strictObject({}),
     kind: 'instant',
     silences: false,
@@ -71,7 +71,7 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
         source: connection.name,
         atNs: nowNs(),
         fact: `${listed.length} connections of worker ${worker.id} before, ${left.length} of them after`,
-        proves: 'the server closed them',
+        proves: 'the server closed the connections',
         holds: holds && listed.length > 0,
       });
     } finally {

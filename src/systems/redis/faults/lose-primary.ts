@@ -38,16 +38,16 @@ export function createLosePrimary(
 ): ServerFault {
   return {
     name: 'lose-primary',
-    title: 'kill the primary and put a replica in its place',
+    title: 'kill the primary and promote a replica',
     options: z.strictObject(replicaOption),
     kind: 'instant',
     silences: false,
     needsServers: 3,
     unavailable: (place, options) =>
       place.kind === 'redis-sentinel' && options['replica'] !== undefined
-        ? 'under Sentinel nobody chooses which replica is promoted'
+        ? 'with Sentinel, the promoted replica cannot be chosen'
         : (withoutReplicas(place) ?? cannotChoose(place, options)),
-    live: () => 'writes of others would be lost, too; crash-primary is for such servers',
+    live: () => "other clients' writes would also be lost; use crash-primary on live servers",
     undo: 'none: the servers end with the run',
     begin: (context) => beginLoss(context, kill),
   };
@@ -167,7 +167,7 @@ function goneEvidence(
   return {
     source: name,
     atNs: nowNs(),
-    fact: refusal ?? `${name} still lets clients in`,
+    fact: refusal ?? `${name} still accepts connections`,
     proves: 'the primary is gone',
     holds: refusal !== undefined,
   };
@@ -241,7 +241,7 @@ function lostEvidence(
   const facts = {
     absent: 'does not have the lock',
     held: 'has the lock: nothing was lost',
-    none: 'could not be asked for the lock',
+    none: 'could not be queried for the lock',
   };
   return {
     source: 'observer',

@@ -33,8 +33,8 @@ export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
     silences: false,
     needsServers: 3,
     unavailable,
-    live: () => 'keys of others would move, too',
-    undo: 'the migration is completed: the slot is the other node’s; by the reaper: the servers end',
+    live: () => "other clients' keys would also move",
+    undo: 'complete the migration; after a crash: stop the servers',
     begin: (context) => beginMigration(context, set),
   };
 }
@@ -118,8 +118,8 @@ async function stateEvidence(
   return {
     source: `${from.name} and ${to.name}`,
     atNs: nowNs(),
-    fact: `slot ${slot} ${leaves ? 'leaves' : 'stays at'} ${from.name}, ${to.name} ${arrives ? 'takes it' : 'does not take it'}`,
-    proves: 'the slot is on its way',
+    fact: `slot ${slot} ${leaves ? 'leaves' : 'stays at'} ${from.name}, ${to.name} ${arrives ? 'takes it' : 'is not importing it'}`,
+    proves: 'the slot is migrating',
     holds: leaves && arrives,
   };
 }
@@ -129,7 +129,7 @@ function redirected({ name }: DataServer, count: number, nowNs: () => bigint): E
     source: name,
     atNs: nowNs(),
     fact: `${count} requests answered with ASK`,
-    proves: 'somebody asked for the lock meanwhile',
+    proves: 'the lock was requested during the migration',
     holds: count > 0,
   };
 }
@@ -144,7 +144,7 @@ async function ownerEvidence(
   return {
     source: `${from.name} and ${to.name}`,
     atNs: nowNs(),
-    fact: `${from.name} has ${moved ? 'no key' : 'keys'} of slot ${slot}, which is ${settled ? `${to.name}'s` : 'on its way'}`,
+    fact: `${from.name} has ${moved ? 'no key' : 'keys'} of slot ${slot}, which is ${settled ? `${to.name}'s` : 'migrating'}`,
     proves: 'the migration is over',
     holds: moved && settled,
   };

@@ -24,18 +24,18 @@ export function withoutOneRedis(
   { protocol, kind }: FaultPlace,
   { server }: FaultContext['options'],
 ): string | undefined {
-  if (protocol.family !== 'redis') return 'it acts on a Redis server';
+  if (protocol.family !== 'redis') return 'this fault requires a Redis server';
   if ((kind === 'redlock') === (server !== undefined)) return undefined;
   return kind === 'redlock'
-    ? 'which of the independent servers is meant must be told: `server: 1`'
-    : '`server` numbers the independent servers of a Redlock';
+    ? 'select one of the Redlock servers, such as `server: 1`'
+    : '`server` applies only to Redlock';
 }
 
 /** As `withoutOneRedis`, for what is done to the data of the one server that decides. */
 export function withoutDecidingRedis({ protocol, kind }: FaultPlace): string | undefined {
-  if (protocol.family !== 'redis') return 'it acts on a Redis server';
+  if (protocol.family !== 'redis') return 'this fault requires a Redis server';
   return kind === 'redlock'
-    ? 'no one server of a Redlock decides; restart-empty lets one of them forget'
+    ? 'Redlock has no single primary; use restart-empty to clear one of its servers'
     : undefined;
 }
 
@@ -51,7 +51,7 @@ export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis
   const { servers, target } = context;
   const endpoint = await endpointOf(context);
   if (servers === undefined || endpoint === undefined) {
-    throw notApplied('nothing may be done to the server');
+    throw notApplied('faults are not allowed on this server');
   }
   const known = servers.all.find((one) => isDeepStrictEqual(one.endpoint, endpoint));
   const name = known?.name ?? displayEndpoint(endpoint);

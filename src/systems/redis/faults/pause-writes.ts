@@ -22,7 +22,7 @@ type WritePauser = (connection: ServerConnection, name: string, forMs: number) =
 const byCommand: WritePauser = (connection, name, forMs) =>
   order({ name, connection }, 'CLIENT', 'PAUSE', String(forMs), 'WRITE');
 
-const deposed = 'Sentinel would take the primary for dead, and writes of others would be lost';
+const deposed = "Sentinel would start a failover, and other clients' writes would be lost";
 
 /** The server looks at its clock ten times a second. */
 const earlyMs = 150;
@@ -32,7 +32,7 @@ const lateMs = 2000;
 export function createPauseWrites(pause: WritePauser = byCommand): Fault {
   return {
     name: 'pause-writes',
-    title: 'let the Redis server that has the lock answer no write for a while',
+    title: 'temporarily block writes on the Redis server that has the lock',
     options: z.strictObject({
       server: z.int().min(1).max(99).optional(),
       for: waitShape
@@ -44,7 +44,7 @@ export function createPauseWrites(pause: WritePauser = byCommand): Fault {
     needsServers: 1,
     unavailable: withoutOneRedis,
     live: ({ kind }) => (kind === 'redis-sentinel' ? deposed : []),
-    undo: 'CLIENT UNPAUSE; the server ends it by itself, too',
+    undo: 'CLIENT UNPAUSE; the pause also expires automatically',
     begin: (context) => beginPause(context, pause),
   };
 }
@@ -58,12 +58,12 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
   const [operator, writer] = [connect(), connect(forMs + lateMs)];
   try {
     if (servers.shared && (await isWatched(operator))) {
-      throw new FaultNotApplied(`${name} is, or may be, watched: ${deposed}`, {
+      throw new FaultNotApplied(`${name} may be monitored by Sentinel: ${deposed}`, {
         code: 'fault-not-applied',
         definite: true,
       });
     }
-    await context.willDo(`writes to ${name} held up for ${forMs} ms`, {
+    await context.willDo(`writes to ${name} blocked for ${forMs} ms`, {
       type: 'unpause-writes',
       target: urlWithoutPassword(target),
       ...endpoint,
@@ -83,14 +83,14 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
           source: name,
           atNs: nowNs(),
           fact: `a write of another connection was answered after ${tookMs} ms`,
-          proves: `it answered no write for ${forMs} ms, and does again`,
+          proves: `writes were blocked for ${forMs} ms, and then resumed`,
           holds: written.outcome === 'ok' && tookMs >= forMs - earlyMs,
         },
         {
           source: name,
           atNs: nowNs(),
           fact: `a read was answered after ${Math.round(readMs)} ms; ${info('connected_slaves') ?? '?'} replicas are connected`,
-          proves: 'it lived, and only writes waited',
+          proves: 'the server kept running, and only writes were blocked',
           holds: read.outcome === 'ok' && readMs < forMs - earlyMs,
         },
       ];
@@ -110,8 +110,8 @@ export async function unpauseWrites(target: Target, endpoint: Endpoint): Promise
   connection.close();
   if (reply.outcome === 'ok') return;
   const name = displayEndpoint(endpoint);
-  throw new TargetError(`${name} still holds up writes: ${reply.detail ?? reply.code}`, {
+  throw new TargetError(`${name} still blocks writes: ${reply.detail ?? reply.code}`, {
     code: 'target-unreachable',
-    hint: 'they go on by themselves after 30 s at the latest',
+    hint: 'writes resume automatically within 30 s',
   });
 }

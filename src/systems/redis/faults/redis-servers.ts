@@ -74,7 +74,7 @@ export function cannotChoose(
 export async function openReplicated(context: ServerFaultContext): Promise<Replicated> {
   const { servers, target, options } = context;
   if (servers === undefined) {
-    throw notApplied('nothing may be done to the servers', 'run it on throwaway servers: --lab');
+    throw notApplied('faults are not allowed on these servers', 'run the scenario with --lab');
   }
   if (!hasReplicas(target.kind)) {
     throw notApplied(`${target.kind} has no primary with replicas`, undefined);
@@ -120,7 +120,7 @@ async function shardOf(
   const [primary, ...others] = owners;
   const [first, ...rest] = replicas.map(({ server }) => server);
   if (primary === undefined || first === undefined || others.length > 0) {
-    throw notApplied('there is no one primary of the lock with replicas', undefined);
+    throw notApplied('the lock has no single primary with replicas', undefined);
   }
   return { primary, primaries, replicas: [first, ...rest] };
 }

@@ -88,7 +88,7 @@ async function byProxies(
           source: `proxies between the primary and ${cutOff.map(({ name }) => name).join(' and ')}`,
           atNs: context.nowNs(),
           fact: `${dropped().join(' and ')} bytes dropped`,
-          proves: 'the primary sent a write to each of them that did not arrive',
+          proves: 'the primary sent a write to each replica, and it did not arrive',
           holds,
         },
       ];
@@ -124,7 +124,7 @@ async function allFollow(
     return all.every((one) => one.linkUp && (one.offset ?? 0n) >= (offset ?? 1n));
   };
   if (await untilTrue(follow, followsWithinMs, signal)) return;
-  throw new FaultNotApplied('the replicas did not follow their primary in time', {
+  throw new FaultNotApplied('the replicas did not synchronize with their primary in time', {
     code: 'fault-not-applied',
     definite: true,
   });
@@ -163,7 +163,7 @@ async function byRefusal(
           const isDown = async (): Promise<boolean> => !(await factsOf(replica.connection)).linkUp;
           const holds = await untilTrue(isDown, heldWithinMs, context.signal);
           const fact = `link of ${replica.name} to ${nodes.primary.name} ${holds ? 'down' : 'up'}`;
-          const proves = 'it is not let in by its primary';
+          const proves = 'its primary rejects its connection';
           return { source: replica.name, atNs: context.nowNs(), fact, proves, holds };
         }),
       ),

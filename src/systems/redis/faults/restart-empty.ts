@@ -28,7 +28,7 @@ const answersWithinMs = 10_000;
 export function createRestartEmpty(restart: Restarter = byKilling): Fault {
   return {
     name: 'restart-empty',
-    title: 'kill a server and start it again without its data',
+    title: 'kill a server and restart it without its data',
     options: z.strictObject({
       server: z.int().min(1).max(99).optional(),
       down: waitShape
@@ -40,8 +40,8 @@ export function createRestartEmpty(restart: Restarter = byKilling): Fault {
     silences: false,
     needsServers: 1,
     unavailable: withoutOneRedis,
-    live: () => 'data of others would be lost, too',
-    undo: 'nothing to undo: it runs again; by the reaper: the server ends',
+    live: () => "other clients' data would also be lost",
+    undo: 'nothing to undo: the server is running again; after a crash: stop it',
     begin: (context) => beginRestart(context, restart),
   };
 }
@@ -85,15 +85,15 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
       {
         source: name,
         atNs: nowNs(),
-        fact: another ? `run id is new after ${awayMs} ms` : 'run id is as before, or not known',
-        proves: 'it was started anew',
+        fact: another ? `run id is new after ${awayMs} ms` : 'run id is unchanged or unknown',
+        proves: 'the server restarted',
         holds: another && awayMs >= downMs,
       },
       {
         source: name,
         atNs: nowNs(),
         fact: `${shareText(has)} of the lock; its TTL was ${held.ttlMs} ms before`,
-        proves: 'it forgot the lock',
+        proves: 'the server lost the lock',
         holds: has === false && held.ttlMs > 0,
       },
       {
@@ -109,6 +109,6 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
 }
 
 function shareText(has: boolean | undefined): string {
-  if (has === undefined) return 'it does not say what it has';
-  return has ? 'it has the record' : 'it has nothing';
+  if (has === undefined) return 'the server does not report its record';
+  return has ? 'the server has the record' : 'the server has no record';
 }

@@ -24,14 +24,14 @@ const answersWithinMs = 10_000;
 export function createRestartOlder(age: Ager = byFiles): Fault {
   return {
     name: 'restart-older',
-    title: 'kill a server and start it with the data that keep-data kept',
+    title: 'kill a server and restart it with the data that keep-data saved',
     options: z.strictObject({ from: z.enum(routes) }),
     kind: 'instant',
     silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => 'writes of others would be lost, too',
-    undo: 'nothing to undo: it runs again; by the reaper: the server ends',
+    live: () => "other clients' writes would also be lost",
+    undo: 'nothing to undo: the server is running again; after a crash: stop it',
     begin: (context) => beginRestart(context, age),
   };
 }
@@ -55,9 +55,9 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
   const before = await tellsOf(first, held.key, lock);
   first.close();
   if (data === undefined || !isKept(data)) {
-    throw new FaultNotApplied(`nothing of ${name} was kept`, {
+    throw new FaultNotApplied(`no data of ${name} was saved`, {
       code: 'fault-not-applied',
-      hint: 'write a step `keep-data` before it',
+      hint: 'add a `keep-data` step before this one',
       definite: true,
     });
   }
@@ -108,20 +108,20 @@ function agedEvidence(
   const counted: Evidence = {
     ...about,
     fact: `fence counter ${before.counter ?? 'none'} before, ${after.counter ?? 'none'} after`,
-    proves: 'the counter went back',
+    proves: 'the counter decreased',
     holds: before.counter !== undefined && (after.counter ?? 0n) < before.counter,
   };
   return [
     {
       ...about,
-      fact: `${another ? 'run id is new' : 'run id is as before'}, ${lostBytes} bytes of data lost`,
-      proves: 'it was started anew with older data',
+      fact: `${another ? 'run id is new' : 'run id is unchanged'}, ${lostBytes} bytes of data lost`,
+      proves: 'the server restarted with older data',
       holds: another && lostBytes > 0,
     },
     {
       ...about,
       fact: `the lock is ${after.has === false ? 'gone' : 'there'}; its TTL was ${ttlMs} ms before`,
-      proves: 'it forgot the lock',
+      proves: 'the server lost the lock',
       holds: after.has === false && ttlMs > 0,
     },
     ...(before.counter === undefined ? [] : [counted]),

@@ -104,7 +104,7 @@ async function isTogether(deployment: LabDeployment, ports: readonly number[]): 
 }
 
 function notJoined(answer: string): TargetError {
-  return new TargetError('the servers refuse to become one cluster', {
+  return new TargetError('the servers failed to form a cluster', {
     code: 'lab-not-ready',
     hint: `Redis says: ${stringToText(answer).slice(0, 200)}`,
     definite: true,

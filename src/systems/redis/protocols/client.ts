@@ -21,7 +21,7 @@ export async function runScript(
   if (reply.outcome !== 'ok') return reply;
   const [word, ...rest] = items(reply.value).length > 0 ? items(reply.value) : [reply.value];
   if (typeof word === 'string') return { outcome: 'ok', word, rest };
-  return { outcome: 'unknown', code: 'bad-reply', detail: 'the script answered without a word' };
+  return { outcome: 'unknown', code: 'bad-reply', detail: 'the script returned no status' };
 }
 
 /** Milliseconds of a PTTL reply; 0 when the key has none or is gone. */

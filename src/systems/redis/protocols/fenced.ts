@@ -26,7 +26,7 @@ export const redisFenced: LockProtocol = {
   title: 'Redis record with a fence counter, one script per step',
   family: 'redis',
   fenced: true,
-  fenceSource: 'counter beside the lock, raised in the granting script',
+  fenceSource: 'a counter that the acquire script increments',
   expiryGranularityMs: 1,
   definiteCodes: ['busy', 'not-owner', 'foreign-record', ...redisDefiniteCodes],
   mutations: everyVariant,

@@ -27,7 +27,7 @@ function removeKey(keyOf: (lock: string) => string, field: string): Intervention
       if (deleted === undefined) return undefined;
       return {
         fact: `DEL answered ${String(deleted)} with ${String(ttlMs)} ms left, EXISTS then ${String(left)}`,
-        proves: 'the key was removed before its time',
+        proves: 'the key was removed before its lease expired',
         holds: deleted === 1n && left === 0n && typeof ttlMs === 'bigint' && ttlMs > 0n,
       };
     } finally {

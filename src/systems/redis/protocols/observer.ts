@@ -280,7 +280,7 @@ export class LockTrack {
         witness: `gone ${-lateMs} ms before its deadline by the server's clock`,
       };
     }
-    const witness = `TTL ${seen.first.ttlMs ?? 'none'} → ${last.ttlMs} ms; gone when looked at ${lateMs} ms after its deadline by the server's clock`;
+    const witness = `TTL ${seen.first.ttlMs ?? 'none'} → ${last.ttlMs} ms; gone when polled ${lateMs} ms after its deadline by the server's clock`;
     return { cause: fell ? 'expired' : 'unknown', witness };
   }
 }

@@ -50,7 +50,7 @@ const ownerMutations = {
   'renew-re-creates': 'variant',
   'check-then-delete': 'variant',
   'expiry-in-a-second-request': {
-    prevented: 'its validity is counted from the time to live that the one request sets',
+    prevented: 'validity is calculated from the TTL that the acquire request sets',
   },
 } as const;
 
@@ -286,7 +286,7 @@ class RedlockClient implements LockClient {
   /** No majority said yes: gone if a majority cannot have it, else it hangs on who was silent. */
   #tooFew(count: Count): Reply<never> {
     const { connections, majority } = this.#nodes;
-    const detail = `${count.ok} of ${connections.length} servers said yes, ${count.refused} no`;
+    const detail = `${count.ok} of ${connections.length} servers accepted, ${count.refused} refused`;
     if (count.refused > connections.length - majority) return notOwner(detail);
     return count.unknown > 0
       ? { outcome: 'unknown', code: 'majority-unknown', detail }

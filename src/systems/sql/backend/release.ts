@@ -127,7 +127,7 @@ export async function endSession(
     holder: stringToText(session.id),
   };
   const reread = (): Promise<LockSnapshot | undefined> => inspectLock(after, ref);
-  let reply = `session ${session.id} was told to end`;
+  let reply = `termination of session ${session.id} was requested`;
   let ending: EndedSession = {
     ended: known(true),
     text: `session ${session.id} ended, with its transaction and its other locks`,

@@ -137,7 +137,7 @@ function endedNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
     table.description.release === 'expire'
   )
     return [];
-  const text = `the lease of ${stringToText(row.owner)} ended ${ago(row.renewalMs ?? 0)} by the database's clock, and nobody took over`;
+  const text = `the lease of ${stringToText(row.owner)} ended ${ago(row.renewalMs ?? 0)} by the database's clock, and has no new holder`;
   return [{ code: 'lease-ended', severity: 'warn', text }];
 }
 

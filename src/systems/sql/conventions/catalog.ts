@@ -34,7 +34,7 @@ const entryShape = z
       .optional(),
     values: z
       .strictObject({ held: statusValue, free: statusValue })
-      .refine(({ held, free }) => held !== free, 'held and free must differ')
+      .refine(({ held, free }) => held !== free, 'values.held and values.free must differ')
       .optional(),
     clock: z.enum(['client', 'database']).optional(),
     release: z.enum(['clear', 'expire', 'delete']).optional(),
@@ -55,13 +55,17 @@ export function sqlCatalog(system: string): ConventionCatalog {
       const { columns, release } = description;
       const names = Object.values(columns).flat();
       if (new Set(names).size < names.length) {
-        entry.report(['columns'], 'a column has two roles', 'name each column once');
+        entry.report(
+          ['columns'],
+          'the same column is used twice in "columns"',
+          'use a different column for each role',
+        );
       }
       if ((columns.owner ?? columns.held ?? columns.expiry) === undefined) {
         entry.report(
           ['columns'],
           'no column shows whether a row is held',
-          'add owner, held or expiry',
+          'set columns.owner, columns.held or columns.expiry',
         );
       }
       if (release === 'expire' && (columns.expiry === undefined || columns.held !== undefined)) {
@@ -72,7 +76,11 @@ export function sqlCatalog(system: string): ConventionCatalog {
         );
       }
       if (release === 'delete' && columns.fence !== undefined) {
-        entry.report(['release'], 'deleting the row would reset its fence', 'use release: clear');
+        entry.report(
+          ['release'],
+          'deleting the row would reset its fencing token',
+          'use release: clear',
+        );
       }
       return tableConvention(system, description);
     },

@@ -25,7 +25,7 @@ export async function removeRow(
     const left = await read(table.request('look', { name: lock }));
     return {
       fact: `UPDATE changed ${removed.length} row, and ${left.length} are held then`,
-      proves: 'the lease was taken from its owner before its time',
+      proves: 'the lease was taken from its owner before it expired',
       holds: left.length === 0,
     };
   } finally {
@@ -102,12 +102,12 @@ function endOf(row: Row | undefined): Pick<ObservedEnd, 'cause' | 'witness'> {
   if (row === undefined) return { cause: 'unknown', witness: 'the table has no such grant' };
   if (row['ended'] === 'released') return { cause: 'released', witness: 'released by its owner' };
   if (row['ended'] === 'removed') {
-    return { cause: 'removed-early', witness: 'ended by another hand than its owner' };
+    return { cause: 'removed-early', witness: 'ended by a client other than its owner' };
   }
   const ttl = row['ttl_ms'] ?? undefined;
   if (ttl !== undefined && Number(ttl) <= 0) {
     const witness = `lease_until had passed ${-Number(ttl)} ms ago by the database's clock`;
     return { cause: 'expired', witness };
   }
-  return { cause: 'removed-early', witness: 'another took it while its lease ran' };
+  return { cause: 'removed-early', witness: 'another worker acquired it before its lease expired' };
 }

@@ -22,7 +22,7 @@ import { LeaseTable, type Row } from './lease-connection.ts';
 import { LeaseObserver, removeRow } from './lease-observer.ts';
 import { linesFraming } from '../../../proxy/framing.ts';
 
-const noLock = { prevented: 'there is no lock: nobody waits for, or relies on, this record' };
+const noLock = { prevented: 'this protocol has no lock, so no worker relies on this record' };
 
 const common = {
   family: 'sql',
@@ -34,7 +34,7 @@ const common = {
 export const sqlLease: LockProtocol = {
   ...common,
   id: 'sql-lease',
-  title: 'a row of the business database with attempt, fence and lease_until, by its clock',
+  title: 'a lease row in the business database, with attempt, fence and lease_until',
   fenceSource: 'a column of the lease row',
   mutations: everyVariant,
   wire: { framing: linesFraming, requestAction },
@@ -46,7 +46,7 @@ export const sqlLease: LockProtocol = {
 export const noLockAtAll: LockProtocol = {
   ...common,
   id: 'none',
-  title: 'no lock: everybody who asks gets the next number, and conditional writes decide',
+  title: 'no lock: each request gets the next token, and writes are conditional',
   fenceSource: 'a counter in the business database',
   excludes: false,
   mutations: {

@@ -7,10 +7,10 @@ import type { ZooKeeperCheck } from './facts.ts';
 
 export const openParents: ZooKeeperCheck = {
   id: 'Z09',
-  title: 'who may delete locks',
+  title: 'lock deletion permissions',
   severity: 'high',
   reads: ['getAcl of at most 100 lock parents'],
-  why: 'contenders are deleted by the right of their parent: everybody who reaches the port has it',
+  why: "the parent's ACL controls deletion, so with an open ACL any client can delete locks",
   fix: 'create lock parents with a digest or SASL ACL for the application, and world:anyone with r at most',
   judge: ({ server, locks }) => {
     if (server.parents.kind === 'known' && server.parents.value.length === 0) {
@@ -33,11 +33,11 @@ export const openParents: ZooKeeperCheck = {
 
 export const operatorAccess: ZooKeeperCheck = {
   id: 'Z11',
-  title: 'what members tell of themselves',
+  title: 'monitoring endpoints',
   severity: 'med',
   reads: ['monitor of the AdminServer', 'the four-letter word mntr'],
-  why: 'without either nobody sees sessions, clients and watches at night; open to all, they tell everybody',
-  fix: 'AdminServer on an address of the operators (admin.serverAddress), and 4lw.commands.whitelist=srvr,mntr,conf,cons,wchp behind a filter',
+  why: 'without monitoring, sessions and watches cannot be inspected; unrestricted, it exposes them to any client',
+  fix: 'bind the AdminServer to an operator network (admin.serverAddress), and use 4lw.commands.whitelist=srvr,mntr,conf,cons,wchp behind a firewall',
   judge: ({ server }) => {
     const readings = server.members.map(({ member, interfaces, adminSkipped }) =>
       reading(
@@ -45,16 +45,18 @@ export const operatorAccess: ZooKeeperCheck = {
         adminSkipped === true && (interfaces.length === 0 || !server.local)
           ? unknown('AdminServer requests are off for this target', 'add admin=PORT to the target')
           : known(interfaces),
-        (open) => (open.length === 0 ? `${member} tells nothing` : open.join(' and ')),
+        (open) => (open.length === 0 ? `${member} reports nothing` : open.join(' and ')),
       ),
     );
     return judgeEach(
       readings,
       (text) => {
-        if (text.endsWith('tells nothing')) return text;
-        return !server.local && text.includes(' and ') ? `${text} answer whoever asks` : undefined;
+        if (text.endsWith('reports nothing')) return text;
+        return !server.local && text.includes(' and ')
+          ? `${text} respond without authentication`
+          : undefined;
       },
-      'one of the two, for operators only',
+      'the AdminServer or four-letter words, for operators only',
     );
   },
 };
@@ -64,7 +66,7 @@ export const securePort: ZooKeeperCheck = {
   title: 'encrypted client port',
   severity: 'med',
   reads: ['conf secureClientPort'],
-  why: 'digests and node data cross the network in clear text: who reads along can take or delete locks',
+  why: 'without TLS, anyone who can read the traffic gets the credentials to acquire or delete locks',
   fix: 'set secureClientPort and a key store, and move clients to that port; fencepost connects to it with zks://',
   judge: ({ server }) =>
     judgeEach(

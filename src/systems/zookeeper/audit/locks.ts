@@ -8,29 +8,29 @@ import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
 
 export const ephemeralLocks: ZooKeeperCheck = {
   id: 'Z03',
-  title: 'locks that end with their session',
+  title: 'ephemeral lock nodes',
   severity: 'high',
   reads: [sampleReads],
   why: 'a persistent contender stays when its client dies: the lock is never freed',
-  fix: 'create contenders ephemeral (kazoo: leave ephemeral=True); `fencepost release PATH` removes one that is left',
+  fix: 'create ephemeral lock nodes (kazoo: keep ephemeral=True); remove a stuck node with `fencepost release PATH`',
   judge: ({ locks }) =>
-    judgeLocks(locks, 'every holder ephemeral', ({ state }) =>
+    judgeLocks(locks, 'an ephemeral node for every holder', ({ state }) =>
       state === 'no-ttl' ? 'held by a persistent node' : undefined,
     ),
 };
 
 export const strandedWaiters: ZooKeeperCheck = {
   id: 'Z07',
-  title: 'waiters that are told',
+  title: 'waiter watches',
   severity: 'high',
   reads: [
     'wchp (or watches_by_path of the AdminServer), of at most 20 queues, twice within a second',
   ],
-  why: 'a waiter without a watch is not told when its turn comes, and those behind it wait for ever',
-  fix: 'restart the client of that session; `fencepost show PATH` names it. Then look for a lost watch in its library',
+  why: 'a waiter without a watch is not notified of its turn, and blocks the waiters behind it',
+  fix: 'find the client with `fencepost show PATH` and restart it; then check its library for a lost watch',
   judge: ({ server: { queues }, locks }) => {
     if (queues.kind === 'known' && queues.value.length === 0) {
-      return nothingSeen(locks, notApplicable('nobody waits'));
+      return nothingSeen(locks, notApplicable('no waiters'));
     }
     const words = reading('wchp', queues, (all) =>
       all
@@ -40,7 +40,7 @@ export const strandedWaiters: ZooKeeperCheck = {
     );
     return judgeBy([words], ([found = '']) => ({
       ok: found === '',
-      found: found === '' ? 'every waiter watches' : `watching nothing: ${found}`,
+      found: found === '' ? 'every waiter has a watch' : `watching nothing: ${found}`,
       wanted: 'each waiter watches the one before it',
     }));
   },
@@ -50,7 +50,7 @@ const maxEmpty: Threshold = {
   name: 'maxEmpty',
   unit: 'count',
   value: 10_000,
-  about: 'empty parents in one folder',
+  about: 'maximum empty lock parents under one node',
 };
 
 export const emptyParents: ZooKeeperCheck = {
@@ -58,8 +58,8 @@ export const emptyParents: ZooKeeperCheck = {
   title: 'empty lock parents',
   severity: 'low',
   reads: [sampleReads, 'the number of children of the nodes above them'],
-  why: 'parents of locks that nobody needs any more grow without bound, and make every listing slow',
-  fix: 'let parents be container nodes (Curator does), and remove the empty ones in a quiet hour',
+  why: 'unused lock parents accumulate and slow down every listing',
+  fix: 'create parents as container nodes, as Curator does, and remove empty ones during low traffic',
   thresholds: [maxEmpty],
   judge: ({ server, locks }, limits) => {
     const allowedEmpty = limit(limits, maxEmpty);
@@ -83,16 +83,16 @@ function emptyOf({ children, sampled, empty }: LockFolder): number {
 
 function folderWords(folder: LockFolder): string {
   const { path, children, sampled, empty } = folder;
-  const part = `, about ${emptyOf(folder)} of them empty (${empty} of ${sampled} looked at)`;
+  const part = `, about ${emptyOf(folder)} of them empty (${empty} of ${sampled} sampled)`;
   return `${path} has ${children} children${sampled === 0 ? '' : part}`;
 }
 
 export const ownerInData: ZooKeeperCheck = {
   id: 'Z10',
-  title: 'owners that can be found',
+  title: 'identifiable holders',
   severity: 'low',
   reads: [sampleReads],
-  why: 'an empty node names nobody: who holds the lock is known only while the session is connected',
+  why: 'if the node has no data, its holder can be identified only while the session is connected',
   fix: 'write host and application into the node (kazoo: identifier=, go-zookeeper: the data of the node)',
   judge: ({ locks }) =>
     judgeLocks(locks, 'data in the node of every holder', ({ holders }) =>
@@ -115,11 +115,12 @@ export const sequenceRoom: ZooKeeperCheck = {
   severity: 'med',
   reads: [sampleReads],
   why: 'past 2,147,483,647 sequence numbers turn negative, and libraries disagree about who is first',
-  fix: 'use a new parent node for this lock while nobody holds it; as fence use the czxid, never the sequence',
+  fix: 'switch to a new parent node while the lock is free; use the czxid as fencing token, not the sequence number',
   thresholds: [maxSequence],
   judge: ({ locks }, limits) =>
     judgeLocks(locks, `at most ${limit(limits, maxSequence)}`, ({ holders, notes }) => {
-      if (notes.some(({ code }) => code === 'sequence-wrapped')) return 'it has wrapped';
+      if (notes.some(({ code }) => code === 'sequence-wrapped'))
+        return 'the sequence number has overflowed';
       const sequences = (valueOf(holders) ?? []).map(({ record }) =>
         Number(/\d{10}$/.exec(record ?? '')?.[0] ?? 0),
       );

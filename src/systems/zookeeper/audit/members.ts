@@ -14,17 +14,17 @@ import type { ZooKeeperCheck } from './facts.ts';
 
 export const ensembleSize: ZooKeeperCheck = {
   id: 'Z01',
-  title: 'size of the ensemble',
+  title: 'ensemble size',
   severity: 'high',
   reads: ['/zookeeper/config (or voting_view of the AdminServer)'],
-  why: 'locks need a majority: fewer than three members survive no loss, and an even number no more than one less',
-  fix: 'three or five voting members, each on a machine of its own (`server.N=` lines in zoo.cfg)',
+  why: 'locks require a majority: fewer than three members tolerate no failure, and an even number adds no tolerance',
+  fix: 'run three or five voting members on separate machines (`server.N=` lines in zoo.cfg)',
   judge: ({ server }) =>
     judgeBy(
       [reading('/zookeeper/config', server.voters, (voters) => String(voters.length))],
       ([voters = '']) => ({
         ok: Number(voters) >= 3 && Number(voters) % 2 === 1,
-        found: voters === '0' ? 'one server that stands alone' : `${voters} voting members`,
+        found: voters === '0' ? 'a standalone server' : `${voters} voting members`,
         wanted: '3 or 5',
       }),
     ),
@@ -35,11 +35,10 @@ export const everyMemberServes: ZooKeeperCheck = {
   title: 'leader and followers',
   severity: 'high',
   reads: ['srvr of every member', 'mntr synced_followers of the leader'],
-  why: 'one member more that goes, and no lock is taken and no session kept: the reserve is used up',
-  fix: 'start what is down, and look in its log for why; `srvr` on each member tells its mode',
+  why: 'if another member fails, the ensemble may lose its quorum, and with it all lock operations',
+  fix: "restart failed members and check their logs; `srvr` reports each member's mode",
   judge: ({ server }) => {
-    if (valueOf(server.voters)?.length === 0)
-      return notApplicable('one server that stands alone: see Z01');
+    if (valueOf(server.voters)?.length === 0) return notApplicable('a standalone server: see Z01');
     const roles = server.members.map(({ member, role, trouble }) =>
       trouble === undefined
         ? reading(`srvr of ${member}`, role, String)
@@ -53,8 +52,8 @@ export const everyMemberServes: ZooKeeperCheck = {
     const wantedFollowers = (valueOf(server.voters)?.length ?? 1) - 1;
     return judgeTogether([...roles, ...synced], everyVoter(server), {
       fault: (reported) => faultOf(reported, wantedFollowers),
-      sound: () => `one leader, ${wantedFollowers} followers in step`,
-      wanted: 'one leader, and every follower in step with it',
+      sound: () => `one leader, ${wantedFollowers} followers in sync`,
+      wanted: 'one leader, and every follower in sync',
     });
   },
 };
@@ -68,9 +67,10 @@ function faultOf(reported: readonly string[], wantedFollowers: number): string |
   ];
   const troubles = words.filter((one) => !modes.includes(one));
   if (troubles.length > 0) return troubles.join('; ');
-  if (words.filter((one) => one === 'leader').length > 1) return 'two members say that they lead';
+  if (words.filter((one) => one === 'leader').length > 1)
+    return 'two members report that they are the leader';
   if (synced !== undefined && Number(synced) < wantedFollowers) {
-    return `${synced} of ${wantedFollowers} followers in step with the leader`;
+    return `${synced} of ${wantedFollowers} followers in sync with the leader`;
   }
   return undefined;
 }
@@ -80,24 +80,24 @@ const maxSync: Threshold = {
   name: 'maxSync',
   unit: 'duration',
   value: 10,
-  about: 'average wait for the disk, where log and snapshots share one folder',
+  about: 'maximum average fsync time if the log and snapshots share a folder',
 };
 
 export const synced: ZooKeeperCheck = {
   id: 'Z13',
-  title: 'writes that reach the disk',
+  title: 'write durability',
   severity: 'high',
   reads: [
     'AdminServer system_properties forceSync',
     'conf dataDir, dataLogDir',
     'mntr avg_fsynctime',
   ],
-  why: 'without forceSync a power cut takes grants back that were confirmed; on a busy disk every grant waits',
-  fix: 'leave forceSync out of zoo.cfg (yes is the default), and give dataLogDir a disk of its own',
+  why: 'without forceSync, a power failure loses confirmed grants; a busy disk delays every grant',
+  fix: 'remove forceSync from zoo.cfg (the default is yes), and put dataLogDir on a dedicated disk',
   thresholds: [maxSync],
   judge: ({ server }, limits) => {
     const forced = properties(server, 'forceSync', 'yes');
-    const wanted = 'forceSync yes, and a quick disk for the log';
+    const wanted = 'forceSync yes, and a fast disk for the log';
     const lost = judgeEach(
       forced,
       (value) => (value === 'no' ? 'forceSync no' : undefined),

@@ -40,8 +40,8 @@ export async function mayWrite(
   );
   return unreported
     ? unknown(
-        'an ACL names clients by their address or another scheme',
-        'look at getAcl of the lock parents',
+        'an ACL identifies clients by their address or another scheme',
+        'check getAcl of the lock parents',
       )
     : known(false);
 }

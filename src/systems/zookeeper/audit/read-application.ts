@@ -35,8 +35,8 @@ export function applicationRights(
   if (unreported === undefined) return { ...parents, value: rights };
   return partial(
     rights,
-    `the ACL of ${unreported.path} names clients by their address or another scheme`,
-    `look whether ${user} is among them: \`getAcl ${unreported.path}\` in zkCli`,
+    `the ACL of ${unreported.path} identifies clients by their address or another scheme`,
+    `check whether it includes ${user}: run \`getAcl ${unreported.path}\` in zkCli`,
   );
 }
 
@@ -71,7 +71,5 @@ function harmOf(parents: readonly ParentAcl[]): readonly string[] {
   const open = parents.find(({ acl }) => (anyone(acl) & permissions.delete) !== 0);
   if (open === undefined) return [];
   const { path, acl } = open;
-  return [
-    `everybody who connects may delete locks in ${path} (world:anyone ${lettersOf(anyone(acl))})`,
-  ];
+  return [`any client may delete locks in ${path} (world:anyone ${lettersOf(anyone(acl))})`];
 }

@@ -1,4 +1,5 @@
 /** Reads what an audit judges of a ZooKeeper ensemble: cheap reads of every member named, and no write. */
+import { noUser } from '../../../audit/common.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { readConnections } from '../client/members.ts';
 import { readMonitor, readProperties, readSettings, type MemberQuery } from '../client/reports.ts';
@@ -37,7 +38,7 @@ export async function readAuditFacts(
   );
   const connections = await readConnections(target, timeoutMs);
   const parents = await untilAborted(readParents(session, locks), signal);
-  const account = shownUser(target) ?? certificateSubject(target) ?? 'no user';
+  const account = shownUser(target) ?? certificateSubject(target) ?? noUser;
   return {
     kind: 'zookeeper',
     server: server.endpoint,
@@ -92,7 +93,7 @@ async function readMember(
 }
 
 const openEither =
-  'open the AdminServer (admin=PORT in the target), or allow the four-letter word mntr';
+  'enable the AdminServer (admin=PORT in the target), or allow the four-letter word mntr';
 
 async function outstandingOf(
   query: MemberQuery,
@@ -101,7 +102,7 @@ async function outstandingOf(
 ): Promise<Known<number>> {
   if (monitor.kind === 'unknown') return monitor;
   const first = monitor.value.get('outstanding_requests');
-  if (first === undefined) return unknown('the member does not tell outstanding_requests');
+  if (first === undefined) return unknown('the member does not report outstanding_requests');
   if (first <= manyOutstanding) return known(first);
   await sleep(secondPollMs, signal);
   const { admin, word } = await readMonitor(query);
@@ -130,6 +131,6 @@ async function readVoters(
     ? known(Object.keys(current).map((id) => `server.${id}`))
     : unknown(
         '/zookeeper/config cannot be read from here',
-        'audit without a chroot in the target, or open the AdminServer',
+        'audit without a chroot in the target, or enable the AdminServer',
       );
 }

@@ -57,7 +57,7 @@ export async function readParents(
   return partial(
     found,
     `the ACLs of ${gaps} of ${paths.length} lock parents were not read`,
-    'an account with the permission READ or ADMIN on them is told',
+    'use an account with READ or ADMIN permission on those nodes',
   );
 }
 
@@ -114,7 +114,7 @@ export function sessionsOf(
   if (unreported === 0) return { ...connections, value: sessions };
   return partial(
     sessions,
-    `${unreported} of ${ids.size} sessions that hold locks have no connection: they are between two, or running out`,
+    `${unreported} of ${ids.size} sessions that hold locks have no connection: they are reconnecting or expiring`,
     'audit again in a minute',
   );
 }
@@ -135,8 +135,8 @@ export async function readQueues(
   const selected = queues.slice(0, maxQueues);
   const seen = await pollTwice(context, selected, connections, signal);
   if (seen.kind !== 'known' || queues.length === selected.length) return seen;
-  const reason = `of ${queues.length} queues ${selected.length} were looked at`;
-  return partial(seen.value, reason, '`fencepost show` looks at one');
+  const reason = `only ${selected.length} of ${queues.length} queues were checked`;
+  return partial(seen.value, reason, 'check a specific lock with `fencepost show`');
 }
 
 async function pollTwice(

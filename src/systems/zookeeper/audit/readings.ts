@@ -51,8 +51,8 @@ export function everyVoter({ voters, members }: ZooKeeperFacts): readonly Readin
   if (voters.kind === 'unknown') return [{ command, answer: voters }];
   if (members.length >= voters.value.length) return [];
   const answer = unknown(
-    `the target names ${members.length} of ${voters.value.length} members`,
-    'name them all: --target zk://HOST1:2181,HOST2:2181,HOST3:2181',
+    `the target lists ${members.length} of ${voters.value.length} members`,
+    'list all members: --target zk://HOST1:2181,HOST2:2181,HOST3:2181',
   );
   return [{ command, answer }];
 }

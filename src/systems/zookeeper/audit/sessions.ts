@@ -30,11 +30,11 @@ const fewestTicks: Threshold = {
 
 export const sessionLength: ZooKeeperCheck = {
   id: 'Z04',
-  title: 'timeouts of sessions that hold locks',
+  title: 'holder session timeouts',
   severity: 'med',
   reads: ['cons (or connections of the AdminServer)', 'conf tickTime'],
-  why: 'a short session is lost at the first delay; after a crash a long one keeps the lock from everybody',
-  fix: 'ask for 10 s to 40 s as session timeout in the client',
+  why: 'a short session expires during a brief delay; a long session blocks all clients after a crash',
+  fix: "set the client's session timeout to between 10 s and 40 s",
   thresholds: [fewestTicks, longest],
   judge: ({ server, locks }, limits) => {
     const [ticksWanted, longestMs] = [limit(limits, fewestTicks), limit(limits, longest)];
@@ -63,8 +63,8 @@ export const clampedTimeouts: ZooKeeperCheck = {
   title: 'timeouts that the server grants',
   severity: 'med',
   reads: ['conf minSessionTimeout, maxSessionTimeout'],
-  why: 'a client that asks for a timeout out of these bounds silently gets another one',
-  fix: 'set minSessionTimeout and maxSessionTimeout around what your clients ask for, and audit with that --lease, or `lease:` in the profile',
+  why: 'the server silently changes a requested timeout that is outside these limits',
+  fix: "set minSessionTimeout and maxSessionTimeout to include your clients' timeout, and pass that timeout as --lease",
   judge: ({ server }, limits) => {
     const { leaseMs } = limits;
     const bounds = [
@@ -76,7 +76,7 @@ export const clampedTimeouts: ZooKeeperCheck = {
       (text) => {
         const ms = Number(/(\d+) ms/.exec(text)?.[1]);
         return (text.startsWith('min') ? leaseMs < ms : leaseMs > ms)
-          ? `a session of ${formatDuration(leaseMs)} becomes one of ${formatDuration(ms)}`
+          ? `a requested session timeout of ${formatDuration(leaseMs)} becomes ${formatDuration(ms)}`
           : undefined;
       },
       `bounds around ${formatDuration(leaseMs)} (${leaseSource(limits)})`,
@@ -94,22 +94,22 @@ const maxWaiting: Threshold = {
   name: 'maxWaiting',
   unit: 'count',
   value: 10,
-  about: 'requests that wait behind others',
+  about: 'maximum outstanding requests',
 };
 const maxShare: Threshold = {
   name: 'maxLatency',
   unit: 'share',
   value: 1 / 3,
-  about: 'share of the shortest session that the longest request may take',
+  about: 'maximum request latency, as a share of the shortest session timeout',
 };
 
 export const latency: ZooKeeperCheck = {
   id: 'Z06',
   title: 'latency and waiting requests',
   severity: 'high',
-  reads: ['mntr max_latency, avg_latency', 'mntr outstanding_requests, twice where many wait'],
-  why: 'a heartbeat that waits for a third of the timeout leaves little: sessions expire whose clients are well',
-  fix: 'look for a slow disk (Z13), garbage collection and swap of that member; `srst` starts the numbers again',
+  reads: ['mntr max_latency, avg_latency', 'mntr outstanding_requests, read twice if it is high'],
+  why: 'if heartbeats are delayed by a third of the timeout, sessions of healthy clients can expire',
+  fix: 'check that member for a slow disk (Z13), garbage collection and swapping; `srst` resets the statistics',
   thresholds: [maxShare, maxWaiting],
   judge: ({ server }, limits) => {
     const maxMs = shortestMs(server, limits) * limit(limits, maxShare);
@@ -142,12 +142,12 @@ const maxUsed: Threshold = {
   name: 'maxUsed',
   unit: 'share',
   value: 0.8,
-  about: 'share of the connections of an address, and of the open files',
+  about: 'maximum share of the connection and open-file limits in use',
 };
 
 export const connectionRoom: ZooKeeperCheck = {
   id: 'Z12',
-  title: 'room for connections',
+  title: 'connection limits',
   severity: 'med',
   reads: [
     'cons',
@@ -155,7 +155,7 @@ export const connectionRoom: ZooKeeperCheck = {
     'mntr open_file_descriptor_count, max_file_descriptor_count',
   ],
   why: 'clients that cannot reconnect lose their sessions, and with them their locks',
-  fix: 'raise maxClientCnxns (it counts by address: think of NAT) and the limit of open files',
+  fix: 'raise maxClientCnxns (clients behind NAT share one limit) and the limit of open files',
   thresholds: [maxUsed],
   judge: ({ server }, limits) =>
     judgeEach(

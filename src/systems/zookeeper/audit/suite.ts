@@ -30,7 +30,7 @@ export const suite: AuditSuite<ZooKeeperBackend, ZooKeeperFacts> = {
     applicationCheck('getAcl', {
       id: 'Z16',
       reads: ['getAcl of at most 100 lock parents'],
-      fix: 'setAcl of the lock parents: crd for the application, and nothing but r for world:anyone',
+      fix: 'use setAcl on the lock parents: crd for the application, and only r for world:anyone',
     }),
     ...commonChecks({ account: 'the target', rights: 'getAcl of the lock parents, or of /' }),
   ],

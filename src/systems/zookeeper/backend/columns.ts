@@ -6,9 +6,9 @@ export const zookeeperColumns: ColumnMeanings = {
   STATE:
     'held: the contender with the lowest sequence number holds it. NO-TTL: its node is persistent, and only a deletion ends it.',
   OWNER:
-    'Data of the node, often an address, else its session. @HOST is the address of the session where the AdminServer or cons tells it.',
-  TTL: '"session": the node lives as long as the session of its client; there is no countdown to read.',
-  HELD: 'Unknown unless the data says it: ZooKeeper keeps when a node was created, not when its turn came.',
+    "The node's data, or its session if it has none. @HOST is the session's address, from the AdminServer or cons.",
+  TTL: '"session": the node lasts as long as its client\'s session, and has no TTL.',
+  HELD: 'Unknown unless the data contains a timestamp. ZooKeeper stores when a node was created, not when it became the holder.',
   WAITERS: 'Later contenders, sorted by their sequence number and not by their names.',
   FENCE:
     "czxid of the holder's node: grows with every write of the ensemble. The sequence number starts again when the parent is created again.",

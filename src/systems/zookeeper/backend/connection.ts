@@ -78,7 +78,7 @@ export class Connection {
     );
     return new TargetError(`${error.message}: ${reported.join(', ')}`, {
       code: error.code,
-      hint: 'an ensemble serves only with a majority of its members: start the others',
+      hint: 'an ensemble requires a majority of its members: start the others',
       cause: error,
       definite: true,
     });

@@ -30,7 +30,7 @@ async function readMember(target: Target, index: number, timeoutMs: number): Pro
   if (reply.kind === 'answer') return { member, ...parseServer(reply.text), trouble: undefined };
   if (reply.kind !== 'not-allowed') {
     const gap = unknown(reply.reason);
-    const verb = reply.kind === 'silent' ? 'does not answer' : 'serves nobody';
+    const verb = reply.kind === 'silent' ? 'does not answer' : 'is not serving requests';
     return { member, role: gap, version: gap, trouble: `${member} ${verb}` };
   }
   const admin = await queryAdminServer(target, index, 'server_stats', timeoutMs);
@@ -39,7 +39,7 @@ async function readMember(target: Target, index: number, timeoutMs: number): Pro
   }
   const gap = unknown(
     `${reply.reason}; ${admin.reason}`,
-    'allow the four-letter word srvr, or open the AdminServer (admin=PORT in the target)',
+    'allow the four-letter word srvr, or enable the AdminServer (admin=PORT in the target)',
   );
   return { member, role: gap, version: gap, trouble: undefined };
 }
@@ -70,7 +70,7 @@ export function parseServerStats(body: Readonly<Record<string, unknown>>): Serve
 
 function wordOr(word: string | undefined, source: string): Known<string> {
   return word === undefined
-    ? unknown(`the member does not tell it in ${source}`)
+    ? unknown(`the member does not report it in ${source}`)
     : { kind: 'known', value: word };
 }
 
@@ -85,7 +85,7 @@ export async function readServerView(
     ({ host, port }) => host === used?.host && port === used.port,
   );
   const endpoint = used === undefined ? displayTarget(target) : displayEndpoint(used);
-  if (index === -1) return { endpoint, role: unknown('which member answers is not known') };
+  if (index === -1) return { endpoint, role: unknown('the responding member is unknown') };
   return { endpoint, role: (await readMember(target, index, timeoutMs)).role };
 }
 

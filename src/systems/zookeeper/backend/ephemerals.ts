@@ -29,7 +29,7 @@ function without(all: Known<readonly string[]>, own: string): Known<readonly Tex
   const others = all.value.filter((path) => path !== own).map(stringToText);
   return others.length <= shown
     ? known(others)
-    : partial(others.slice(0, shown), `${others.length - shown} more are left out`);
+    : partial(others.slice(0, shown), `${others.length - shown} more are not shown`);
 }
 
 /** Every member knows all ephemerals: the first that answers will do. */
@@ -46,7 +46,7 @@ async function readEphemerals(
     if (word.kind !== 'unknown') return known(parseEphemerals(word.value, sessionId));
     gap = unknown(
       `${admin.reason}; ${word.reason}`,
-      'open the AdminServer (admin=PORT in the target) or allow the four-letter word dump',
+      'enable the AdminServer (admin=PORT in the target) or allow the four-letter word dump',
     );
   }
   return gap;

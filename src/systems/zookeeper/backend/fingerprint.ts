@@ -34,7 +34,7 @@ export async function readFingerprint(
 ): Promise<Known<string>> {
   const oldest = chroot === '' ? await oldestNode(session) : await session.exists('/');
   if (oldest === undefined) {
-    return unknown('no lasting node below / tells this ensemble from another');
+    return unknown('no persistent node below / identifies this ensemble');
   }
   const facts = [config?.members ?? [], String(oldest.czxid), oldest.ctimeMs];
   const hash = createHash('sha256').update(JSON.stringify(facts)).digest('hex');

@@ -38,7 +38,7 @@ export async function readGrantState(
   } catch (error) {
     if (isNodeError(error, zooKeeperCodes.noNode))
       return await afterGone({ session, conventions }, grant, seen);
-    if (isRefused(error)) return { kind: 'refused', reason: 'this identity may not read the node' };
+    if (isRefused(error)) return { kind: 'refused', reason: 'this account may not read the node' };
     throw error;
   }
 }
@@ -50,7 +50,7 @@ async function readParent(session: Session, grant: NodeIdentity): Promise<GrantS
   if (parent.czxid === grant.parentCzxid) return undefined;
   return {
     kind: 'refused',
-    reason: `its parent was created again (czxid ${grant.parentCzxid} → ${parent.czxid}): sequence numbers began anew`,
+    reason: `its parent was created again (czxid ${grant.parentCzxid} → ${parent.czxid}): sequence numbers restarted`,
     remedy: 'plan again',
   };
 }
@@ -66,13 +66,13 @@ function compare(
     return { kind: 'changed', now: what };
   }
   if (grant.version !== undefined && stat.version !== grant.version) {
-    const what = `its data were written since (version ${grant.version} → ${stat.version})`;
+    const what = `its data has changed (version ${grant.version} → ${stat.version})`;
     return { kind: 'changed', now: what };
   }
   if (stat.numChildren > 0) {
     return {
       kind: 'refused',
-      reason: `the node has ${stat.numChildren} children: a lock’s own node has none, and nothing is deleted with its children`,
+      reason: `the node has ${stat.numChildren} children, so it is not a lock node and will not be deleted`,
     };
   }
   return { kind: 'same', ...now };

@@ -19,7 +19,7 @@ export function presentContenders(inspect: () => Promise<InspectedLock | undefin
   return {
     records: records(),
     completeness: (): Known<string> =>
-      unknown(`ZooKeeper keeps no past holders: only present contenders are known${past}`),
+      unknown(`ZooKeeper stores no past holders: only current contenders are known${past}`),
   };
 }
 

@@ -138,7 +138,9 @@ function connectionEvidence(sessionId: bigint, connections: Connections): OwnerE
     ? {
         ...base,
         points: 'likely-dead',
-        finding: known('no member has a connection of this session: it is running out'),
+        finding: known(
+          'the session is not connected to any member, and will expire unless it reconnects',
+        ),
       }
     : { ...base, points: 'none', finding: unknown(connections.reason, connections.remedy) };
 }

@@ -17,21 +17,21 @@ import type { ZooKeeperConventions } from './recognise.ts';
 export const noHold = {
   can: false,
   reason:
-    'ZooKeeper cannot hold: an ephemeral node belongs to the session that made it, and no step hands it over',
-  remedy: 'leave --hold out; stop the waiters first if none of them may go on',
+    'ZooKeeper does not support --hold, because an ephemeral node cannot be transferred to another session',
+  remedy: 'remove --hold; if no waiter may proceed, stop the waiters first',
 } as const satisfies Ability;
 
 export const noEndSession = {
   can: false,
-  reason: 'the owner’s session cannot be ended from here: closing it needs its password',
-  remedy: 'leave --end-session out; stop the owner’s process to end its session',
+  reason: 'fencepost cannot end the holder’s session without the session password',
+  remedy: 'remove --end-session; stop the owner’s process to end its session',
 } as const satisfies Ability;
 
 /** The delete is a single request, so no other node can be written in the same step. */
 export const noFloor = {
   can: false,
-  reason: 'ZooKeeper writes no fence floor: it could not be raised in the step that deletes',
-  remedy: 'leave --fence-floor out and tell the resource yourself',
+  reason: 'on ZooKeeper, a fence floor cannot be raised atomically with the release',
+  remedy: 'remove --fence-floor, and update the resource yourself',
 } as const satisfies FloorPreview;
 
 /** Why a release is out of the question, or undefined. */
@@ -46,8 +46,8 @@ export function impossible(
   const grant = readIdentity(seen.identity);
   if (grant.role === 'waiter') {
     return {
-      reason: 'it waits for the lock and does not hold it',
-      remedy: `look at the lock itself: fencepost show ${seen.ref.name}`,
+      reason: 'this node is a waiter, not the holder',
+      remedy: `inspect the lock itself: fencepost show ${seen.ref.name}`,
     };
   }
   const { forbidden } = conventions.byId(grant.convention);
@@ -57,11 +57,11 @@ export function impossible(
 function nothingToRelease(seen: LockSnapshot): { reason: string; remedy?: string } {
   if (seen.recognition.convention === unrecognised) {
     return {
-      reason: 'no lock layout recognised',
-      remedy: 'name its layout with --convention if it is a lock',
+      reason: 'the lock format is not recognized',
+      remedy: 'if this is a lock, specify its format with --convention',
     };
   }
-  return { reason: 'nobody holds it: there is no node to release' };
+  return { reason: 'the lock is free: there is no node to release' };
 }
 
 export function previewRelease(
@@ -87,7 +87,7 @@ export function previewRelease(
 }
 
 const uniqueStep =
-  'the delete compares the data version in its own step, and a name with a GUID is never created again';
+  'the delete atomically checks the data version, and a name with a GUID is never reused';
 const bumpedStep =
   'conditional writes raise the data version by 16 and confirm the czxid; the delete then requires the raised version';
 const freeingStep = 'the write compares the data version and confirms the czxid';
@@ -109,7 +109,8 @@ function releasedRecord(grant: NodeIdentity, freedBy: Text | undefined): Release
 
 function conditionOf(grant: NodeIdentity): string {
   const parts = [`its czxid is still ${grant.czxid}`];
-  if (grant.parentCzxid !== undefined) parts.push(`its parent’s is still ${grant.parentCzxid}`);
+  if (grant.parentCzxid !== undefined)
+    parts.push(`its parent’s czxid is still ${grant.parentCzxid}`);
   if (grant.version !== undefined) parts.push(`its data version is still ${grant.version}`);
   return parts.join(', ');
 }
@@ -130,21 +131,21 @@ function nextHolder(seen: LockSnapshot, grant: NodeIdentity | undefined): Known<
   if (waiters.kind === 'exact') return known(waiters.list[0] ?? 'nobody');
   return waiters.kind === 'unknown'
     ? waiters
-    : unknown(`${waiters.count} wait; which is next is not known`);
+    : unknown(`${waiters.count} waiting; the next holder is unknown`);
 }
 
 /** Everything else of the session; the lock's own node is not in the list. */
 function fallsWithSession({ lease }: LockSnapshot): Known<readonly Text[]> {
   if (lease.kind !== 'session') return unknown('it belongs to no session');
-  return lease.shared ?? unknown('what else belongs to this session was not asked');
+  return lease.shared ?? unknown('the other nodes of this session were not queried');
 }
 
 function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly string[] {
   if (grant === undefined) return [];
   const found = [
-    'the next grant has a larger czxid by itself: a resource must refuse the smaller one',
+    'the next grant has a larger czxid; the resource must reject the smaller one',
     grant.ephemeralOwner === 0n
-      ? 'the holder is not notified, and its node has no session whose end could tell it'
+      ? 'the holder is not notified, and its node has no session'
       : 'the holder is not notified: its session lives on, and it may go on working',
   ];
   const others = otherHolders(seen, grant);
@@ -162,8 +163,8 @@ function strandedWarnings({ waiters }: LockSnapshot): readonly string[] {
     if (watches === undefined || valueOf(watches) !== 'nothing' || record === undefined) return [];
     return [
       position === 1
-        ? `the next in line, ${record}, watches nothing: nobody tells it that it holds the lock`
-        : `${record} watches nothing: nobody will tell it when its turn comes`,
+        ? `the next waiter, ${record}, has no watch, so it will not be notified that it holds the lock`
+        : `${record} has no watch, so it will not be notified of its turn`,
     ];
   });
 }

@@ -28,7 +28,7 @@ export async function probeEnsemble(
     server,
     writable: writableOf(server),
     healthy: healthOf(members),
-    clockOffsetMs: unknown('ZooKeeper does not tell its clock, and no decision needs it'),
+    clockOffsetMs: unknown('ZooKeeper does not report its clock, and no check depends on it'),
     capabilities: capabilities(connections),
   };
 }
@@ -41,7 +41,7 @@ function capabilities(connections: Known<unknown>): Capabilities {
     release: { can: true },
     hold: noHold,
     endSession: noEndSession,
-    history: { can: false, reason: 'ZooKeeper keeps no past holders' },
+    history: { can: false, reason: 'ZooKeeper stores no past holders' },
     clients: reported,
     waiters: { can: true },
   };
@@ -75,9 +75,9 @@ function topologyOf(
   const leader = roles.find(({ role }) => role === 'leader')?.member;
   const words = `ensemble of ${size}${leader === undefined ? '' : `, ${leader} leads`}`;
   const silent = members.filter(({ role }) => role.kind === 'unknown').map(({ member }) => member);
-  if (silent.length > 0) return partial(words, `${silent.join(' and ')} did not tell its role`);
+  if (silent.length > 0) return partial(words, `${silent.join(' and ')} did not report its role`);
   return size > members.length
-    ? partial(words, `the target names ${members.length} of them`)
+    ? partial(words, `the target lists ${members.length} of them`)
     : known(words);
 }
 
@@ -86,7 +86,7 @@ function writableOf({ endpoint, role }: ServerView): Ability {
   return {
     can: false,
     reason: `${endpoint} is in read-only mode: it has lost its majority`,
-    remedy: 'start the other members, or name one that serves',
+    remedy: 'start the other members, or connect to one that has a quorum',
   };
 }
 
@@ -98,5 +98,5 @@ function healthOf(members: readonly MemberState[]): Known<Ability> {
   if (troubles.length > 0) return known({ can: false, reason: troubles.join('; ') });
   if (roles.length > 0) return known({ can: true });
   const gap = members.find(({ role }) => role.kind === 'unknown')?.role;
-  return gap?.kind === 'unknown' ? gap : unknown('no member tells its role');
+  return gap?.kind === 'unknown' ? gap : unknown('no member reports its role');
 }

@@ -74,7 +74,7 @@ export function unclaimed(record: ZooKeeperRecord): Recognized {
     convention: sequentialNodes,
     recognition: {
       convention: used ? emptyParent : unrecognised,
-      title: used ? 'empty parent (library unknown)' : 'no lock layout recognised',
+      title: used ? 'empty parent (library unknown)' : 'the lock format is not recognized',
       confidence: 'low',
       candidates: [],
       forced: false,

@@ -80,7 +80,7 @@ async function remove(act: Act, version: number, before: string): Promise<Releas
   }
   return {
     outcome: 'released',
-    woken: unknown('waiters watch a node: ZooKeeper tells each of them itself'),
+    woken: unknown('ZooKeeper notifies the waiters that watch the node'),
     reply: `${before}deleted at data version ${version}`,
     fenceRaisedTo: undefined,
   };
@@ -107,7 +107,7 @@ async function free(act: Act, data: Text, version: number): Promise<ReleaseResul
   if ('outcome' in written) return written;
   return {
     outcome: 'released',
-    woken: unknown('nobody is told: clients look by themselves'),
+    woken: unknown('no notification is sent, because clients poll'),
     reply: `${data} written at data version ${written.version}`,
     fenceRaisedTo: undefined,
   };
@@ -179,7 +179,7 @@ async function wroteOtherNode(
   const restored = await restore(act, stat, data, theirs);
   return changed(
     `${namesBefore(act)} → another node, czxid ${stat.czxid}: version raised to ${stat.version}; ${restored}`,
-    `the conditional write met czxid ${stat.czxid}: nothing was deleted`,
+    `the conditional write found czxid ${stat.czxid}: nothing was deleted`,
   );
 }
 
@@ -193,15 +193,15 @@ async function restore(
   if (theirs === undefined) {
     return 'the new node’s data was overwritten and could not be restored; check its owner';
   }
-  if (theirs.equals(written)) return 'its data are as they were';
+  if (theirs.equals(written)) return 'its data is unchanged';
   try {
     await session.setData(grant.path, theirs, stat.version, timeoutMs);
-    return 'its own data were written back';
+    return 'its original data was restored';
   } catch (error) {
-    if (isNodeError(error, zooKeeperCodes.noNode)) return 'it is gone by now';
-    if (isNodeError(error, zooKeeperCodes.badVersion)) return 'its owner has written it since';
+    if (isNodeError(error, zooKeeperCodes.noNode)) return 'the node no longer exists';
+    if (isNodeError(error, zooKeeperCodes.badVersion)) return 'its owner has since updated it';
     if (!(error instanceof FencepostError)) throw error;
-    return `its own data could not be written back: ${error.message}`;
+    return `its original data could not be restored: ${error.message}`;
   }
 }
 
@@ -231,11 +231,11 @@ async function afterRemove(act: Act, error: unknown, before: string): Promise<Re
 function lostReason(now: GrantState): string {
   switch (now.kind) {
     case 'same':
-      return 'the node is still there, but the request may be on its way: look again in a moment';
+      return 'the node still exists, but the request may still arrive: check again shortly';
     case 'gone':
-      return 'the node is gone, by this release or by itself';
+      return 'the node is gone, but this release may not be the cause';
     case 'changed':
-      return `another grant is there (${now.now}); the one seen ended, by this release or by itself`;
+      return `the lock has a new grant (${now.now}); this release may or may not have ended the old one`;
     case 'refused':
       return now.reason;
   }
@@ -252,19 +252,19 @@ async function afterAnswer(
   const raised = before === '' ? '' : `; ${before}nothing was deleted`;
   if (isRefused(error)) return { ...noRight(right, raised), reply };
   if (isNodeError(error, zooKeeperCodes.notEmpty)) {
-    return { ...refusal(`the node has children: it is not deleted with them${raised}`, {}), reply };
+    return { ...refusal(`the node was not deleted, because it has children${raised}`, {}), reply };
   }
   const stale =
     isNodeError(error, zooKeeperCodes.badVersion) || isNodeError(error, zooKeeperCodes.noNode);
   if (!stale) return { ...refusal(`${error.message}${raised}`, {}), reply };
   const now = await readGrantState(act, act.grant, act.seen);
   if (now.kind !== 'same') return resultOfState(now, reply);
-  return changed(`${namesBefore(act)}: its data were written at the same moment${raised}`, reply);
+  return changed(`${namesBefore(act)}: its data was modified concurrently${raised}`, reply);
 }
 
 function noRight(right: string, raised: string): Refusal {
-  return refusal(`this identity may not ${right}${raised}`, {
-    remedy: 'give the user and password that the node’s ACL names in the target',
+  return refusal(`this account may not ${right}${raised}`, {
+    remedy: 'connect with an account that the node’s ACL allows',
   });
 }
 

@@ -19,7 +19,7 @@ export async function sampleSession(
   onProgress?: (elapsedMs: number, totalMs: number) => void,
 ): Promise<RenewalSample> {
   if (seen.identity === undefined || seen.lease.kind !== 'session') {
-    return ended('not-applicable', 0, [], 'it hangs on no session: nothing renews it');
+    return ended('not-applicable', 0, [], 'the node has no session, so it is never renewed');
   }
   const identity = readIdentity(seen.identity);
   const neededMs = twoThirds(seen.lease.timeoutMs);
@@ -112,13 +112,13 @@ function counted(
   const text =
     packets > 0
       ? note(packets, elapsedMs)
-      : `no packet of its session in ${formatDuration(elapsedMs)}`;
+      : `no packet from its session in ${formatDuration(elapsedMs)}`;
   const sample = ended(outcome, elapsedMs, observations, text);
   return { ...sample, neededMs, renewals: known(packets) };
 }
 
 function note(packets: number, elapsedMs: number): string {
-  return `its session sent ${packets} packet${packets === 1 ? '' : 's'} in ${formatDuration(elapsedMs)}: the client lives, which does not prove that its work does`;
+  return `its session sent ${packets} packet${packets === 1 ? '' : 's'} in ${formatDuration(elapsedMs)}: the client is alive, but its work may be stuck`;
 }
 
 /** Clients ping at a third of the timeout: two thirds of silence is a missed ping. */

@@ -101,14 +101,14 @@ function leaseOf(meant: Text | undefined, decoded: Decoded, input: SnapshotInput
   const { holders } = decoded;
   return {
     kind: 'unknown',
-    reason: holders.kind === 'unknown' ? holders.reason : 'nobody holds it',
+    reason: holders.kind === 'unknown' ? holders.reason : 'the lock is free',
   };
 }
 
 function decode({ record, recognized }: SnapshotInput): Decoded {
   const decoded = recognized.convention.decode(record);
   if (recognized.recognition.convention !== unrecognised) return decoded;
-  const gap = { kind: 'unknown', reason: 'no lock layout recognised' } as const;
+  const gap = { kind: 'unknown', reason: 'the lock format is not recognized' } as const;
   return { ...decoded, state: 'unknown', holders: gap, waiters: gap, fence: gap };
 }
 
@@ -221,7 +221,7 @@ function backendNotes(
     notes.push({
       code: 'hidden-children',
       severity: 'warn',
-      text: `${input.hiddenChildren} contenders hide their data by an ACL: who they are is not known`,
+      text: `${input.hiddenChildren} contenders cannot be identified, because an ACL hides their data`,
     });
   }
   if (decoded.state === 'free') {
@@ -235,7 +235,7 @@ function backendNotes(
     notes.push({
       code: 'several-holders',
       severity: 'info',
-      text: 'a release removes one holder: name it by its full path, or the first one is meant',
+      text: 'a release removes the first holder; to select another, use its full path',
     });
   }
   if (decoded.weakOwner && holders.length > 0) {

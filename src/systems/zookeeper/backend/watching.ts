@@ -37,7 +37,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
       stranded.push({
         code: 'stranded-waiter',
         severity: 'warn',
-        text: `${waiter.record ?? ''} watches nothing: when its turn comes nobody tells it`,
+        text: `${waiter.record ?? ''} has no watch, so it will not be notified of its turn`,
       });
     }
     return { ...waiter, watches: known(seen) };
@@ -63,9 +63,7 @@ function contendersOf({ record, convention }: WatchedQueue): {
 }
 
 /** Who is first at the gate of a semaphore, or needs to pass none, waits for any permit to go. */
-const childrenWatched = unknown(
-  'it waits for any permit to go, by a watch on the children, and ZooKeeper lists watches of nodes only',
-);
+const childrenWatched = unknown('this waiter uses a child watch, which ZooKeeper does not list');
 
 function gapOf(watches: Known<Watches>): Known<never> {
   if (watches.kind === 'known') return unknown('it belongs to no session');

@@ -26,8 +26,8 @@ export interface ZooKeeperBackend extends Backend {
 const cleaning: Backend['cleaning'] = {
   can: false,
   reason:
-    'ZooKeeper keeps no queue beside the nodes of those who contend, and each of them ends with the session of its client; a breadcrumb of Hadoop is a message to the next in line and must stay',
-  remedy: 'a persistent node is a grant of its own: `fencepost show` names its release',
+    "ZooKeeper removes a waiter's node when its session ends; a Hadoop breadcrumb must remain for the next holder",
+  remedy: 'to release a persistent node, start with `fencepost show`',
 };
 
 /** Opens the adapter; it connects with the first request. */

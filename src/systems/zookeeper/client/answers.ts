@@ -47,7 +47,7 @@ export function answerError(number: number, path: string, target: Target): Fence
 export function sessionExpired(target: Target): TargetError {
   return new TargetError(`the session on ${displayTarget(target)} has expired`, {
     code: 'session-expired',
-    hint: 'its ephemeral nodes are gone: take the lock again',
+    hint: 'its ephemeral nodes are gone: acquire the lock again',
     definite: true,
   });
 }

@@ -51,7 +51,7 @@ export function toFencepostError(
     `${displayTarget(target)}: ${stringToText(what)} (${stringToText(path)})`,
     {
       code: 'target-lost',
-      hint: 'try again; look at the ensemble’s health with `srvr` on each member',
+      hint: 'try again; check the ensemble’s health with `srvr` on each member',
       cause,
       definite: how === 'not-sent',
     },
@@ -64,11 +64,14 @@ export function isRefused(error: unknown): boolean {
 }
 
 function refused(path: string, target: Target): PermissionError {
-  return new PermissionError(`not allowed at ${stringToText(path)} on ${displayTarget(target)}`, {
-    code: 'zookeeper-no-auth',
-    hint: `the node’s ACL denies access. ${loginHint(target)}`,
-    definite: true,
-  });
+  return new PermissionError(
+    `permission denied at ${stringToText(path)} on ${displayTarget(target)}`,
+    {
+      code: 'zookeeper-no-auth',
+      hint: `the node’s ACL denies access. ${loginHint(target)}`,
+      definite: true,
+    },
+  );
 }
 
 function authRequired(target: Target): PermissionError {

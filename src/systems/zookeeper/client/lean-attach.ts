@@ -44,7 +44,7 @@ export async function attach(attachment: Attachment): Promise<LeanConnection> {
     if (failure?.definite !== false) failure = opened;
     if (opened.code === 'session-expired') break;
   }
-  throw failure ?? unreachable(target, 'no member is named');
+  throw failure ?? unreachable(target, 'the target lists no member');
 }
 
 async function authenticated(connection: LeanConnection): Promise<LeanConnection> {
@@ -137,6 +137,6 @@ function connectResponse(
 function silent(target: Target, why: string): TargetError {
   return new TargetError(`${displayTarget(target)} opened no session: ${why}`, {
     code: 'target-timeout',
-    hint: 'is it overloaded, or without a quorum? look at `srvr` on each member',
+    hint: 'check for overload or a lost quorum with `srvr` on each member',
   });
 }

@@ -232,7 +232,7 @@ export class LeanConnection {
     const at = this.#pending.findIndex((one) => one.xid === xid);
     const [pending] = at === -1 ? [] : this.#pending.splice(at, 1);
     if (pending === undefined) {
-      this.#end('the server answered what was not asked');
+      this.#end('the server sent an unexpected reply');
       return;
     }
     clearTimeout(pending.timer);

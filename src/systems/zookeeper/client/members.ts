@@ -66,7 +66,7 @@ export async function readWatches(target: Target, timeoutMs: number): Promise<Kn
 }
 
 const remedy =
-  'open the AdminServer (admin=PORT in the target) or allow four-letter words: 4lw.commands.whitelist=cons,wchp,srvr';
+  'enable the AdminServer (admin=PORT in the target) or allow four-letter words: 4lw.commands.whitelist=cons,wchp,srvr';
 
 function reasonOf(fact: Known<unknown>): string {
   return fact.kind === 'unknown' ? fact.reason : '';
@@ -94,7 +94,7 @@ function join<T, R>(answers: readonly Known<T>[], merge: (values: T[]) => R): Kn
       ? known(merge(values))
       : { ...incomplete, value: merge(values) };
   }
-  const reason = `${answers.length - values.length} of ${answers.length} members did not tell: ${failed.reason}`;
+  const reason = `${answers.length - values.length} of ${answers.length} members did not respond: ${failed.reason}`;
   return values.length === 0
     ? unknown(failed.reason, failed.remedy)
     : partial(merge(values), reason, failed.remedy);

@@ -55,7 +55,7 @@ export async function readSettings({
   }
   return unknown(
     `${word.reason}; ${admin.reason}`,
-    'allow the four-letter word conf, or open the AdminServer (admin=PORT in the target)',
+    'allow the four-letter word conf, or enable the AdminServer (admin=PORT in the target)',
   );
 }
 
@@ -69,7 +69,7 @@ export async function readProperties({
   if (admin.kind === 'unknown') {
     return unknown(
       admin.reason,
-      'open the AdminServer (admin=PORT in the target), which alone tells it',
+      'enable the AdminServer (admin=PORT in the target); no other source reports this',
     );
   }
   return known(

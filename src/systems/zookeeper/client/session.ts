@@ -135,7 +135,7 @@ export class Session {
         `chroot "${this.#chroot}" does not exist on ${displayTarget({ ...this.#target, path: '' })}`,
         {
           code: 'no-chroot',
-          hint: 'leave the path out of the target, or create the node first',
+          hint: 'remove the path from the target, or create the node first',
           definite: true,
         },
       );

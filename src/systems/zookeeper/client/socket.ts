@@ -59,7 +59,7 @@ export function unreachable(target: Target, reason: string): TargetError {
     code: 'target-unreachable',
     hint:
       target.tls === undefined
-        ? 'is the ensemble up, and are these the client ports? `fencepost lab up zookeeper` starts a throwaway one'
+        ? 'check that the ensemble is running on these client ports; `fencepost lab up zookeeper` starts a temporary one'
         : 'check that the ensemble is running and that this is its secureClientPort; for a port without TLS, use zk://',
     definite: true,
   });

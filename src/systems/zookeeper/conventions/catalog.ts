@@ -16,17 +16,25 @@ export const catalog: ConventionCatalog = {
     const file = entry.check(entryShape, value);
     if (file === undefined) return undefined;
     if (!file.key.source.startsWith('/')) {
-      entry.report(['key'], `"${file.key.source}" is no path`, 'paths begin with /');
+      entry.report(
+        ['key'],
+        `"${file.key.source}" is not an absolute znode path`,
+        'start the path with /',
+      );
     }
     if (file.type === 'queue' && file.contender === undefined) {
       entry.report(
         ['contender'],
-        'a queue needs the names of its contenders',
-        'contender: what stands before the ten digits, such as "job-"',
+        'type: queue requires "contender"',
+        'set "contender" to the znode name prefix before the ten-digit sequence number, such as "job-"',
       );
     }
     if (file.type === 'node' && file.contender !== undefined) {
-      entry.report(['contender'], 'one node has no contenders', 'type: queue, or leave it out');
+      entry.report(
+        ['contender'],
+        '"contender" applies only to type: queue',
+        'set type: queue, or remove "contender"',
+      );
     }
     return customZooKeeper({ ...entry.describe(file), type: file.type, contender: file.contender });
   },

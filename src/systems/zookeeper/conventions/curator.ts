@@ -61,7 +61,10 @@ function withOwnReaders(decoded: Decoded, record: ZooKeeperRecord): Decoded {
   const session = sessionOf(writer.record);
   const list = waiters.list.map((waiter) =>
     waiter.mode === 'read' && session !== 0n && sessionOf(waiter.record) === session
-      ? { ...waiter, note: 'may hold it as well: the session of the write holder may also read' }
+      ? {
+          ...waiter,
+          note: 'this reader may already hold the lock, because its session holds the write lock',
+        }
       : waiter,
   );
   return { ...decoded, waiters: { kind: 'exact', list } };
@@ -105,7 +108,8 @@ export const curatorSemaphore: ZooKeeperConvention = {
     decodePermits(record, {
       contender: (child) => lease.contender(child),
       gateContender: (child) => mutex.contender(child),
-      capacity: 'how many permits there are is not stored on the server: clients must agree on it',
+      capacity:
+        'the total number of permits is not stored on the server, so all clients must use the same limit',
       waitsWithNode: true,
     }),
 };

@@ -33,7 +33,7 @@ export const distributedLockReadWrite = queueConvention({
 const places = queueConvention({
   id: 'distributed-lock-semaphore',
   title: 'DistributedLock (.NET) semaphore',
-  recognises: 'semaphore-<seq>, of the holders → ACQUIRED',
+  recognises: "semaphore-<seq>; a holder's znode contains ACQUIRED",
   child: new RegExp(`^semaphore-${sequenceSuffix}`),
   confidence: 'medium',
   uniqueNames: false,
@@ -65,7 +65,7 @@ function decode(record: ZooKeeperRecord): Decoded {
     heldForMs: unknown('ZooKeeper does not record when a permit was taken'),
     helpers: [],
     notes: [
-      capacityNote(holding.length, 'how many there are is not stored on the server'),
+      capacityNote(holding.length, 'the total number of permits is not stored on the server'),
       ...queueNotes(ordered),
     ],
     weakOwner: false,

@@ -17,7 +17,7 @@ const breadcrumbName = 'ActiveBreadCrumb';
 export const hadoopElector: ZooKeeperConvention = {
   id: 'hadoop-elector',
   title: 'Hadoop active/standby elector',
-  recognises: 'ActiveStandbyElectorLock beside ActiveBreadCrumb',
+  recognises: 'ActiveStandbyElectorLock with a sibling ActiveBreadCrumb',
   system: 'zookeeper',
   uniqueNames: false,
   contender: (child) => (child === lockName ? { kind: 'exclusive', sequence: 0 } : undefined),
@@ -25,8 +25,8 @@ export const hadoopElector: ZooKeeperConvention = {
   // Data tells an active from one that must be fenced; there is one such parent for each cluster.
   needsData: (names) => matches(names) !== undefined,
   warnings: [
-    'a standby becomes active at once and fences this one, as the breadcrumb tells it to',
-    'the breadcrumb stays: deleting it would let two actives work at once',
+    'after the release, a standby fences the instance named in ActiveBreadCrumb and becomes active immediately',
+    'ActiveBreadCrumb is not deleted, because without it two instances could be active at the same time',
   ],
   matches,
   decode,
@@ -52,16 +52,19 @@ function decode(record: ZooKeeperRecord): Decoded {
         : [
             {
               owner: ownerOf(lock),
-              place: unknown('the application data is opaque', 'read the session’s client address'),
+              place: unknown(
+                'the znode data is in an application-specific format',
+                'look up the client address of the session',
+              ),
               holds: 1,
               record: lock.name,
             },
           ],
     ),
-    waiters: { kind: 'unknown', reason: 'standbys watch the lock node: they leave no record' },
+    waiters: { kind: 'unknown', reason: 'standbys watch the lock znode and are not recorded' },
     fence:
       lock === undefined ? { kind: 'none' } : { kind: 'token', token: lock.czxid, source: 'czxid' },
-    heldForMs: unknown('read the creation time of the lock node'),
+    heldForMs: unknown('check the creation time (ctime) of the lock znode'),
     helpers: breadcrumb === undefined ? [] : [parseText(`${record.path}/${breadcrumbName}`)],
     notes: notesOf(lock, breadcrumb),
     weakOwner: false,
@@ -78,7 +81,7 @@ function notesOf(
       {
         code: 'awaiting-fencing',
         severity: 'warn',
-        text: `no active: the last one (${ownerOf(breadcrumb)}) went without a word and awaits fencing by the next; never delete its breadcrumb`,
+        text: `no instance is active: the last one (${ownerOf(breadcrumb)}) stopped unexpectedly and must be fenced by the next; do not delete ActiveBreadCrumb`,
       },
     ];
   }
@@ -87,7 +90,7 @@ function notesOf(
     {
       code: 'fencing-under-way',
       severity: 'warn',
-      text: `the breadcrumb still names ${ownerOf(breadcrumb)}: the new active has not fenced it yet`,
+      text: `ActiveBreadCrumb still names ${ownerOf(breadcrumb)}: the new active instance has not fenced it yet`,
     },
   ];
 }

@@ -37,7 +37,7 @@ const gateSuffix = '-__lock__';
 export const kazooSemaphore: ZooKeeperConvention = {
   id: 'kazoo-semaphore',
   title: 'kazoo semaphore',
-  recognises: '<32 hex>, the node itself → how many; waiters at <path>-__lock__',
+  recognises: '<32 hex>; the parent znode stores the permit count; waiters at <path>-__lock__',
   system: 'zookeeper',
   uniqueNames: true,
   contender: permit,
@@ -57,8 +57,8 @@ export const kazooSemaphore: ZooKeeperConvention = {
       contender: permit,
       gateContender: (child) => queue.contender(child),
       capacity: /^\d+$/.test(record.node.data)
-        ? `there are ${record.node.data}, by the node's data`
-        : 'the node does not say how many there are',
+        ? `the znode data sets the total to ${record.node.data}`
+        : 'the znode does not store the total number of permits',
     }),
 };
 

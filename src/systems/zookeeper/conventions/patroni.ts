@@ -16,11 +16,11 @@ export const patroniZooKeeper: ZooKeeperConvention = {
   title: 'Patroni leader',
   recognises: '/<namespace>/<scope>/leader → member',
   forbidden:
-    'this looks like the leader node of a Patroni cluster: deleting it makes PostgreSQL fail over; use patronictl, or name the layout with --convention if it is none',
+    'this looks like the leader znode of a Patroni cluster, and deleting it triggers a PostgreSQL failover; use patronictl, or specify --convention if it is not a Patroni znode',
   matches,
   decode: (record) => ({
     ...plainEphemeral.decode(record),
-    waiters: { kind: 'unknown', reason: 'members watch the node: they leave no record' },
+    waiters: { kind: 'unknown', reason: 'Patroni members watch the znode and are not recorded' },
   }),
 };
 

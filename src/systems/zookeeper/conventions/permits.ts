@@ -70,14 +70,26 @@ function waitersAt(
   early: Contender | undefined,
 ): Waiters {
   if (record.gate === undefined) {
-    return { kind: 'unknown', reason: 'the lock at which its waiters queue was not read' };
+    return {
+      kind: 'unknown',
+      reason: "the znode that queues the semaphore's waiters was not read",
+    };
   }
   const queue = orderContenders(record.gate, (name) => layout.gateContender(name));
   const list = queue.map((one, index) => toWaiter(one, index + 1));
   const [head, ...rest] = list;
   return early === undefined || head === undefined
     ? { kind: 'exact', list }
-    : { kind: 'exact', list: [{ ...head, note: `waits with ${early.node.name}` }, ...rest] };
+    : {
+        kind: 'exact',
+        list: [
+          {
+            ...head,
+            note: `still waiting, but has already created the permit znode ${early.node.name}`,
+          },
+          ...rest,
+        ],
+      };
 }
 
 export function fenceOf(holding: readonly Contender[]): Decoded['fence'] {
@@ -98,7 +110,7 @@ function notesOf(permits: readonly Contender[], waiting: number, capacity: strin
     notes.push({
       code: 'nobody-holds',
       severity: 'warn',
-      text: 'no permit is taken, yet somebody waits: the head of the queue should have one at once',
+      text: 'clients are waiting although no permit is taken; check whether the first waiter is stuck',
     });
   }
   return notes;

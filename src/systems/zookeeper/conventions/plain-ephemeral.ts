@@ -8,7 +8,7 @@ import type { ZooKeeperConvention } from './types.ts';
 export const plainEphemeral: ZooKeeperConvention = {
   id: 'plain-ephemeral',
   title: 'one ephemeral node',
-  recognises: 'one ephemeral node with a lock’s name',
+  recognises: 'one ephemeral znode with a lock-like name',
   system: 'zookeeper',
   uniqueNames: false,
   contender: () => undefined,
@@ -20,14 +20,17 @@ export const plainEphemeral: ZooKeeperConvention = {
     holders: known([
       {
         owner: node.data === '' ? node.name : node.data,
-        place: unknown('the node data names no address', 'read the session’s client address'),
+        place: unknown(
+          'the znode data contains no address',
+          'look up the client address of the session',
+        ),
         holds: 1,
         record: node.name,
       },
     ]),
-    waiters: { kind: 'unknown', reason: 'this layout keeps no record of waiters' },
+    waiters: { kind: 'unknown', reason: 'this convention does not record waiters' },
     fence: { kind: 'token', token: node.czxid, source: 'czxid' },
-    heldForMs: unknown('read the creation time of the node'),
+    heldForMs: unknown('check the creation time (ctime) of the lock znode'),
     helpers: [],
     notes: [],
     weakOwner: node.data === '',

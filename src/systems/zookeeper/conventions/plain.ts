@@ -40,7 +40,7 @@ export const bareLock = queueConvention({
 export const sequentialNodes = queueConvention({
   id: 'sequential-nodes',
   title: 'sequential nodes (library unknown)',
-  recognises: 'any sequential children of a node with a lock’s name',
+  recognises: 'any sequential children of a znode with a lock-like name',
   // A single hyphen belongs to the prefix, so `n-1500000000` is no negative number.
   child: new RegExp(`^(?:[^/]*[^-/]-|[^/]*[^0-9/-])?${sequenceSuffix}`),
   confidence: 'low',

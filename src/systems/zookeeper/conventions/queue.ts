@@ -90,7 +90,7 @@ export function decodeQueue(
         : { kind: 'token', token: first.node.czxid, source: 'czxid' },
     heldForMs: unknown(
       'ZooKeeper does not record when a waiter became the holder',
-      'write the time of the grant into the owner value',
+      'have the application store the acquire time in the owner value',
     ),
     helpers: [],
     notes: queueNotes(ordered),
@@ -129,7 +129,7 @@ const address = /^(?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)$/;
 export function placeOf(node: ZooKeeperChild): Holder['place'] {
   return address.test(node.data)
     ? known({ host: node.data, source: 'node data' })
-    : unknown('the node data names no address', 'read the session’s client address');
+    : unknown('the znode data contains no address', 'look up the client address of the session');
 }
 
 export function queueNotes(ordered: readonly Contender[]): readonly LockNote[] {
@@ -139,14 +139,14 @@ export function queueNotes(ordered: readonly Contender[]): readonly LockNote[] {
       notes.push({
         code: 'persistent-contender',
         severity: 'warn',
-        text: `${node.name} is persistent: it outlives its client and will never free itself`,
+        text: `${node.name} is persistent: the znode is not deleted when its session ends`,
       });
     }
     if (node.data === revoked) {
       notes.push({
         code: 'revoke-requested',
         severity: 'info',
-        text: `${node.name}: somebody asked its holder to let go (${revoked}), which erased the owner's data: who it is is not known any more`,
+        text: `${node.name}: the holder is unknown, because a revocation request (${revoked}) overwrote the owner data`,
       });
     }
   }

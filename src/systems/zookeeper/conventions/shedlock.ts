@@ -16,14 +16,14 @@ const instant = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?Z$/;
 export const shedLockZooKeeper: ZooKeeperConvention = {
   id: 'shedlock-zookeeper',
   title: 'ShedLock',
-  recognises: '/shedlock/<name> → instant until which it is locked',
+  recognises: '/shedlock/<name> → expiry timestamp',
   system: 'zookeeper',
   uniqueNames: false,
   contender: () => undefined,
   needsData: (names) => isLeaf(names) && usualPlace.test(names.path),
   freedBy: stringToText('1970-01-01T00:00:00.000Z'),
   warnings: [
-    'a run under way is not told: it may go on, and the task may be started again at once',
+    'a running task is not notified of the release, so a second run may start while it continues',
   ],
   matches,
   decode,
@@ -49,10 +49,10 @@ function decode(record: ZooKeeperRecord): Decoded {
     mode: 'exclusive',
     holders: free
       ? { kind: 'known', value: [] }
-      : unknown('ShedLock writes no owner to ZooKeeper', 'ask the application’s own log'),
-    waiters: { kind: 'unknown', reason: 'this layout keeps no record of waiters' },
+      : unknown('ShedLock does not store the owner in ZooKeeper', 'check the application log'),
+    waiters: { kind: 'unknown', reason: 'this convention does not record waiters' },
     fence: { kind: 'none' },
-    heldForMs: unknown('the node says until when, not since when'),
+    heldForMs: unknown('the znode stores the expiry time, but not the acquire time'),
     lease: leaseOf(free, untilMs, leftMs),
     helpers: [],
     notes: notesOf(record.node.data, untilMs),
@@ -67,13 +67,14 @@ function instantOf(data: Text): number | undefined {
 }
 
 function leaseOf(free: boolean, untilMs: number | undefined, leftMs: number | undefined): Lease {
-  if (free) return { kind: 'unknown', reason: 'nobody holds it' };
+  if (free) return { kind: 'unknown', reason: 'the lock is not held' };
   if (untilMs === undefined) return { kind: 'never' };
-  if (leftMs === undefined) return { kind: 'unknown', reason: 'no clock was read beside the node' };
+  if (leftMs === undefined)
+    return { kind: 'unknown', reason: 'the current time was not read with the znode' };
   return {
     kind: 'ttl',
     ttlMs: leftMs,
-    grantedMs: unknown('the node says until when, not since when'),
+    grantedMs: unknown('the znode stores the expiry time, but not the acquire time'),
   };
 }
 
@@ -83,7 +84,7 @@ function notesOf(data: Text, untilMs: number | undefined): LockNote[] {
       {
         code: 'unreadable-instant',
         severity: 'warn',
-        text: `the data ${data === '' ? 'is empty' : 'is no instant'}: ShedLock takes that for locked, for ever`,
+        text: `the znode data ${data === '' ? 'is empty' : 'is not a timestamp'}, so ShedLock treats the lock as held forever`,
       },
     ];
   }
@@ -91,7 +92,7 @@ function notesOf(data: Text, untilMs: number | undefined): LockNote[] {
     {
       code: 'locked-until',
       severity: 'info',
-      text: `locked until ${data} by the clocks of its clients; the time left is by this machine's`,
+      text: `locked until ${data} by the clients' clocks; the TTL shown uses this machine's clock`,
     },
   ];
 }

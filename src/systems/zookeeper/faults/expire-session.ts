@@ -6,7 +6,7 @@ export const expiringSession: InterventionKind = {
   title: "end a holder's session on the server",
   // To end the session is also how the holder of a lone node releases it.
   causes: ['session-ended', 'released'],
-  needs: 'only ZooKeeper has sessions that others can end',
+  needs: 'this fault requires ZooKeeper',
 };
 
 export const expireSession = createIntervention(expiringSession);

@@ -75,7 +75,7 @@ export async function reachZooKeeper(context: Omit<ProtocolContext, 'mutation'>)
     const there = displayTarget({ ...target, path: '' });
     throw new TargetError(`chroot "/${target.path}" does not exist on ${there}`, {
       code: 'no-chroot',
-      hint: 'leave the path out of the target, or create the node first',
+      hint: 'remove the path from the target, or create the node first',
       definite: true,
     });
   } finally {

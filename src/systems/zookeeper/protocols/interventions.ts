@@ -81,7 +81,7 @@ async function removeNode(own: LeaseSession, { path }: Held): Promise<ServerShow
   const gone = (await own.use((connection) => connection.exists(path))) === undefined;
   return {
     fact: `node ${gone ? 'gone' : 'still there'}`,
-    proves: 'the node was removed by somebody else',
+    proves: 'the node was removed by another client',
     holds: gone,
   };
 }
@@ -94,7 +94,7 @@ async function endSession(own: LeaseSession, held: Held, context: Context): Prom
   const gone = (await own.use((connection) => connection.exists(held.path))) === undefined;
   return {
     fact: `session 0x${held.session.toString(16)} ${lives ? 'lives' : 'is expired'}, its node ${gone ? 'gone' : 'still there'}`,
-    proves: 'the server ended the session, and its node went with it',
+    proves: 'the server ended the session and deleted its node',
     holds: gone && !lives,
   };
 }

@@ -42,19 +42,19 @@ export const zooKeeperPlainEphemeral: LockProtocol = {
   mutations: {
     'release-without-owner-check': 'variant',
     'renew-without-owner-check': {
-      prevented: "a renewal is heard on one session and cannot lengthen another's",
+      prevented: "a renewal applies to the worker's own session and cannot extend another",
     },
     'fence-does-not-grow': noFence,
     'fence-outside-the-atomic-step': noFence,
     'renew-re-creates': {
-      prevented: 'a session that has ended is not heard again, and its node went with it',
+      prevented: 'an expired session cannot be renewed, and its node is already deleted',
     },
     'renew-drops-ttl': {
-      prevented: 'a node is ephemeral from its creation on, and no renewal can change that',
+      prevented: 'the node is created as ephemeral, and a renewal cannot change that',
     },
     'check-then-delete': 'variant',
     'expiry-in-a-second-request': {
-      prevented: 'a node is ephemeral from its creation on',
+      prevented: 'the node is created as ephemeral',
     },
   },
   wire: zooKeeperWire('release'),

@@ -32,7 +32,7 @@ import { observeZooKeeperLocks } from './observer.ts';
 import { busy, ZooKeeperLockClient, type GrantReply } from './skeleton.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
-const ownNode = 'a contender deletes the node it made itself, whose name nobody else can have';
+const ownNode = 'a worker deletes only its own uniquely named node';
 
 export const zooKeeperSequential: LockProtocol = {
   id: 'zookeeper-sequential',
@@ -45,21 +45,21 @@ export const zooKeeperSequential: LockProtocol = {
   mutations: {
     'release-without-owner-check': { prevented: ownNode },
     'renew-without-owner-check': {
-      prevented: "a renewal is heard on one session and cannot lengthen another's",
+      prevented: "a renewal applies to the worker's own session and cannot extend another",
     },
     'fence-does-not-grow': 'variant',
     'fence-outside-the-atomic-step': {
-      prevented: 'the fence is the transaction that entered the queue itself',
+      prevented: 'the fencing token is the ID of the transaction that joins the queue',
     },
     'renew-re-creates': {
-      prevented: 'a session that has ended is not heard again, and its node went with it',
+      prevented: 'an expired session cannot be renewed, and its node is already deleted',
     },
     'renew-drops-ttl': {
-      prevented: 'a node is ephemeral from its creation on, and no renewal can change that',
+      prevented: 'the node is created as ephemeral, and a renewal cannot change that',
     },
     'check-then-delete': { prevented: ownNode },
     'expiry-in-a-second-request': {
-      prevented: 'a node is ephemeral from its creation on',
+      prevented: 'the node is created as ephemeral',
     },
   },
   wire: zooKeeperWire(undefined),
@@ -114,7 +114,7 @@ class SequentialClient extends ZooKeeperLockClient {
         const at = queue.findIndex((contender) => contender.name === name);
         if (at === 0) return await this.granted(request, session, `${path}/${name}`);
         const ahead = queue[at - 1];
-        if (ahead === undefined) return { ...busy, detail: 'our place in the queue was deleted' };
+        if (ahead === undefined) return { ...busy, detail: "the worker's queue node was deleted" };
         const leftMs = deadlineMs - performance.now();
         if (leftMs <= 0) {
           await removeIfThere(session, `${path}/${name}`);

@@ -70,7 +70,7 @@ export abstract class ZooKeeperLockClient implements LockClient {
     const stat = await session.use((connection) => connection.exists(record, true));
     if (stat === undefined || !this.isSameNode(stat, session) || session.lost !== undefined) {
       session.unguard();
-      return { ...busy, detail: 'our node was deleted' };
+      return { ...busy, detail: "the worker's node was deleted" };
     }
     const { timeoutMs: grantedTtlMs, validUntilNs } = session;
     const grant = { owner, fence: this.fenceOf(stat), grantedTtlMs, validUntilNs, record };

@@ -86,7 +86,7 @@ test('what was ended and not started again is in the journal, and restored', asy
   await servers?.restore?.();
   expect(journal.pending.size).toBe(0);
   expect((await upOf(own()))[0]).toBe(true);
-  await expect(servers?.start('redis-1', { empty: true })).rejects.toThrow('data of others');
+  await expect(servers?.start('redis-1', { empty: true })).rejects.toThrow("other clients' data ");
 });
 
 test('a server that dies only after its command ended is waited for, also on Ctrl-C', async () => {
@@ -155,8 +155,10 @@ test('no primary dies that would lose its data, and none that a sentinel watches
     await expect(crashPrimary.begin(stage.context)).rejects.toThrow('no complete append-only file');
     await onDisk('yes');
     await sentinel.state('any');
-    await expect(crashPrimary.begin(stage.context)).rejects.toThrow('a Sentinel watches');
-    await expect(pauseWrites.begin(stage.context)).rejects.toThrow('writes of others');
+    await expect(crashPrimary.begin(stage.context)).rejects.toThrow(
+      'a Sentinel may be monitoring ',
+    );
+    await expect(pauseWrites.begin(stage.context)).rejects.toThrow("other clients' writes ");
     expect(journal.pending.size).toBe(0);
     expect(await upOf(own())).toEqual([true, true, true]);
   } finally {

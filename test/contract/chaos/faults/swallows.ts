@@ -75,7 +75,7 @@ export function describeSwallows(
           'proxies of A',
           'observer connection',
           'worker A',
-          'probe by the proxies of A',
+          'probe through the proxies of A',
         ]);
         expect(await active.end()).toBe(ended);
       },
@@ -85,7 +85,7 @@ export function describeSwallows(
       const full = () => Promise.reject(new Error('the disk is full'));
       await expect(begin(create[what](), 'acquire', full)).rejects.toThrow('the disk is full');
       const active = await begin(create[what](), 'acquire');
-      expect(unproven(await active.end())).toEqual(['proxies of A: no such acquire of A came by']);
+      expect(unproven(await active.end())).toEqual(['proxies of A: no such acquire of A']);
       expect(await operate('acquire')).toMatchObject({ outcome: 'ok' });
     });
 

@@ -45,7 +45,9 @@ export function describeWorkerFaults(
         kind: 'zookeeper',
         live: undefined,
       } as const;
-      expect(exhaustPool.unavailable?.(place, {})).toContain('a connection of its own');
+      expect(exhaustPool.unavailable?.(place, {})).toContain(
+        'the client has a dedicated session connection, so it has no pool to exhaust',
+      );
     });
   } else {
     describeFault(lab, protocol, { fault: exhaustPool, mutants: of(poolMutants) });
@@ -101,7 +103,7 @@ function describeCrash(lab: LabHandle, protocol: LockProtocol): void {
       expect(active.evidence).toHaveLength(2);
       expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
       expect([...(await active.end()), ...(await active.end())]).toEqual([]);
-      await expect(crash.begin(stage.context)).rejects.toThrow('had ended before');
+      await expect(crash.begin(stage.context)).rejects.toThrow('exited before');
     });
   });
 }

@@ -28,7 +28,7 @@ test('a lock of a bullmq job is read, released, and the job goes to the next wor
     holders: { kind: 'known', value: [{ owner, holds: 1 }] },
     waiters: { kind: 'exact', list: [] },
     fence: { kind: 'none' },
-    notes: [{ code: 'worker', text: `the job names its worker: worker-${holder.pid}` }],
+    notes: [{ code: 'worker', text: `the job's worker is worker-${holder.pid}` }],
   });
   const leftMs = lock.lease.kind === 'ttl' ? lock.lease.ttlMs : 0;
   expect(leftMs).toBeGreaterThan(30_000);

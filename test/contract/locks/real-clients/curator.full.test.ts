@@ -101,6 +101,8 @@ test('a semaphore of Curator is read with the one that waits for its permit, whi
     waiter,
     record: `${name}/leases/${record}`,
   });
-  expect(lock.waiters).toMatchObject({ list: [{ note: `waits with ${next}` }] });
+  expect(lock.waiters).toMatchObject({
+    list: [{ note: `still waiting, but has already created the permit znode ${next}` }],
+  });
   expect(done).toMatchObject({ outcome: 'taken-over-by', result: { outcome: 'released' } });
 });

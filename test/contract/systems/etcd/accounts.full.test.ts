@@ -39,7 +39,7 @@ afterAll(() => {
 describe('an account that may read a part of a lock', () => {
   test.each([
     ['onequeue', '/locks/build', 'the key /locks/build itself'],
-    ['onekey', '/locks/single', 'what is under /locks/single/'],
+    ['onekey', '/locks/single', 'the keys under /locks/single/'],
   ])('as %s, it sees %s and is told that %s is hidden', async (user, name, hidden) => {
     await enter(raw, parseText('/locks/build'), 'a', 300);
     await raw.kv.put({ key: Buffer.from('/locks/single'), value: Buffer.from('s') });
@@ -49,7 +49,7 @@ describe('an account that may read a part of a lock', () => {
       expect(lock?.notes).toContainEqual({
         code: 'part-unreadable',
         severity: 'info',
-        text: `this account may not read ${hidden}: a lock laid out there would not be seen`,
+        text: `this account may not read ${hidden}, so a lock there would not be shown`,
       });
     } finally {
       await backend.close();

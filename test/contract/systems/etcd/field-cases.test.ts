@@ -174,7 +174,7 @@ describe('a cluster with users', () => {
   test('an account without any role is told to ask for a prefix', async () => {
     const told = await refusal('nobody:nopw');
     expect(told).toMatchObject({ code: 'range-refused' });
-    expect(told.hint).toContain('give a prefix that they may read');
+    expect(told.hint).toContain('specify a readable prefix');
   });
 
   test('a wrong password, no password, no user and no permission are four sentences', async () => {

@@ -162,7 +162,7 @@ describe('ending the session', () => {
       outcome: 'released',
       session: {
         ended: { kind: 'known', value: true },
-        text: `lease ${hex(a.lease)} was revoked; with it fell /service/${count}`,
+        text: `lease ${hex(a.lease)} was revoked; this also deleted /service/${count}`,
       },
     });
     expect(await valueAt(raw, parseText(`/service/${count}`))).toBeUndefined();
@@ -270,7 +270,7 @@ describe('a fence floor', () => {
     const result = await release(await look(), { fenceFloor: floor });
     expect(result).toMatchObject({
       outcome: 'refused',
-      reason: expect.stringContaining('written by somebody else') as unknown,
+      reason: expect.stringContaining('written by another client during the release') as unknown,
     });
     expect(await valueAt(raw, a.key)).toBe('a');
     expect(await valueAt(raw, floor)).toBe('7');
@@ -289,8 +289,8 @@ describe('a fence floor', () => {
     const a = await enter(raw, name, 'a', 300);
     const seen = await look();
     for (const [value, lease, reason] of [
-      ['{"price":3}', '0', 'is no number'],
-      ['5', await grantLease(raw, 300), 'hangs on a lease'],
+      ['{"price":3}', '0', 'is not a number'],
+      ['5', await grantLease(raw, 300), 'cannot be a fence floor: it is attached to a lease'],
     ] as const) {
       await setFloor(value, lease);
       expect(await release(seen, { fenceFloor: floor })).toMatchObject({

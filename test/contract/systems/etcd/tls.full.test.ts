@@ -134,7 +134,7 @@ describe('when TLS fails', () => {
     expect(await failure(lab.target.replace('etcds://', 'etcd://'))).toMatchObject({
       code: 'target-unreachable',
       exitCode: 4,
-      hint: expect.stringContaining('write etcds://') as unknown,
+      hint: expect.stringContaining('use etcds://') as unknown,
     });
   });
 

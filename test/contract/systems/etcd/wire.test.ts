@@ -91,7 +91,7 @@ describe('the release of the adapter', () => {
       const result = await backend.release(seen, { timeoutMs: 1500 }, forever);
       expect(result).toMatchObject({
         outcome: 'unknown',
-        reason: 'the reply was lost; the key is gone, by this release or by itself',
+        reason: 'the reply was lost; the key is gone, but this release may not be the cause',
       });
       expect(relay.count('Txn')).toBe(1);
       expect(await valueAt(raw, key)).toBeUndefined();
@@ -121,7 +121,7 @@ describe('the release of the adapter', () => {
     relay.proxy.arm({ what: 'request', action: 'release', nth: 1 });
     expect(await backend.release(seen, { timeoutMs: 1500 }, forever)).toMatchObject({
       outcome: 'unknown',
-      reason: expect.stringContaining('still there, but the request may be on its way') as unknown,
+      reason: expect.stringContaining('still exists, but the request may still arrive') as unknown,
     });
     expect(relay.count('Txn')).toBe(1);
     expect(await valueAt(raw, key)).toBe('a');

@@ -99,7 +99,7 @@ describe('reading', () => {
     expect(lock?.evidence.find((one) => one.name === 'owner-connection')?.finding).toEqual({
       kind: 'unknown',
       reason: 'this account may not list the clients',
-      remedy: 'needs +client|list',
+      remedy: 'grant +client|list',
     });
     const probe = await backend.probe(forever);
     expect(probe.version).toMatchObject({ kind: 'known' });
@@ -114,7 +114,7 @@ describe('being turned away', () => {
     expect(await failure(as('blind'))).toMatchObject({
       code: 'permission-denied',
       message: expect.stringMatching(/"blind" may not run scan/i) as unknown,
-      hint: `needs +scan\nall that reading takes: ${inspectorRights}`,
+      hint: `needs +scan\npermissions for inspection: ${inspectorRights}`,
       exitCode: 4,
     });
   });

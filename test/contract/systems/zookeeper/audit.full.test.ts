@@ -135,7 +135,7 @@ describe('a careless server', () => {
     await raw.create(`/open/b/${contender()}`, '10.0.3.7', 'ephemeral-sequential');
     expect(await rights('app')).toMatchObject({
       state: 'fail',
-      found: expect.stringContaining('harm: everybody who connects may delete') as string,
+      found: expect.stringContaining('harm: any client may delete') as string,
     });
   });
 
@@ -143,7 +143,7 @@ describe('a careless server', () => {
     const found = await judgements(lab.target, 120_000);
     expect(found.get('Z05')).toMatchObject({
       state: 'fail',
-      found: 'a session of 2m becomes one of 1m',
+      found: 'a requested session timeout of 2m becomes 1m',
     });
   });
 

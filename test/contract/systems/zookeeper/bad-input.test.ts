@@ -99,7 +99,7 @@ test('a chroot that is not there is told in one sentence with exit code 4, not a
   const ran = await fencepost(['ls', '--target', `${host ?? ''}/nope?admin=off`]);
   expect([ran.code, ran.stdout]).toEqual([4, '']);
   expect(ran.stderr).toBe(
-    `fencepost: chroot "/nope" does not exist on ${host ?? ''}\n  leave the path out of the target, or create the node first\n`,
+    `fencepost: chroot "/nope" does not exist on ${host ?? ''}\n  remove the path from the target, or create the node first\n`,
   );
 });
 

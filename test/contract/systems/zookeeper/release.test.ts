@@ -143,7 +143,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     const result = await release(seen);
     expect(result).toMatchObject({ outcome: 'changed-hands' });
     expect(result.outcome === 'changed-hands' && result.now).toMatch(
-      /version raised to 1; its own data were written back/,
+      /version raised to 1; its original data was restored/,
     );
     expect(await other.read(solo)).toMatchObject({ data: 'w2', version: 2 });
     expect(relay.count('delete')).toBe(0);
@@ -200,7 +200,9 @@ describe('what was lost on the way', () => {
     relay.next('delete', unique, () => Promise.resolve('reply-lost'));
     const result = await release(seen, 1_000);
     expect(result).toMatchObject({ outcome: 'unknown' });
-    expect(result.outcome === 'unknown' && result.reason).toContain('by this release or by itself');
+    expect(result.outcome === 'unknown' && result.reason).toContain(
+      'but this release may not be the cause',
+    );
     expect(await owner.read(unique)).toBeUndefined();
     expect(relay.count('delete')).toBe(1);
   });
@@ -329,14 +331,14 @@ describe('who is released', () => {
     await take(third ?? '', 'w3', other);
     const stranded = await look('/locks/a');
     expect(stranded.notes.filter(({ code }) => code === 'stranded-waiter')).toHaveLength(2);
-    expect(backend.preview(stranded, {}).warnings.join(' ')).toContain('the next in line');
+    expect(backend.preview(stranded, {}).warnings.join(' ')).toContain('next holder');
     await other.watch(unique);
     await other.watch(second ?? '');
     const seen = await look('/locks/a');
     expect(seen.notes.filter(({ code }) => code === 'stranded-waiter')).toEqual([]);
     const preview = backend.preview(seen, {});
     expect(valueOf(preview.next)).toMatchObject({ owner: 'w2' });
-    expect(preview.warnings.join(' ')).not.toContain('watches nothing');
+    expect(preview.warnings.join(' ')).not.toContain('has no watch, so it will not be notified of');
     expect(preview).toMatchObject({ raisesFence: undefined, wakes: [], alsoFalls: { value: [] } });
     expect(await release(seen)).toMatchObject({ outcome: 'released' });
     const [before, after] = [seen.fence, (await look('/locks/a')).fence];

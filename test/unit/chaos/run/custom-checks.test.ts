@@ -92,9 +92,9 @@ describe("an invariant of the user's own", () => {
   test.each([
     ['sql: { name: x, query: some }', 'rows'],
     ['sql: { name: x, query: some, rows: 1, value: 2 }', 'one of them'],
-    ['sql: { name: progress, query: some, rows: 1 }', 'comes with this program'],
+    ['sql: { name: progress, query: some, rows: 1 }', '" is a built-in invariant'],
     ['http: { name: x, url: "ftp://h/" }', 'must be a URL'],
-    ['comand: { name: x, run: [sh] }', 'there is no invariant'],
+    ['comand: { name: x, run: [sh] }', 'unknown invariant'],
   ])('%s is refused', (invariant, word) => {
     expect(() => customChecks(invariant)).toThrow(word);
   });

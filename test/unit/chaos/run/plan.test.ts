@@ -140,7 +140,7 @@ describe('the plan file', () => {
       expect(played).toMatchObject({ seed: '7', repeat: 2, varySeed: false, hash: plan.hash });
       expect(played.scenarios).toEqual([{ scenario, text }]);
       await expect(read(written.replace('close-order: o-42', 'close-order: o-43'))).rejects.toThrow(
-        'gives another plan',
+        'does not match',
       );
       await expect(read('{}')).rejects.toThrow('is not the plan of a run');
     } finally {

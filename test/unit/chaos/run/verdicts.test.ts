@@ -61,7 +61,7 @@ describe('the outcome of a cell', () => {
   });
 
   test('proves nothing, not even a violation, when the clock was set by which leases end', () => {
-    const problems = ['the clock of ci-7 was set by 936 ms'];
+    const problems = ['the clock of ci-7 was shifted by 936 ms'];
     const set = (main: ExecutionReport): ExecutionReport => ({
       ...main,
       problems,
@@ -125,7 +125,7 @@ describe('controls', () => {
   });
 
   test('must show one red in every cell', () => {
-    const prevented: ControlReport = { mutate: 'x', result: 'prevented', note: 'own node' };
+    const prevented: ControlReport = { mutate: 'x', result: 'prevented', note: 'lock node' };
     const main = execution(invariant('held'));
     expect(controlProblems(main, [red, prevented])).toEqual([]);
     expect(controlProblems(main, [prevented])).toHaveLength(1);

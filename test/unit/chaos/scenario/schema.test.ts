@@ -95,7 +95,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'a lease that no timer can wait for',
       text: small.replace('lease: 2s', 'lease: 25d'),
-      says: 's.yaml:5:25: "25d" is longer than anything here waits',
+      says: 's.yaml:5:25: "25d" is too long',
     },
     {
       what: 'a span without a unit',
@@ -105,7 +105,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'a step of a worker that there is not',
       text: small.replace('- B: acquire', '- C: acquire'),
-      says: 's.yaml:12:5: there is no worker or fault "C"',
+      says: 's.yaml:12:5: unknown worker or fault "C"',
     },
     {
       what: 'a fault on a worker that there is not',
@@ -115,12 +115,12 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'an unknown operation, naming the nearest',
       text: small.replace('- A: acquire', '- A: aquire'),
-      says: 's.yaml:9:8: a worker has no action "aquire"',
+      says: 's.yaml:9:8: unknown worker action "aquire"',
     },
     {
       what: 'an unknown invariant, naming the nearest',
       text: small.replace('fence-strictly-grows', 'fence-strictly-grow'),
-      says: 's.yaml:14:5: there is no invariant "fence-strictly-grow"',
+      says: 's.yaml:14:5: unknown invariant "fence-strictly-grow"',
     },
     {
       what: 'an invariant without the level it needs',
@@ -135,12 +135,12 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'a word that YAML 1.1 reads as a boolean',
       text: small.replace('title: A small one', 'title: yes'),
-      says: 's.yaml:2:8: "yes" means different things to YAML readers',
+      says: 's.yaml:2:8: "yes" is ambiguous in YAML',
     },
     {
       what: 'a number that YAML 1.1 reads in base 8',
       text: small.replace('version: 1', 'version: 01'),
-      says: 's.yaml:3:10: "01" means different things to YAML readers',
+      says: 's.yaml:3:10: "01" is ambiguous in YAML',
     },
     {
       what: 'an alias',
@@ -150,7 +150,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'an operation of a paused worker',
       text: small.replace('- B: acquire', '- A: release'),
-      says: 's.yaml:12:5: A is under "pause" since step A-pause',
+      says: 's.yaml:12:5: A is already affected by "pause" since step A-pause',
     },
     {
       what: 'a resume of a worker that is not paused',
@@ -165,12 +165,12 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'an end of a fault that no step began',
       text: small.replace('- B: acquire', '- end: nothing'),
-      says: 's.yaml:12:5: no fault was begun by a step "nothing"',
+      says: 's.yaml:12:5: no step with the ID "nothing"',
     },
     {
       what: 'a control that expects no violation',
       text: `${small}controls:\n  - mutate: resource-accepts-any\n    expect: { fence-strictly-grows: held }\n`,
-      says: 's.yaml:17:13: control "resource-accepts-any" expects no violation',
+      says: 's.yaml:17:13: control "resource-accepts-any" must expect at least one violation',
     },
     {
       what: 'an expectation of an invariant that is not checked',
@@ -180,7 +180,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'an expected violation without a reason',
       text: `${small}expect: { fence-strictly-grows: violated }\n`,
-      says: 's.yaml:15:33: "fence-strictly-grows" is expected to be violated, and nobody says why',
+      says: 's.yaml:15:33: "fence-strictly-grows" is expected to be violated, but no reason is given',
     },
     { what: 'an empty file', text: '', says: 's.yaml:1:1: ' },
     { what: 'a file that is not YAML', text: 'a: [', says: 's.yaml:1:' },
@@ -216,7 +216,7 @@ describe('a scenario file is refused with file, line and column', () => {
       { name: 'policy', level: 'workP99', within: { leaseFactor: 0, addMs: 200 }, options: {} },
     ]);
     expect(refusal(`${small}policy: { onBusy: wait }\n`).message).toContain('"wait"');
-    expect(refusal(`${small}  - policy: wait\n`).message).toContain('there is no invariant');
+    expect(refusal(`${small}  - policy: wait\n`).message).toContain('unknown invariant');
   });
 
   test('names another lock only where one is taken or released', () => {
@@ -226,9 +226,13 @@ describe('a scenario file is refused with file, line and column', () => {
       lock: 'stock/s-1',
     });
     for (const text of ['{ do: renew, lock: l-2 }', '{ write: note, lock: l-2 }']) {
-      expect(refusal(step(text)).message).toContain('only acquire and release name a lock');
+      expect(refusal(step(text)).message).toContain(
+        '`lock` is allowed only with acquire and release',
+      );
     }
-    expect(refusal(step('{ write: note, wait: 1s }')).message).toContain('only acquire waits');
+    expect(refusal(step('{ write: note, wait: 1s }')).message).toContain(
+      '`wait` is allowed only with acquire',
+    );
   });
 });
 

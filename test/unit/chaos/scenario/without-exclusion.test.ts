@@ -24,7 +24,7 @@ test('a scenario is left out where its own worker has no client', async () => {
   const scenarios = [shipped('redis-py-paused-holder')];
   const { cells, notApplicable } = await chooseCells({ catalog, scenarios, columns, repeat: 1 });
   expect(cells.map(({ column }) => column.name)).toEqual(['redis']);
-  expect(notApplicable[0]?.reason).toContain('does not speak to redis-sentinel');
+  expect(notApplicable[0]?.reason).toContain('does not support redis-sentinel');
 });
 
 describe('a scenario on the column without a lock', () => {
@@ -37,13 +37,13 @@ describe('a scenario on the column without a lock', () => {
   });
 
   test.each([
-    ['busy-skipped', 'wants somebody kept out'],
-    ['opposite-order', 'wants somebody kept out'],
-    ['reply-lost', 'wants somebody kept out'],
-    ['too-late-to-begin', 'it is about a long wait'],
-    ['retry-herd', 'whoever asks is let in at once'],
+    ['busy-skipped', 'expects a worker to be blocked'],
+    ['opposite-order', 'expects a worker to be blocked'],
+    ['reply-lost', 'expects a worker to be blocked'],
+    ['too-late-to-begin', 'it tests a long wait'],
+    ['retry-herd', 'this protocol never refuses an acquire'],
     ['wait-confirmed-elsewhere', 'no primary with replicas'],
-    ['redis-py-paused-holder', 'does not speak to sql'],
+    ['redis-py-paused-holder', 'does not support sql'],
   ])('cannot be had where it needs one: %s', async (name, why) => {
     await expect(chosen(name)).rejects.toThrow(why);
   });

@@ -11,7 +11,7 @@ describe('the deadline of whoever waits for a worker', () => {
     deadline.answered(atMs(0), 'busy', atMs(10));
     deadline.answered(atMs(500), 'granted', atMs(600));
     expect(deadline.doubt(atMs(610))).toBeUndefined();
-    expect(deadline.doubt(atMs(1001))).toBe('its caller has given up');
+    expect(deadline.doubt(atMs(1001))).toBe("the caller's deadline has passed");
   });
 
   test('a grant that comes too late is for no work at all', () => {

@@ -21,7 +21,7 @@ describe('a scenario with a worker of the user', () => {
 
   test.each([
     ['before-send', /line \d+, step A-close-order needs "before-send"/],
-    ['renew', /line \d+, step A-renew needs "renew", which the worker does not honour/],
+    ['renew', /line \d+, step A-renew needs "renew", which the worker does not support/],
     ['fence', /protocol redis-fenced needs "fence"/],
     ['mutation', /control release-without-owner-check needs "mutation"/],
   ])('is refused with step and reason without "%s"', async (capability, says) => {
@@ -37,7 +37,7 @@ describe('a scenario with a worker of the user', () => {
     const drawn = { ...scenario, lock: { ...scenario.lock, fence: 'resource' as const } };
     expect(() => {
       requireCapabilities(drawn, protocol, all, true, catalog.findFault);
-    }).toThrow(/lock\.fence needs "drawn-fence", which the worker does not honour/);
+    }).toThrow(/lock\.fence needs "drawn-fence", which the worker does not support/);
   });
 
   test('needs no broken variant without controls, nor where the layout has none', async () => {

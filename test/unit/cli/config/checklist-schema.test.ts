@@ -44,8 +44,8 @@ describe('a draft of a checklist', () => {
 const signed = 'who: Ana, when: "2026-12-01", expires: "2027-06-01", text: all of them';
 describe('a checklist', () => {
   test.each([
-    ['scpoe: {}', /c\.yaml:4:3: there is no point "scpoe"/],
-    ['isolation: { checks: [R04, R404] }', /c\.yaml:4:30: there is no check "R404"/],
+    ['scpoe: {}', /c\.yaml:4:3: unknown checklist point "scpoe"/],
+    ['isolation: { checks: [R04, R404] }', /c\.yaml:4:30: unknown check "R404"/],
     ['isolation: { maxAge: 7 }', /c\.yaml:4:24: duration "7" has no unit/],
     [`writers: { answer: { ${signed.replace('2026-12-01', '2026-12-24')} } }`, /is in the future/],
     [`writers: { answer: { ${signed.replace('2027-06-01', '2026-11-01')} } }`, /is not after/],

@@ -20,24 +20,27 @@ test.each([
   ],
   [
     '  a: { target: "redis://u:secret@h" }',
-    /^c.yaml:3:\d+: the URL has a password in it \(.*password: \{ env/,
+    /^c.yaml:3:\d+: the URL contains a password \(.*password: \{ env/,
   ],
   ['  a: { target: "http://h" }', /^c.yaml:3:\d+: /],
   ['  a: {}', /^c.yaml:3:\d+: "target" is missing/],
-  ['  a/b: { target: "redis://h" }', /^c.yaml:3:3: "a\/b" is no name for a context/],
-  ['  a: { target: "redis://h", password: secret }', /^c.yaml:3:\d+: only where the password is/],
+  ['  a/b: { target: "redis://h" }', /^c.yaml:3:3: "a\/b" is not a valid context name/],
+  [
+    '  a: { target: "redis://h", password: secret }',
+    /^c.yaml:3:\d+: specify the password's source, not the password/,
+  ],
   ['  a: { target: "http://u:secret@h" }', /^c.yaml:3:\d+: /],
   ['  a: { target: "redis://h", conventions: [] }', /^c.yaml:3:\d+: /],
   [
     '  a: { target: "redis://h", password: { command: secret, env: X } }',
-    /only where the password/,
+    /specify the password's source, not the password/,
   ],
   ['  a: { target: "redis://h", release: { password: { env: X } } }', /"username" is missing/],
   ['  a: { target: "redis://h", chaos: yes-please }', /"chaos" cannot be "yes-please".*allowed/],
   ['  a: { target: "redis://h", ownerLinks: { l: "https://{host}/" } }', /^c.yaml:3:\d+: .*server/],
   [
     '  a: { target: "redis://h" }\ncurrent: b',
-    /^c.yaml:4:\d+: the current context "b" is not among/,
+    /^c.yaml:4:\d+: the current context "b" is not defined/,
   ],
 ])('%s is refused with its place, and no password is shown', (body, told) => {
   expect(refusal(body)).toMatch(told);

@@ -179,28 +179,60 @@ describe('a convention of your own elsewhere', () => {
 describe('a file with errors is refused with line, column and what to do', () => {
   const head = '  - { name: a, system: redis, type: string, key: ';
   test.each([
-    [`${head}"<x>" }`, '3:50: "<x>" fits every key', 'add text'],
-    [`${head}"l:<x><y>" }`, '3:50: two captures touch', undefined],
-    [`${head}"l:<key>" }`, '3:50: <key> is no name for a capture', 'choose another'],
+    [
+      `${head}"<x>" }`,
+      '3:50: "<x>" matches every key',
+      'add a literal prefix or suffix, as in lock:<name>',
+    ],
+    [`${head}"l:<x><y>" }`, '3:50: two placeholders are adjacent;', undefined],
+    [`${head}"l:<key>" }`, '3:50: <key> is reserved for the whole key', 'choose another'],
     [`${head}"l", tipe: x }`, '3:55: unknown key "tipe"', 'did you mean "type"?'],
-    [`${head}"l", owner: { field: f } }`, 'a string has no fields', 'type: hash'],
-    [`${head}"l", grant: [f] }`, 'a string has no fields', 'leave it out'],
-    [`${head}"l:<x>", fence: "f" }`, '<x> of the key is not in "f"', 'use every capture'],
-    [`${head}"l:<x>", fence: "l:<x>" }`, 'it is the key of the lock itself', 'another key'],
-    [`${head}"l:<x>", wake: [{ publish: "<y>" }] }`, '<y> is no capture of the key', '<x>, <key>'],
-    [`${head}"l", wake: [{ message: m }] }`, 'either "publish" or "push"', 'for each'],
+    [`${head}"l", owner: { field: f } }`, 'a Redis string has no fields', 'type: hash'],
+    [`${head}"l", grant: [f] }`, 'a Redis string has no fields', 'leave it out'],
+    [
+      `${head}"l:<x>", fence: "f" }`,
+      '<x" is missing <f"',
+      'the name must be unique to each lock: include every placeholder of the key pattern, or <',
+    ],
+    [
+      `${head}"l:<x>", fence: "l:<x>" }`,
+      'this auxiliary key is the same as the lock key',
+      'another key',
+    ],
+    [
+      `${head}"l:<x>", wake: [{ publish: "<y>" }] }`,
+      '<y> is not defined in the key pattern',
+      '<x>, <key>',
+    ],
+    [
+      `${head}"l", wake: [{ message: m }] }`,
+      '"wake" entry requires exactly one of "publish" and "push"',
+      'for each',
+    ],
     [`${head}"l", wake: [{ push: p, message: m }] }`, 'unknown key "message"', 'known: push'],
-    [`${head}"l", owner: { pattern: "<hots>" } }`, '<hots> is not known here', '<host>'],
-    ['  - { name: a, system: redis, type: hash, key: l }', 'needs the field', 'owner: { field'],
+    [`${head}"l", owner: { pattern: "<hots>" } }`, '<hots> in the owner pattern', '<host>'],
+    [
+      '  - { name: a, system: redis, type: hash, key: l }',
+      'requires owner.field, the hash field',
+      'owner: { field',
+    ],
     [
       '  - { name: a, system: reddis, type: key, key: l }',
       '"system" cannot be "reddis"',
       '"redis"',
     ],
-    ['  - { name: A b, system: etcd, type: key, key: l }', 'a name has lower-case', undefined],
+    [
+      '  - { name: A b, system: etcd, type: key, key: l }',
+      'a convention name may contain only lower-case',
+      undefined,
+    ],
     ['  - { name: plain, system: etcd, type: key, key: l }', 'is a built-in', 'another name'],
-    ['  - { name: z, system: zookeeper, type: node, key: l }', 'is no path', 'begin with /'],
-    ['  - { name: z, system: zookeeper, type: queue, key: /l }', 'names of its contenders', 'job-'],
+    [
+      '  - { name: z, system: zookeeper, type: node, key: l }',
+      'is not an absolute znode path',
+      'begin with /',
+    ],
+    ['  - { name: z, system: zookeeper, type: queue, key: /l }', 'requires "contender"', 'job-'],
   ])('%s', (body, message, hint) => {
     const refused = refusal(body);
     expect(refused.message).toContain('c.yaml:3:');
@@ -219,7 +251,7 @@ describe('a file with errors is refused with line, column and what to do', () =>
       '6',
       '6',
     ]);
-    expect(hint).toBe('3 errors; nothing was asked');
+    expect(hint).toBe('3 errors; no server was contacted');
   });
 });
 

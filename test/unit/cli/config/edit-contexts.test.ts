@@ -109,11 +109,15 @@ test('twenty changes at once all come in', async () => {
 });
 
 test.each([
-  ['shop', { target: 'redis://h' }, /there is a context "shop" already.*--force/],
-  ['a/b', { target: 'redis://h' }, /"a\/b" is no name for a context/],
-  ['new', { target: 'redis://u:secret@h' }, /the URL has a password in it/],
+  ['shop', { target: 'redis://h' }, /context "shop" already.*--force/],
+  ['a/b', { target: 'redis://h' }, /"a\/b" is not a valid context name/],
+  ['new', { target: 'redis://u:secret@h' }, /the URL contains a password/],
   ['new', { target: 'http://h' }, /is not a target URL/],
-  ['new', { target: 'redis://h', ownerLinks: { l: 'https://{host}/' } }, /name of its server/],
+  [
+    'new',
+    { target: 'redis://h', ownerLinks: { l: 'https://{host}/' } },
+    /" has a placeholder or an @ in its host name/,
+  ],
 ])('%s %j is refused, and the file stays byte for byte', async (name, entry, told) => {
   await written(teamFile);
   const sentence = await refusal(addContext(file, name, entry, plainly));

@@ -36,11 +36,11 @@ locks:
   });
 
   test.each([
-    ['thresholds:\n  R09: { x: 1 }', /p\.yaml:3:3: no threshold can be moved of "R09"/],
+    ['thresholds:\n  R09: { x: 1 }', /p\.yaml:3:3: no configurable thresholds exist for "R09"/],
     ['thresholds:\n  R02: { maxTTL: 1h }', /p\.yaml:3:10: unknown threshold "maxTTL"/],
     ['thresholds:\n  R02: { maxTtl: 7 }', /p\.yaml:3:18: duration "7" has no unit/],
-    ['thresholds:\n  R05: { maxUsed: 85 }', /p\.yaml:3:19: "85" is no share/],
-    ['thresholds:\n  R21: { oldest: new }', /p\.yaml:3:18: "new" is no version/],
+    ['thresholds:\n  R05: { maxUsed: 85 }', /p\.yaml:3:19: "85" is not a valid percentage/],
+    ['thresholds:\n  R21: { oldest: new }', /p\.yaml:3:18: "new" is not a version/],
     ['locks: [{ names: [a], purpose: corectness, fenceSource: none }]', /cannot be "corectness"/],
     ['locks: [{ names: [a], purpose: efficiency }]', /"fenceSource" is missing/],
   ])('names line, value and remedy of %j', (text, message) => {

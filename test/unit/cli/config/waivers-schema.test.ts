@@ -34,8 +34,8 @@ describe('a waiver file', () => {
 
   test.each([
     [{ id: 'R04', expires: '2027-06-01' }, /w\.yaml:7:14: "2027-06-01" is 182 days from now/],
-    [{ id: 'R04', expires: '2027-02-30' }, /"2027-02-30" is no day/],
-    [{ id: 'R404' }, /w\.yaml:3:9: there is no check "R404"/],
+    [{ id: 'R04', expires: '2027-02-30' }, /"2027-02-30" is not a date/],
+    [{ id: 'R404' }, /w\.yaml:3:9: unknown check "R404"/],
     [{ id: 'R04', reason: '' }, /w\.yaml:5:13: "reason" must have at least 3 characters/],
   ])('names line and value of %j', (change, message) => {
     expect(() => parse(entry(change))).toThrow(message);

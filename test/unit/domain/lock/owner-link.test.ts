@@ -12,7 +12,7 @@ function holder(owner: string | Uint8Array, host?: string, pid?: number): Holder
     holds: 1,
     place:
       host === undefined
-        ? unknown('the owner value names no host')
+        ? unknown('the owner value contains no host name')
         : known({
             host: stringToText(host),
             ...(pid === undefined ? {} : { pid }),
@@ -57,13 +57,13 @@ test('a link whose value is not known is none, and says which', () => {
 });
 
 test.each([
-  ['ftp://l/{host}', 'no web address'],
-  ['javascript:alert(1)', 'no web address'],
-  ['https:///x', 'no web address'],
-  ['https://l/a b', 'no web address'],
-  ['https://{host}/x', 'in the name of its server'],
-  ['https://l.{host}:80/x', 'in the name of its server'],
-  ['https://l@evil/', 'in the name of its server'],
+  ['ftp://l/{host}', 'not a valid HTTP or HTTPS URL'],
+  ['javascript:alert(1)', 'not a valid HTTP or HTTPS URL'],
+  ['https:///x', 'not a valid HTTP or HTTPS URL'],
+  ['https://l/a b', 'not a valid HTTP or HTTPS URL'],
+  ['https://{host}/x', 'in its host name'],
+  ['https://l.{host}:80/x', 'in its host name'],
+  ['https://l@evil/', 'in its host name'],
   ['https://l/{hots}', 'unknown placeholder {hots}'],
   ['https://l/{host', 'unknown placeholder {host'],
   ['https://l/}', 'unknown placeholder }'],

@@ -66,7 +66,7 @@ describe('stale writes', () => {
       .op('write', 'A', [6, 7], 'ok');
     expect(resultOf(unfenced, 'no-stale-write-accepted')).toMatchObject({
       verdict: 'not-exercised',
-      note: 'writes carry no token',
+      note: 'the writes have no fencing token',
     });
   });
 

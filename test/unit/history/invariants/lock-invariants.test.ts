@@ -18,7 +18,7 @@ describe('mutual exclusion of the service', () => {
     expect(resultOf(history, 'mutual-exclusion')).toMatchObject({
       verdict: 'violated',
       witness: [1, 3],
-      note: 'A (fence 1) and B (fence 2) were granted the lock at once, from 65.0 ms to 1000.0 ms',
+      note: 'A (fence 1) and B (fence 2) were granted the lock at the same time, from 65.0 ms to 1000.0 ms',
     });
   });
 

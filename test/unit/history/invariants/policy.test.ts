@@ -75,15 +75,15 @@ describe('policy onBusy', () => {
     ['skip', 'who is refused and leaves it', refusedOnce, 'held'],
     ['skip', 'who asks again for the same hold', refusedTwice, 'violated'],
     ['skip', 'who asks again and gets no answer', thenUnknown, 'violated'],
-    ['skip', 'who waits', waitedLong, 'violated'],
+    ['skip', 'all waiters continue', waitedLong, 'violated'],
     ['skip', 'who got it late, by a wait or a slow request', waited, 'inconclusive'],
     ['skip', 'who is refused by a slow answer', slowlyRefused, 'held'],
     ['skip', 'a slow answer about a lock that is free', slowlyGranted, 'not-exercised'],
-    ['queue', 'who waits', waited, 'held'],
+    ['queue', 'all waiters continue', waited, 'held'],
     ['queue', 'who is refused at once', refusedOnce, 'violated'],
     ['retry', 'who asks once', refusedOnce, 'violated'],
     ['retry', 'who asks again and gets no answer', thenUnknown, 'held'],
-    ['retry', 'who waits', waited, 'held'],
+    ['retry', 'all waiters continue', waited, 'held'],
     ['skip', 'a lock that nobody else wants', held, 'not-exercised'],
   ] as const)('%s: %s', (declared, _, history, verdict) => {
     expect(judged(history(), 'onBusy', declared).verdict).toBe(verdict);
@@ -165,7 +165,9 @@ describe('policy wait, maxWaiters and workP99', () => {
     expect(judged(herd, 'maxHerd', 3).verdict).toBe('held');
     const result = judged(herd, 'maxHerd', 2);
     expect(result.verdict).toBe('violated');
-    expect(result.note).toContain('3 acquires within 100 ms after a release; declared are 2');
+    expect(result.note).toContain(
+      '3 acquires within 100 ms after a release; the declared limit is 2',
+    );
     const alone = new HistoryBuilder().granted('A', [0, 10], 1n).release('A', [20, 30]);
     expect(judged(alone, 'maxHerd', 2).verdict).toBe('not-exercised');
   });

@@ -22,7 +22,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
     expect(of('mutual-exclusion:service')).toMatchObject({
       verdict: 'violated',
       witness: [3, 7],
-      note: 'Y and Z were granted the lock at once, from 12100.0 ms to 20050.0 ms',
+      note: 'Y and Z were granted the lock at the same time, from 12100.0 ms to 20050.0 ms',
     });
   });
 

@@ -57,7 +57,7 @@ describe('what is no violation', () => {
     expect(results.filter(({ verdict }) => verdict === 'violated')).toEqual([]);
     expect(results.find(({ invariant }) => invariant === 'no-foreign-release')).toMatchObject({
       verdict: 'inconclusive',
-      note: "nobody looked at the record after A's release while B (fence 2) held the lock",
+      note: "the record was not read after A's release while B (fence 2) held the lock",
     });
   });
 });

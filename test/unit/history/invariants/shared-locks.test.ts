@@ -23,7 +23,7 @@ describe('a read/write lock', () => {
     expect(resultOf(history, 'mutual-exclusion')).toMatchObject({
       verdict: 'held',
       exercised: 1,
-      note: expect.stringContaining('a writer never beside another') as string,
+      note: expect.stringContaining('no writer overlapped another holder') as string,
     });
     for (const other of ['no-foreign-release', 'no-foreign-renewal', 'fence-strictly-grows']) {
       expect(resultOf(history, other).verdict, other).toBe('not-exercised');
@@ -63,7 +63,7 @@ describe('a read/write lock', () => {
       .op('acquire', 'B', [6, 8], 'fail', { ...reader, ...busy });
     expect(resultOf(history, 'mutual-exclusion')).toMatchObject({
       verdict: 'held',
-      note: '1 grant, a writer never beside another',
+      note: '1 grant, no writer overlapped another holder',
     });
   });
 
@@ -106,7 +106,7 @@ describe('a read/write lock', () => {
       .op('acquire', 'B', [6, 8], 'fail', { ...reader, ...busy });
     expect(resultOf(history, 'no-false-busy')).toMatchObject({
       verdict: 'inconclusive',
-      note: expect.stringContaining('only if the lock keeps a queue, and W stood in it') as string,
+      note: expect.stringContaining('only if W was ahead in a queue') as string,
     });
   });
 
@@ -119,7 +119,7 @@ describe('a read/write lock', () => {
     history.op('acquire', 'B', [6, 8], 'fail', { ...reader, ...busy });
     expect(resultOf(history, 'no-false-busy')).toMatchObject({
       verdict: 'inconclusive',
-      note: expect.stringContaining('too much overlaps') as string,
+      note: expect.stringContaining('too many operations overlap') as string,
     });
   });
 });
@@ -161,7 +161,7 @@ describe('a semaphore', () => {
       .op('acquire', 'A', [2, 3], 'ok', permit('p'));
     expect(resultOf(history, 'mutual-exclusion')).toMatchObject({
       verdict: 'inconclusive',
-      note: expect.stringContaining('each needs an owner of its own') as string,
+      note: expect.stringContaining('each permit') as string,
     });
   });
 });
@@ -196,7 +196,7 @@ describe('a reentrant lock', () => {
     expect(resultOf(history, 'hold-count')).toMatchObject({
       verdict: 'violated',
       witness: [5, 7],
-      note: 'after its release A held the lock 0 times, but the service said 1',
+      note: 'after its release A held the lock 0 times, but the service reported 1',
     });
   });
 

@@ -147,7 +147,7 @@ describe('the log of the resource', () => {
       flag: true,
     });
     const words = entries.map(({ what }) => what);
-    expect(words).toContain('B: write with fence 2: no answer; the resource says accepted');
+    expect(words).toContain('B: write with fence 2: no answer; the resource reports accepted');
     expect(words.filter((what) => what.includes('accepted'))).toHaveLength(1);
   });
 

@@ -19,7 +19,7 @@ test('records are read in the layouts that fit a glob, and in no other', () => {
     ttlMs: 1_000,
     value: parseText(uuid1),
     siblings: new Map(),
-    serverTimeMs: unknown('not asked'),
+    serverTimeMs: unknown('not queried'),
   } as const;
   const found = (only: readonly string[]) =>
     recognise(string, isLockName, new ConventionSet([], redisConventions, only))?.convention.id;

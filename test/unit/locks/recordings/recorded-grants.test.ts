@@ -21,7 +21,7 @@ function record(owner: string, token: bigint, ended: FenceRecord['ended']): Fenc
   return {
     fence: { kind: 'token', token, source: 'create-revision' },
     owner: known(stringToText(owner)),
-    grantedAt: unknown('etcd keeps no times'),
+    grantedAt: unknown('etcd does not store timestamps for'),
     ended,
     source: 'etcd revisions',
   };
@@ -73,7 +73,7 @@ test('a late renewal and a fence that fell are flags of their grant', () => {
   expect(joined.map(({ flags }) => flags)).toEqual([
     undefined,
     [
-      'fence fell from 9 of A to 3 of B: a resource may accept an old holder',
+      'fencing token decreased from 9 of A to 3 of B: a resource may accept writes from a stale holder',
       `renewed late: 3s of 30s before a renewal at ${time(3)}, under a third of the lease`,
     ],
   ]);
@@ -81,7 +81,10 @@ test('a late renewal and a fence that fell are flags of their grant', () => {
 
 test('one that nobody saw end is not said to be held still', () => {
   const [only] = withRecorded([], { holds: [hold('A', 7n, 0)], anomalies: [] });
-  expect(only?.ended).toEqual({ how: 'unknown', reason: `held when last looked at, ${time(59)}` });
+  expect(only?.ended).toEqual({
+    how: 'unknown',
+    reason: `still held at the last poll, ${time(59)}`,
+  });
 });
 
 test('a time of the grant that the server knows stays, beside that of the look', () => {

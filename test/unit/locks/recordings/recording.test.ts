@@ -245,7 +245,7 @@ describe('when nobody looked', () => {
     await writeFile(file, lines.map((one) => `${JSON.stringify(one)}\n`).join(''));
     expect(coverageOf(await read(), stringToText('lock:a'))).toEqual({
       whole: { from: at(0), to: at(60) },
-      gaps: [{ from: at(10), to: at(50), reason: 'the recorder ended without a word' }],
+      gaps: [{ from: at(10), to: at(50), reason: 'the recorder exited unexpectedly' }],
     });
   });
 

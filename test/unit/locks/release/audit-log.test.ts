@@ -130,7 +130,7 @@ describe('a lock file', () => {
   test('of a living process is waited for, then told', async () => {
     await writeFile(lockFile(), `${hostname()} ${process.ppid}`);
     const waiting = withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 100 });
-    await expect(waiting).rejects.toThrow('another process keeps');
+    await expect(waiting).rejects.toThrow('another process has locked ');
   });
 
   test('that names nobody is left alone while it is young, and taken when it is old', async () => {

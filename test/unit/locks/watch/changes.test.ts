@@ -45,9 +45,9 @@ describe('the first look', () => {
     const { changes } = comparePolls(nothingSeen, look);
     expect(changes.map(changeSentence)).toEqual([
       'no-ttl by A',
-      'no TTL, held by A: it will never free itself',
+      'no TTL, held by A: the lock never expires',
       'held by A',
-      'TTL near its end: 9.5s left of 30s',
+      'lease about to expire: 9.5s left of 30s',
     ]);
   });
 });
@@ -74,11 +74,13 @@ describe('holders', () => {
     expect(saidOf({ ttlMs: 900 }, { owners: ['B'] })).toEqual([
       'handed over from A to B; released, or its lease ended',
     ]);
-    expect(saidOf({ ttlMs: 900 }, 'gone')).toEqual(['freed by A; released, or its lease ended']);
+    expect(saidOf({ ttlMs: 900 }, 'gone')).toEqual([
+      'no longer held by A; released, or its lease ended',
+    ]);
   });
 
   test('of a session nobody can tell how its hold ended', () => {
-    expect(saidOf({ ttlMs: 'session' }, { owners: [] })).toEqual(['freed by A']);
+    expect(saidOf({ ttlMs: 'session' }, { owners: [] })).toEqual(['no longer held by A']);
   });
 
   test('the same owner with a higher fence took it again', () => {
@@ -88,7 +90,7 @@ describe('holders', () => {
   test('holders that share a lock come and go one by one', () => {
     const shared = { mode: 'shared', ttlMs: 'session' } as const;
     expect(saidOf({ ...shared, owners: ['A', 'B'] }, { ...shared, owners: ['B', 'C'] })).toEqual([
-      'freed by A',
+      'no longer held by A',
       'taken by C',
     ]);
   });
@@ -136,12 +138,12 @@ describe('renewals', () => {
     const renewed = [at(0, 30_123), at(10, 30_123), at(20, 30_123), at(30, 30_123)];
     const silent = [14, 15, 16, 17].map((s) => at(30 + s, 30_123 - s * 1000));
     const said = changesOver(at(-10, 30_123), ...renewed, ...silent).map(changeSentence);
-    expect(said.slice(4)).toEqual(['renewal missed: none for 16s, usual every 10s; 14s left']);
+    expect(said.slice(4)).toEqual(['renewal missed: none for 16s, expected every 10s; 14s left']);
   });
 
   test('a lease without a renewal is told when two thirds of it are gone, once', () => {
     expect(saidOf({}, later(1), later(21), later(22), later(23)).length).toBe(1);
-    expect(saidOf({}, later(21))).toEqual(['TTL near its end: 9.1s left of 30s']);
+    expect(saidOf({}, later(21))).toEqual(['lease about to expire: 9.1s left of 30s']);
   });
 });
 
@@ -149,7 +151,9 @@ describe('fences', () => {
   test('one that fell is told once; the next grants are judged by it', () => {
     expect(
       saidOf({ fence: 42n }, { owners: ['B'], fence: 5n }, { owners: ['B'], fence: 5n }),
-    ).toContain('fence fell from 42 of A to 5 of B: a resource may accept an old holder');
+    ).toContain(
+      'fencing token decreased from 42 of A to 5 of B: a resource may accept writes from a stale holder',
+    );
     expect(
       saidOf({ fence: 42n }, { owners: ['B'], fence: 5n }, { owners: ['C'], fence: 6n }).filter(
         (sentence) => sentence.startsWith('fence'),
@@ -159,20 +163,20 @@ describe('fences', () => {
 
   test('one that fell while the lock was gone is told too', () => {
     expect(saidOf({ fence: 42n }, 'gone', { owners: ['B'], fence: 41n })).toContain(
-      'fence fell from 42 of A to 41 of B: a resource may accept an old holder',
+      'fencing token decreased from 42 of A to 41 of B: a resource may accept writes from a stale holder',
     );
   });
 
   test('the same one under another owner is told', () => {
     expect(
       saidOf({ fence: 42n }, { owners: [], fence: 42n }, { owners: ['B'], fence: 42n }),
-    ).toContain('fence 42 of A came again with B: a resource cannot tell the two apart');
+    ).toContain('fence 42 of A was reused with B: a resource cannot distinguish the two holders');
   });
 
   test('a gap is no fault, a jump of a counter is', () => {
     expect(saidOf({ fence: 42n }, { owners: ['B'], fence: 900n })).toHaveLength(1);
     expect(saidOf({ fence: 42n }, { owners: ['B'], fence: 1_000_000n })).toContain(
-      'fence jumped from 42 to 1000000 of B: more grants than there was time for',
+      'fencing token jumped from 42 to 1000000 of B: too large an increase for the elapsed time',
     );
   });
 
@@ -202,7 +206,7 @@ describe('queues and states', () => {
 
   test('a lock whose TTL was taken away is told, and so is another state', () => {
     expect(saidOf({}, { ttlMs: 'never', state: 'no-ttl' })).toEqual([
-      'no TTL, held by A: it will never free itself',
+      'no TTL, held by A: the lock never expires',
     ]);
     expect(saidOf({}, { ...later(1), state: 'split' })).toEqual(['was held, is split']);
   });
@@ -217,7 +221,7 @@ describe('a gap', () => {
       changesOver(inspect(0, [lockOf({ ttlMs: 'session' })]), after).map(changeSentence),
     ).toEqual([
       'not watched for 8s: connection refused',
-      'handed over from A to B (while nobody looked)',
+      'handed over from A to B (during a gap in observation)',
     ]);
   });
 
@@ -255,7 +259,7 @@ describe('a look at some of the locks', () => {
   });
 
   test('that did not ask for the lease leaves it as it was', () => {
-    const unread = { ...a, lease: { kind: 'unknown', reason: 'not asked' } } as const;
+    const unread = { ...a, lease: { kind: 'unknown', reason: 'not queried' } } as const;
     const changes = changesOver(
       inspect(0, [a]),
       inspect(1000, [unread], some),

@@ -143,7 +143,9 @@ describe('a frame', () => {
 
   test('says what it does not know yet, and how to use it', () => {
     expect(frameOf(live, 1000, { total: undefined })[0]).toContain('looking…');
-    expect(frameOf(live, 1000, { help: true }).join('\n')).toContain('the plan first');
+    expect(frameOf(live, 1000, { help: true }).join('\n')).toContain(
+      ', after a plan and a confirmation',
+    );
   });
 });
 

@@ -10,16 +10,16 @@ describe('an audit as a table', () => {
   test('tells failures first, each with its fix and what was seen, and counts last', () => {
     expect(lines).toEqual([
       'Audit of redis://h:1 at 2026-12-01T10:00:00.000Z',
-      'FAIL  med   A3  title of A3  <|y, want z',
+      'FAIL  med   A3  title of A3  <|y; expected z',
       '                fix: mend A3',
       '                seen: CONFIG GET x: <|y',
-      'FAIL  low   A4  title of A4  n, want m',
+      'FAIL  low   A4  title of A4  n; expected m',
       '                fix: mend A4',
       '                waiver: the waiver of x ended',
       '                seen: CONFIG GET x: <|y',
       'UNKN  med   A2  title of A2  refused; needs +x',
       'UNKN  med   A6  title of A6  no; ask (allowed)',
-      'WAIV  high  A7  title of A7  waived until 2027-01-31 by storage: "OPS-88"; lru, want noeviction',
+      'WAIV  high  A7  title of A7  waived until 2027-01-31 by storage: "OPS-88"; lru; expected noeviction',
       'pass  high  A1  title of A1  good',
       'n/a   high  A5  title of A5  none there',
       '1 passed · 2 failed · 2 unknown · 1 waived · 1 not applicable',
@@ -27,7 +27,7 @@ describe('an audit as a table', () => {
   });
 
   test('on a terminal breaks no word, keeps every one, and fits', () => {
-    const long = 'a server does not tell whether its distribution patches it, or who would';
+    const long = ' is end-of-life, or who would';
     const [first, ...more] = report.results;
     if (first === undefined) throw new Error('no result');
     const judgement = { state: 'fail', found: long, wanted: 'less', evidence } as const;
@@ -36,7 +36,7 @@ describe('an audit as a table', () => {
       const fitted = renderAudit({ ...report, results }, { paint: plainPaint, columns });
       expect(fitted.slice(1, -1).filter((line) => line.length > columns)).toEqual([]);
       const words = fitted.join(' ').replace(/\s+/g, ' ');
-      expect(words).toContain(`${long}, want less`);
+      expect(words).toContain(`${long}; expected less`);
       expect(words).toContain(`fix: ${long}`);
     }
   });
@@ -67,14 +67,14 @@ describe('an audit as a table', () => {
 test('as JUnit only what decides the exit code is a failure or an error', () => {
   const xml = auditJunit([report]);
   expect(xml).toContain('tests="7" failures="1" errors="1" skipped="4"');
-  expect(xml).toContain('<failure message="FAIL: &lt;|y, want z">');
+  expect(xml).toContain('<failure message="FAIL: &lt;|y; expected z">');
   expect(xml).toContain('name="A2 title of A2"><error ');
 });
 
 test('as Markdown nothing that a server said is markup', () => {
   const text = auditMarkdown(report);
   expect(text).toContain('# Audit of redis://h:1: failed');
-  expect(text).toContain('| FAIL | med | A3 | title of A3 | \\<\\|y, want z |');
+  expect(text).toContain('| FAIL | med | A3 | title of A3 | \\<\\|y; expected z |');
   expect(text).toContain('- A3: fix: mend A3 · seen: CONFIG GET x: \\<\\|y');
 });
 

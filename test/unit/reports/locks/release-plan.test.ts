@@ -11,14 +11,14 @@ const soft: ShownGuard = {
   name: 'no-renewal',
   level: 'soft',
   state: 'unknown',
-  text: 'the lease was not watched',
+  text: 'the lease was not observed',
   remedy: 'use --observe auto',
 };
 const hard: ShownGuard = {
   name: 'format-recognised',
   level: 'hard',
   state: 'refused',
-  text: 'ZooKeeper cannot hold',
+  text: 'ZooKeeper does not support --hold, because an ephemeral node cannot be transferred',
   remedy: 'leave --hold out',
 };
 const consent: ShownGuard = {

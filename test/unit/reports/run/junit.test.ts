@@ -12,7 +12,7 @@ describe('a run as JUnit XML', () => {
     expect(xml).toContain('tests="5" failures="1" errors="3"');
     expect(xml).toContain('<failure message="VIOLATED">');
     expect(xml).toContain('<error message="the fault is not proven">');
-    expect(xml).toContain('<error message="STAYED GREEN">');
+    expect(xml).toContain('<error message="DID NOT FAIL">');
   });
 
   test('tells what cannot be had as skipped, in a suite of its own', () => {
@@ -31,7 +31,7 @@ describe('a run on a terminal and as Markdown', () => {
     const text = renderRun(report, plainPaint).join('\n');
     expect(text).toContain('1.00 s  B writes');
     expect(text).toContain('AN INVARIANT WAS VIOLATED');
-    expect(text).toContain('STAYED GREEN');
+    expect(text).toContain('DID NOT FAIL');
     expect(text).not.toMatch(/[^\n\x20-\x7e·]/);
   });
 

@@ -47,7 +47,7 @@ export async function cleanLeftovers(
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     if (error.definite) return refused(error.message, error.remedy);
-    const reason = 'the reply was lost: look again which entries are still there';
+    const reason = 'the reply was lost: check the remaining entries with `fencepost show`';
     return { outcome: 'unknown', reason, reply: error.message, fenceRaisedTo: undefined };
   }
 }

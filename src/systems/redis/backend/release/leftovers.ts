@@ -62,12 +62,12 @@ export function leftoversIn(
 }
 
 function removal({ times, member, dueMs, queue }: RedisLeftover): ReleasedRecord {
-  const passed = `its time, ${new Date(dueMs).toISOString()} by the server's clock, has passed`;
+  const passed = `its deadline, ${new Date(dueMs).toISOString()} by the server's clock, has passed`;
   switch (queue?.place) {
     case 'head':
       return {
         record: parseText(`${member} in ${queue.list} and ${times}`),
-        condition: `it still is at the head of the queue and ${passed}`,
+        condition: `it is still at the head of the queue and ${passed}`,
       };
     case 'absent':
       return {
@@ -85,7 +85,7 @@ function wakes({ counter, entries, wake }: RedisLeftovers): readonly string[] {
   const { channel, message, list } = wake;
   if (counter !== undefined) return [...back, `PUBLISH ${channel} with the new count`];
   const where = list === undefined ? channel : `${channel}:<head of the queue>`;
-  return [...back, `PUBLISH ${where} ${message}, unless somebody holds the lock`];
+  return [...back, `PUBLISH ${where} ${message}, if the lock is free`];
 }
 
 /** @throws {InternalError} when there are none, or they are not ours */

@@ -62,8 +62,8 @@ export function impossible(
   if (role.kind === 'known' && role.value === 'replica') {
     const primary = replicaOf?.primary ?? 'its primary';
     return {
-      reason: `this is a replica of ${primary}: what it shows may be out of date, and it refuses writes`,
-      remedy: `plan and release there: redis://${primary}`,
+      reason: `this is a replica of ${primary}: its data may be out of date, and it refuses writes`,
+      remedy: `use the primary: redis://${primary}`,
     };
   }
   const stored = readIdentity(seen.identity.record, conventions);
@@ -75,7 +75,7 @@ export function impossible(
   if (how.hold !== undefined && release.hold.as === 'nothing')
     return { reason: release.hold.reason };
   if (how.endSession === true) {
-    return { reason: 'a Redis lock hangs on no session: there is nothing else to end' };
+    return { reason: 'Redis locks have no session to end' };
   }
   return undefined;
 }
@@ -87,14 +87,14 @@ function slotsApart({ grant, stored, release }: ReleasePlan): Refusal | undefine
   return apart.length === 0
     ? undefined
     : {
-        reason: `${apart.join(', ')} must change in the same step as the lock and lies in another hash slot`,
-        remedy: 'give lock, fence and queue one hash tag, as in {name}:fence',
+        reason: `${apart.join(', ')} is in another hash slot, so it cannot be updated atomically with the lock`,
+        remedy: 'use one hash tag for the lock, its counter and its queue, as in {name}:fence',
       };
 }
 
 function nothingToRelease(seen: LockSnapshot): Refusal {
   if (seen.state === 'free' || seen.state === 'orphan-waiters') {
-    return { reason: 'nobody holds it: there is no record to release' };
+    return { reason: 'the lock is free: there is no record to release' };
   }
   if (seen.holders.kind !== 'known' && seen.recognition.convention !== 'none') {
     return { reason: `the grant cannot be compared: ${seen.holders.reason}` };
@@ -110,8 +110,8 @@ function nothingToRelease(seen: LockSnapshot): Refusal {
   }
   return seen.recognition.convention === 'none'
     ? {
-        reason: 'no lock layout recognised',
-        remedy: 'name its layout with --convention if it is a lock',
+        reason: 'the lock format is not recognized',
+        remedy: 'if this is a lock, specify its format with --convention',
       }
     : { reason: `the record contains no grant of the convention ${seen.recognition.convention}` };
 }
@@ -151,8 +151,8 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
     can: false,
     reason:
       fenceKey === undefined
-        ? 'this layout gives out no tokens: there is nothing to write a floor above'
-        : `the release raises this layout's own counter, ${fenceKey}, in the same step already`,
+        ? 'this convention has no fencing tokens, so a fence floor cannot be set'
+        : `the release already increments the lock's counter, ${fenceKey}, atomically`,
     remedy: 'leave --fence-floor out',
   };
 }
@@ -168,9 +168,7 @@ function rivalWarnings(
     const { publish, push } = rival.release(record, rival.decode(record));
     return publish.length + push.length === 0
       ? []
-      : [
-          `if it is a ${rival.title} instead, its waiters are not woken: --convention ${id} wakes them`,
-        ];
+      : [`if it is a ${rival.title} instead, add --convention ${id} to notify its waiters`];
   });
 }
 
@@ -207,7 +205,7 @@ function conditionOf({ type, want, exact, part }: RedisGrant): string {
   if (type === 'string') return `its value is still ${want.join('')}`;
   if (type !== 'hash') return 'it is still a member';
   const pairs = want.flatMap((name, at) => (at % 2 === 0 ? [`${name}=${want[at + 1] ?? ''}`] : []));
-  const which = part === undefined ? 'its fields are still' : 'these fields are still there:';
+  const which = part === undefined ? 'its fields are still' : 'these fields still exist:';
   return parseText(`${which} ${exact ? 'exactly ' : ''}${pairs.join(' ')}`);
 }
 
@@ -221,7 +219,7 @@ function wakesOf({ release }: ReleasePlan, seen: LockSnapshot): readonly string[
       .map(({ command, key, argument, when }) => {
         const words =
           command === 'OUTLIVE'
-            ? `PEXPIRE ${key} to the longest time of those who stay, or DEL if theirs have run out`
+            ? `PEXPIRE ${key} to the longest lease of the remaining holders, or DEL if all have expired`
             : `${command} ${key} ${argument}`;
         return when === undefined ? words : `${words} ${whenWords[when]}`;
       }),
@@ -235,7 +233,7 @@ function wakesOf({ release }: ReleasePlan, seen: LockSnapshot): readonly string[
   ];
 }
 
-const whenWords = { emptied: '(if nobody else holds it)', remaining: '(if others hold it)' };
+const whenWords = { emptied: '(if no holder remains)', remaining: '(if other holders remain)' };
 
 function queueWakes(
   { channel, message }: NonNullable<RedisRelease['queue']>,
@@ -250,8 +248,8 @@ function nextHolder({ waiters }: LockSnapshot): Known<Waiter | 'nobody'> {
   if (waiters.kind === 'count') {
     return unknown(
       waiters.count === 0
-        ? 'nobody listens for it; contenders that poll cannot be seen'
-        : `${waiters.count} waiting: whoever of them asks first`,
+        ? 'no subscribed waiters; clients that poll are not visible'
+        : `${waiters.count} waiting: the first to retry acquires the lock`,
     );
   }
   return known(firstAlive(waiters.list) ?? 'nobody');

@@ -157,8 +157,8 @@ export async function roleProblem(
   const facts = await readServerFacts(session, { signal });
   if (facts.role.kind === 'known' && facts.role.value === 'replica') {
     return refused(
-      'the server is a replica by now: nothing was sent to it',
-      'plan again on its primary',
+      'the server has become a replica: nothing was sent to it',
+      'run the command again on the primary',
     );
   }
   const runId = facts.runId.kind === 'known' ? facts.runId.value : undefined;
@@ -266,7 +266,7 @@ async function afterError(
 ): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
   if (context.ahead !== undefined && redirection(error) !== undefined) {
-    return refused('another node serves its slot by now, and this one did nothing', 'plan again');
+    return refused('the slot has moved to another node; nothing was deleted', 'plan again');
   }
   if (error.definite) {
     return {
@@ -288,7 +288,7 @@ async function afterError(
     }
     return { ...base, reason: `the reply was lost; ${lostReason(stored, now)}` };
   } catch (second) {
-    const why = second instanceof Error ? second.message : 'the look at it failed';
+    const why = second instanceof Error ? second.message : 'the follow-up read failed';
     return { ...base, reason: `the reply was lost, and the lock could not be read again: ${why}` };
   }
 }
@@ -296,11 +296,11 @@ async function afterError(
 function lostReason(stored: StoredRecord, now: RedisRecord): string {
   const same = compare(stored, now);
   if (same === undefined) {
-    return 'the record is still there, but the request may be on its way: look again in a moment';
+    return 'the record still exists, but the request may still arrive: check again shortly';
   }
   return same.outcome === 'already-gone'
-    ? 'the record is gone, by this release or by itself'
-    : `another grant is there (${describe(stored, now)}); the one seen ended, by this release or by itself`;
+    ? 'the record is gone, but this release may not be the cause'
+    : `the lock has a new grant (${describe(stored, now)}); this release may or may not have ended the old one`;
 }
 
 /** Whether the history stream has a forced release of exactly this grant. */

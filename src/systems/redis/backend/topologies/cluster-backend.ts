@@ -155,14 +155,12 @@ class ClusterBackend implements Backend {
   ): Promise<string | undefined> {
     const now = await this.#cluster.refresh(signal).catch(tolerated);
     if (now instanceof Error) {
-      return `whether slots changed their node during the listing is not known: ${now.message}`;
+      return `cannot confirm that no slot moved during the listing: ${now.message}`;
     }
     // The nodes hear of a move one after the other.
     const changed =
       differingSlot(before, now) !== undefined || (!disputed && this.#cluster.disputed);
-    return changed
-      ? 'slots changed their node during the listing: locks may be missing, list again'
-      : undefined;
+    return changed ? 'slots moved during the listing: locks may be missing, list again' : undefined;
   }
 
   #listContext(node: ClusterNode, signal: AbortSignal): ListContext {
@@ -327,7 +325,7 @@ class NodeReader extends RecordReader {
 /** The lock with where it is, when it has left the node that serves its slot. */
 function withMove(seen: LockDetail, node: string | undefined): LockDetail {
   if (node === undefined) return seen;
-  const text = `its slot is on its way to ${node}, and the lock is there already`;
+  const text = `its slot is migrating to ${node}, and the lock has already moved`;
   return { ...seen, notes: [...seen.notes, { code: 'slot-moving', severity: 'info', text }] };
 }
 

@@ -78,7 +78,7 @@ class RedlockBackend implements Backend {
   readonly follow = { unsupported: 'change notifications are not supported on Redlock' };
   readonly cleaning: Cleaning = {
     can: false,
-    reason: 'what is left of a lock is left on each server by itself, not on a majority',
+    reason: 'each Redlock server has its own expired entries',
     remedy: 'clean one server at a time: --target redis://HOST:PORT',
   };
   readonly display: string;
@@ -269,7 +269,7 @@ class RedlockBackend implements Backend {
       return (await readCopies(sources, ref)).map(({ view }) => view);
     };
     const none: Known<string> = unknown(
-      'Redis keeps no history of this layout: only the present holder is known',
+      'Redis stores no history for this convention: only the current holder is known',
     );
     return { records: presentHolders(views), completeness: () => none };
   }

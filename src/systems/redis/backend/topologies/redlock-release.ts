@@ -74,7 +74,7 @@ export function previewRedlock(
 
 const noHold = {
   can: false,
-  reason: 'no step replaces a record on several servers, and half a hold keeps nobody out',
+  reason: '--hold cannot replace a lock atomically on several servers',
   remedy: 'leave --hold out',
 } as const;
 

@@ -24,10 +24,10 @@ export function refuseTwice(display: string, servers: readonly AnsweringServer[]
     const before = seen.get(runId);
     if (before !== undefined) {
       throw new UsageError(
-        `${before} and ${endpoint} of ${display} are one server (run id ${runId.slice(0, 8)}…): its vote would count twice`,
+        `${before} and ${endpoint} of ${display} are the same server (run id ${runId.slice(0, 8)}…): its vote would count twice`,
         {
           code: 'one-server-twice',
-          hint: 'name each server once, by one of its addresses',
+          hint: 'list each server once, by one of its addresses',
           definite: true,
         },
       );
@@ -83,7 +83,7 @@ export function mergeServerInfo(
   const offsets = living.flatMap(({ clockOffsetMs }) => valueOf(clockOffsetMs) ?? []);
   return {
     ...first,
-    topology: known(`${total} independent servers, ${living.length} answer`),
+    topology: known(`${total} independent servers, ${living.length} reachable`),
     clusterId:
       ids.length < servers.length
         ? unknown(unproven ?? 'INFO was refused', 'needs +info')

@@ -125,8 +125,8 @@ function notesOf(views: readonly NodeView[], leading: Vote | undefined): readonl
   const holds = endpoints.length >= majority;
   const owner = leading === undefined ? 'nobody' : (leading.holder?.owner ?? 'an unknown owner');
   const short = mayHoldElsewhere(views, endpoints.length)
-    ? `, and needs ${majority}: it may hold it on those that could not be read`
-    : `, and needs ${majority}: nobody holds it for sure`;
+    ? `, and needs ${majority}: the unreadable servers may complete its majority`
+    : `, and needs ${majority}: no holder is confirmed`;
   return [
     {
       code: 'majority',
@@ -160,7 +160,7 @@ export function copiesOf(
       record: recordOf(view),
       clockOffsetMs:
         clock === undefined || clock instanceof FencepostError
-          ? unknown(clock?.message ?? 'it was not asked')
+          ? unknown(clock?.message ?? 'it was not queried')
           : clock,
     };
   });
@@ -251,7 +251,7 @@ export function heldRecords(views: readonly NodeView[]): readonly FenceRecord[] 
   return (valueOf(lock.holders) ?? []).map((holder) => ({
     fence: lock.fence,
     owner: known(holder.owner),
-    grantedAt: unknown('the record does not say since when'),
+    grantedAt: unknown('the record has no acquisition time'),
     ended: { how: 'holding' },
     source: 'present record',
   }));
@@ -267,7 +267,7 @@ export function majorityUnread(
     `${whys.length} of ${servers} servers of ${display} cannot be read: ${whys[0] ?? ''}`,
     {
       code: 'target-unreachable',
-      hint: 'a majority must answer before a lock can be called free',
+      hint: 'a majority of the servers must respond to show that a lock is free',
       definite: true,
     },
   );

@@ -67,7 +67,7 @@ export function nthLongest(leases: readonly Lease[], n: number): Lease {
     leases.find(({ kind }) => kind === 'unknown') ??
     [...leases].sort((a, b) => ttlMs(b) - ttlMs(a))[n - 1] ?? {
       kind: 'unknown',
-      reason: 'nobody holds it',
+      reason: 'the lock is free',
     }
   );
 }

@@ -111,7 +111,7 @@ describe('a cluster', () => {
 
   test('one node of it is refused: it is one of several', async () => {
     await expect(judgements('redis', `redis://127.0.0.1:${first()}`)).rejects.toThrow(
-      'runs in cluster mode: one of several',
+      'runs in cluster mode, and is only one server of a group',
     );
   });
 

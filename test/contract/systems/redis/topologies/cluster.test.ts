@@ -202,7 +202,9 @@ describe('a cluster', () => {
     );
     expect(await backend.release(seen, { timeoutMs: 5_000 }, forever)).toMatchObject({
       outcome: 'refused',
-      reason: expect.stringMatching(/replaced|a replica by now|another node serves/) as string,
+      reason: expect.stringMatching(
+        /replaced|a replica|the slot has moved to another node;/,
+      ) as string,
     });
     expect(await raw.isThere(grant)).toBe(true);
     const again = await until('the new primary has it', async () => {

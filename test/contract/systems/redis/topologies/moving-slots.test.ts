@@ -157,8 +157,8 @@ describe('a fenced lock whose slot is on its way', () => {
     expect(seen).toMatchObject({ holders: { value: [{ owner: 'a' }] }, fence: { token: 7n } });
     expect(await backend.release(seen, how, forever)).toMatchObject({
       outcome: 'refused',
-      reason: expect.stringContaining('some of the keys are there') as string,
-      remedy: expect.stringContaining('when the slot has arrived') as string,
+      reason: expect.stringContaining(', and its keys are ') as string,
+      remedy: expect.stringContaining('after the migration; check its progress with ') as string,
     });
     expect(await ahead(move, 'exists', lock)).toBe(1);
     await move.send(fence, history);
@@ -180,7 +180,7 @@ test('a slot that changes its node during a listing is told: locks may have been
     await move.send(name);
     await move.end();
   }
-  expect(listing.tally.holes).toEqual([expect.stringContaining('slots changed their node')]);
+  expect(listing.tally.holes).toEqual([expect.stringContaining('slots moved')]);
   await until('all nodes know of it, and a listing is whole again', async () => {
     const again = backend.list(query, forever);
     expect(await collect(again.locks)).toHaveLength(1);

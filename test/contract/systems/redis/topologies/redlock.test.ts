@@ -122,7 +122,7 @@ describe('its release', () => {
     for (const index of [0, 1, 2]) await raw[index]?.call('REPLICAOF', '127.0.0.1', '1');
     expect(await backend.release(seen, how, forever)).toMatchObject({
       outcome: 'refused',
-      reason: expect.stringContaining('a replica by now') as string,
+      reason: expect.stringContaining('a replica') as string,
     });
     for (const index of [0, 1, 2]) await raw[index]?.call('REPLICAOF', 'NO', 'ONE');
     for (const index of [0, 1, 2]) expect(await raw[index]?.get('demoted:lock')).toBe(token);
@@ -136,7 +136,7 @@ describe('its release', () => {
     await raw[2]?.call('REPLICAOF', 'NO', 'ONE');
     expect(result).toMatchObject({
       outcome: 'released',
-      reply: expect.stringMatching(/refused, the server is a replica by now/) as string,
+      reply: expect.stringMatching(/refused, the server has become a replica/) as string,
     });
     expect(await raw[2]?.get('rest:lock')).toBe(token);
   });
@@ -232,7 +232,7 @@ describe('with servers down', () => {
     const [seen] = (await listed()).filter(({ ref }) => ref.name === 'unread:lock');
     expect(seen).toMatchObject({ state: 'unknown' });
     expect(seen?.notes.find(({ code }) => code === 'majority')?.text).toContain(
-      '2 of 5 servers, and needs 3: it may hold it on those that could not be read',
+      '2 of 5 servers, and needs 3: the unreadable servers may complete its majority',
     );
     for (const index of [0, 1]) await raw[index]?.flushall();
     await expect(listed()).rejects.toMatchObject({ exitCode: 4 });

@@ -25,7 +25,7 @@ test('nothing is released or cleaned on the old primary once the sentinels name 
   });
   const refused = {
     outcome: 'refused',
-    reason: expect.stringMatching(/name \S+ as primary by now|is replacing this primary/) as string,
+    reason: expect.stringMatching(/name \S+ as primary|is failing over this primary/) as string,
     reply: 'nothing was sent',
   };
   expect(await backend.release(seen, { timeoutMs: 5_000 }, forever)).toMatchObject(refused);

@@ -73,7 +73,7 @@ describe('what the sentinels say', () => {
     await expect(collect(backend.list(everyLock, forever).locks)).rejects.toMatchObject({
       exitCode: 2,
       code: 'unknown-primary',
-      message: expect.stringContaining('watches no primary named "theirs"') as string,
+      message: expect.stringContaining('monitors no primary named "theirs"') as string,
     });
     await backend.close();
   });
@@ -141,7 +141,7 @@ describe('when the primary is killed', () => {
       },
       30_000,
     );
-    expect(moved.server.doubts).toEqual([expect.stringContaining('a sentinel cannot be asked')]);
+    expect(moved.server.doubts).toEqual([expect.stringContaining('a sentinel cannot be queried')]);
     await until('the failover is over, and minded', async () => {
       const probe = await backend.probe(forever).catch(() => undefined);
       const no = probe && valueOf(probe.healthy);

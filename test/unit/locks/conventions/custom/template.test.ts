@@ -43,11 +43,11 @@ describe('a template', () => {
   });
 
   test.each([
-    ['a<b', 'does not end'],
-    ['<Name>', 'is no capture'],
+    ['a<b', 'a placeholder is missing its closing ">"; write a literal "<" as "\\<"'],
+    ['<Name>', 'is not defined in'],
     ['<a><b>', 'touch'],
-    ['<a>-<a>', 'there twice'],
-    ['<>', 'is no capture'],
+    ['<a>-<a>', 'appears twice; rename one'],
+    ['<>', 'is not defined in'],
   ])('"%s" is refused: %s', (pattern, why) => {
     expect(parseTemplate(pattern)).toMatchObject({
       ok: false,

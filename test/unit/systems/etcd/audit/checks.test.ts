@@ -45,7 +45,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     'E02',
     'members that name different leaders',
     etcdFacts({ members: [member(1), member(2, { leader: 'a2' }), member(3)] }),
-    'the members name a1 and a2',
+    'the members report a1 and a2',
   ],
   [
     'E02',
@@ -53,7 +53,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     etcdFacts({
       members: [member(1, { leader: undefined }), { ...member(2), status: unknown('silent') }],
     }),
-    'the members name none',
+    'the members report none',
   ],
   [
     'E03',
@@ -94,7 +94,12 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     '1 not on every member, 1f among them',
   ],
   ['E11', 'clear text', etcdFacts({ encrypted: false }), 'clear text'],
-  ['E11', 'nobody asked who they are', etcdFacts({ openToAll: known(true) }), 'neither users nor'],
+  [
+    'E11',
+    'nobody asked who they are',
+    etcdFacts({ openToAll: known(true) }),
+    ' without authentication or client',
+  ],
   [
     'E12',
     'a role for every key',
@@ -154,7 +159,7 @@ describe('every check of etcd', () => {
   });
 
   test.each(ids)('%s is unknown when everything was refused', (id) => {
-    const gap = unknown('it was refused', 'needs it');
+    const gap = unknown('if rejected', 'check depends on it');
     const refused: Partial<EtcdFacts> = {
       peers: gap,
       members: [{ member: 'h:1', status: gap, metrics: gap, leases: gap }],

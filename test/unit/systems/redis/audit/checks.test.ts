@@ -50,28 +50,38 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
   ],
   [
     'R03',
-    'a lease of a few round trips',
+    'a very short lease expires during any brief pause of ',
     { redis: { clock: known({ ...soundClock, roundTripMs: 1500 }) } },
     'tells yours), 1500.0 ms',
   ],
   [
     'R04',
-    'an eviction policy',
+    'a full server evicts keys, including locks; volatile-* policies select exactly the keys that have a TTL',
     { settings: { 'maxmemory-policy': 'volatile-ttl' } },
     'maxmemory-policy volatile-ttl',
   ],
-  ['R05', 'fragmented memory', { info: { used_memory_rss: '900000000' } }, '90 % of the machine'],
+  [
+    'R05',
+    'fragmented memory',
+    { info: { used_memory_rss: '900000000' } },
+    '90 % of system memory, including fragmentation',
+  ],
   ['R05', 'little memory left', { info: { used_memory: '90000000' } }, '90 % of maxmemory'],
   [
     'R05',
     'a machine almost full without a limit',
     { info: { maxmemory: '0', used_memory: '950000000' } },
-    '95 % of the machine; a limit of its container is not seen',
+    '95 % of system memory; container limits are not visible',
   ],
-  ['R06', 'evicted keys', { info: { evicted_keys: '7' } }, '7 evicted since its start 1d ago'],
+  [
+    'R06',
+    'evicted keys',
+    { info: { evicted_keys: '7' } },
+    '7 keys evicted since the server started 1d ago',
+  ],
   [
     'R07',
-    'a value that every holder writes',
+    "if all holders write the same value, a release can delete the next holder's lock",
     {
       locks: lockSample([
         {
@@ -84,7 +94,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
   ],
   [
     'R08',
-    'a value that names no host',
+    'a value that has no host',
     {
       locks: lockSample([
         {
@@ -93,7 +103,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
         },
       ]),
     },
-    'a (its value names no host)',
+    'a (its value contains no host)',
   ],
   ['R09', 'a replica', { redis: { role: known('replica') } }, 'replica'],
   [
@@ -128,7 +138,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
     { redis: { slowest: known({ name: stringToText('KEYS'), tookMs: 1500, among: 9 }) } },
     'KEYS took 1.5s, slowest of the last 9 logged',
   ],
-  ['R14', 'a long fork', { info: { latest_fork_usec: '1200000' } }, 'the latest took 1.2s'],
+  ['R14', 'a long fork', { info: { latest_fork_usec: '1200000' } }, 'the latest fork took 1.2s'],
   [
     'R15',
     'a user who may drop everything',
@@ -164,13 +174,13 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
     'R18',
     'writes of each second',
     counting({ settings: { appendfsync: 'everysec' } }),
-    'fall back by a restart',
+    'be rolled back by a restart',
   ],
   [
     'R18',
     'replicas that follow later',
     counting({ info: { connected_slaves: '1' } }),
-    'fall back by a failover',
+    'be rolled back by a failover',
   ],
   [
     'R19',
@@ -178,9 +188,9 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
     { locks: lockSample([{ ...lock('a', 9000), state: 'orphan-waiters' }]) },
     'a (waiters, but no lock)',
   ],
-  ['R20', 'a timeout below the lease', { settings: { timeout: '5' } }, 'timeout 5 s'],
+  ['R20', 'a timeout shorter than the lease', { settings: { timeout: '5' } }, 'timeout 5 s'],
   ['R20', 'no keepalive', { settings: { 'tcp-keepalive': '0' } }, 'tcp-keepalive 0 s'],
-  ['R21', 'an ended release line', { info: { redis_version: '7.0.15' } }, '7.0.15'],
+  ['R21', 'an end-of-life version receives', { info: { redis_version: '7.0.15' } }, '7.0.15'],
   ['R22', 'keys in two databases', { info: { db3: 'keys=1' } }, 'keys in db0 db3'],
   [
     'X02',

@@ -19,7 +19,7 @@ import {
   type Changes,
 } from '../../../../helpers/audit-facts.ts';
 
-const refused = unknown('it was refused', 'needs it');
+const refused = unknown('if rejected', 'check depends on it');
 
 function judge(id: string, of: AuditFacts, leaseMs = 10_000): Judgement {
   const judgement = findCheck(id).judge(of, { leaseMs });
@@ -149,14 +149,14 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     cluster({
       lines: known([{ id: 'p', flags: ['myself'], replicaOf: undefined, moving: ['[5->-q]'] }]),
     }),
-    '10.0.0.2:6379: 1 slots on the move',
+    '10.0.0.2:6379: 1 slots migrating',
   ],
   ['K01', 'two servers', redlock([node(1), node(2)]), '2 servers'],
   [
     'K02',
     'one server twice',
     redlock([node(1), node(1), node(2)]),
-    '10.0.0.1:6379 and 10.0.0.1:6379 are one server',
+    '10.0.0.1:6379 and 10.0.0.1:6379 are the same server',
   ],
   [
     'K02',
@@ -287,7 +287,7 @@ describe('a check of one server, asked of several', () => {
     expect(judge('R09', redlock([node(1), silent, node(3)]))).toMatchObject({
       state: 'unknown',
       reason: '10.0.0.2:6379: it was refused',
-      remedy: 'needs it',
+      remedy: 'check depends on it',
     });
   });
 

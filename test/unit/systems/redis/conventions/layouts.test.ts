@@ -211,14 +211,14 @@ describe('owner values', () => {
   });
 
   test('only a token alone is said to name no host', () => {
-    const noHost = { kind: 'unknown', reason: 'the owner value names no host' };
+    const noHost = { kind: 'unknown', reason: 'the owner value contains no host name' };
     for (const token of ['7a02be10c4d14f6b', '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5']) {
       expect(placeInValue(parseText(token))).toMatchObject(noHost);
     }
     for (const name of ['batch-7:1234', 'worker-7.internal:4242:8f14e45fceea167a', 'web-3']) {
       expect(placeInValue(parseText(name))).toMatchObject({
         kind: 'unknown',
-        reason: 'no host is recognised in the owner value',
+        reason: 'no host name was recognized in the owner value',
       });
     }
   });
@@ -276,7 +276,7 @@ test('no layout throws on any record, and all it says is safe to print', () => {
     siblings: fc
       .array(sibling(text))
       .map((all) => new Map<Text, RedisSibling>(all.map((one) => [one.key, one]))),
-    serverTimeMs: fc.constantFrom(known(now), unknown('not asked')),
+    serverTimeMs: fc.constantFrom(known(now), unknown('not queried')),
   });
   const check = (convention: RedisConvention, one: RedisRecord): void => {
     convention.helperOf(one.key);

@@ -25,7 +25,7 @@ const withMember = (changes: Parameters<typeof zkMember>[1]): AuditFacts =>
   zooKeeperFacts({ members: [zkMember(1), zkMember(2, changes), zkMember(3)] });
 
 const failing: readonly (readonly [id: string, title: string, of: AuditFacts, found: string])[] = [
-  ['Z01', 'a server alone', zooKeeperFacts({ voters: known([]) }), 'stands alone'],
+  ['Z01', 'a server alone', zooKeeperFacts({ voters: known([]) }), 'a standalone server: see Z01'],
   ['Z01', 'four voters', zooKeeperFacts({ voters: known(['1', '2', '3', '4']) }), '4 voting'],
   [
     'Z02',
@@ -39,9 +39,14 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     zooKeeperFacts({
       members: [zkMember(1, { numbers: { synced_followers: 1 } }), zkMember(2), zkMember(3)],
     }),
-    '1 of 2 followers in step',
+    '1 of 2 followers in sync',
   ],
-  ['Z02', 'two leaders', withMember({ role: known('leader') }), 'two members say that they lead'],
+  [
+    'Z02',
+    'two leaders',
+    withMember({ role: known('leader') }),
+    'two members report that they are the leader',
+  ],
   [
     'Z03',
     'a persistent contender',
@@ -50,7 +55,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
   ],
   [
     'Z04',
-    'a session of a minute',
+    'a requested session timeout of a minute',
     zooKeeperFacts({ sessions: known([{ id: stringToText('0x1'), timeoutMs: 60_000 }]) }),
     'sessions of 1m',
   ],
@@ -64,13 +69,13 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     'Z05',
     'a timeout that is cut',
     withMember({ conf: { maxSessionTimeout: '9000' } }),
-    'a session of 20s becomes one of 9s',
+    'a requested session timeout of 20s becomes 9s',
   ],
   [
     'Z05',
     'a timeout that is stretched',
     withMember({ conf: { minSessionTimeout: '30000' } }),
-    'becomes one of 30s',
+    ' becomes 30s',
   ],
   [
     'Z06',
@@ -78,7 +83,12 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     withMember({ numbers: { max_latency: 7000 } }),
     'a request took 7s',
   ],
-  ['Z06', 'requests that wait', withMember({ outstanding: known(40) }), '40 requests wait'],
+  [
+    'Z06',
+    'maximum outstanding requests',
+    withMember({ outstanding: known(40) }),
+    '40 requests wait',
+  ],
   [
     'Z07',
     'a stranded waiter',
@@ -109,15 +119,15 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
   ],
   [
     'Z11',
-    'a member that tells nothing',
+    'a member that reports nothing',
     withMember({ interfaces: [] }),
-    '10.0.0.2:2181 tells nothing',
+    '10.0.0.2:2181 reports nothing',
   ],
   [
     'Z11',
     'a member that tells everybody',
     withMember({ interfaces: ['AdminServer', 'four-letter words'] }),
-    'answer whoever asks',
+    'respond without authentication',
   ],
   [
     'Z12',
@@ -180,7 +190,10 @@ describe('every check of ZooKeeper', () => {
 
   // What a member tells of itself is what Z11 is about: that it tells nothing is no hole there.
   test.each(ids.filter((id) => id !== 'Z11'))('%s is unknown when all was refused', (id) => {
-    expect(judge(id, refusedZooKeeper())).toMatchObject({ state: 'unknown', remedy: 'needs it' });
+    expect(judge(id, refusedZooKeeper())).toMatchObject({
+      state: 'unknown',
+      remedy: 'check depends on it',
+    });
   });
 });
 
@@ -196,7 +209,7 @@ describe('half of the truth is no pass', () => {
   test('queues of which a part was looked at', () => {
     const some = partial(
       [{ lock: stringToText('/locks/a'), stranded: [] }],
-      'of 40 queues 20 were looked at',
+      'of 40 queues 20 queues were checked',
     );
     expect(judge('Z07', zooKeeperFacts({ queues: some })).state).toBe('unknown');
   });

@@ -86,7 +86,12 @@ describe('Curator', () => {
     const waits = read(6n, 2n);
     expect(valueOf(waits.holders)).toMatchObject([{ owner: '10.0.0.1' }]);
     expect(waits.waiters).toMatchObject({
-      list: [{ owner: '10.0.0.2', note: `waits with ${guid('2')}lease-0000000001` }],
+      list: [
+        {
+          owner: '10.0.0.2',
+          note: `still waiting, but has already created the permit znode ${guid('2')}lease-0000000001`,
+        },
+      ],
     });
     expect(waits.notes[0]?.text).toContain('1 permit taken');
     // Of another session, or older than its place at the gate, it is a permit.
@@ -120,7 +125,7 @@ describe('Curator', () => {
     );
     const notes =
       decoded.waiters.kind === 'exact' ? decoded.waiters.list.map((one) => one.note) : [];
-    expect(notes[0]).toContain('may hold it as well');
+    expect(notes[0]).toContain('this reader may already hold ');
     expect(notes[1]).toBeUndefined();
   });
 });
@@ -135,7 +140,7 @@ describe('kazoo', () => {
     const decoded = kazooSemaphore.decode({ ...record('/k/sem', permits, { data: '2' }), gate });
     expect(decoded.mode).toBe('semaphore');
     expect(decoded.waiters).toMatchObject({ list: [{ owner: 'node-3' }] });
-    expect(decoded.notes[0]?.text).toBe("2 permits taken; there are 2, by the node's data");
+    expect(decoded.notes[0]?.text).toBe('2 permits taken; there are 2');
     expect(kazooSemaphore.gate?.semaphoreAt(gate.path)).toBe('/k/sem');
     expect(kazooSemaphore.needsData?.(record('/k/sem', permits))).toBe(true);
     expect(kazooSemaphore.matches(record('/k/sem', permits))).toBeUndefined();
