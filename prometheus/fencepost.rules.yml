@@ -9,10 +9,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value }} wait for locks of {{ $labels.group }} on {{ $labels.target }}'
+          summary: '{{ $value }} clients are waiting for locks of {{ $labels.group }} on {{ $labels.target }}'
           description: >-
-            The queue has been long for five minutes: the lock is held for too long, or too much is
-            behind one lock. fencepost_hot_lock_waiters names the hottest.
+            The queue has been long for five minutes: the lock is held for too long, or covers too
+            many resources. fencepost_hot_lock_waiters lists the busiest locks.
       - alert: FencepostLateRenewal
         expr: >-
           fencepost_lease_left_before_renewal_ratio < 1 / 3
@@ -22,8 +22,8 @@ groups:
         annotations:
           summary: 'leases of {{ $labels.group }} on {{ $labels.target }} are renewed late'
           description: >-
-            Less than a third of the lease was left at a renewal, or one did not come when due: one
-            more delay and the holder loses the lock while it works.
+            Less than a third of the lease was left at a renewal, or a renewal was missed. Another
+            delay can make the holder lose the lock. Check the holder for pauses.
       - alert: FencepostNoTtl
         expr: fencepost_locks_no_ttl > 0
         for: 5m
@@ -31,7 +31,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $value }} locks of {{ $labels.group }} on {{ $labels.target }} have no TTL'
-          description: They never free themselves when their holder dies.
+          description: These locks never expire. List them with fencepost ls --stuck.
       - alert: FencepostStaleFenceRefused
         # The last part: a counter that begins above 0 has not increased yet.
         expr: >-
@@ -44,7 +44,7 @@ groups:
         annotations:
           summary: 'a resource refused stale work under locks of {{ $labels.group }}'
           description: >-
-            A holder went on after it had lost its lock. The fence did its work; find out why the
+            A holder wrote after it had lost its lock. The write was rejected; find out why the
             holder was late.
       - alert: FencepostFenceRegression
         # The second part: a counter that begins above 0 has not increased yet.
@@ -57,5 +57,5 @@ groups:
         annotations:
           summary: 'a fence of {{ $labels.group }} on {{ $labels.target }} {{ $labels.kind }}'
           description: >-
-            Tokens must only grow. A resource may accept an old holder, or cannot tell two apart:
-            was the counter restored from a backup, or lost in a failover?
+            Fencing tokens must increase, or a resource may accept writes from a stale holder.
+            Check whether the counter was restored from a backup or lost in a failover.

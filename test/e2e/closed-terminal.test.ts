@@ -17,7 +17,7 @@ afterAll(() => {
 
 test.each([
   ['a live screen', ['watch'], '\u001b[?1049h'],
-  ['a probe', ['ls', '--ask-password'], 'Password'],
+  ['a question', ['ls', '--ask-password'], 'Password'],
 ])('ends %s with 130', async (name, args, shown) => {
   const codeFile = join(folder, name);
   const words = [process.execPath, program, ...args, '--target', redis.target].map(shellQuote);

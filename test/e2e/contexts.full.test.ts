@@ -70,8 +70,8 @@ describe('a context', () => {
   });
 
   test.each([
-    [['--context', 'jav'], 'context "jav"', 'did you mean "java"?'],
-    [['--context', 'wrong'], '"redison" matches no ', 'did you mean "redisson"?'],
+    [['--context', 'jav'], 'unknown context "jav"', 'did you mean "java"?'],
+    [['--context', 'wrong'], '"redison" matches no known convention', 'did you mean "redisson"?'],
     [['--context', 'all', '--target', 'redis://h'], 'not both', 'remove one of the two options'],
     [['--context', 'all', '--config', '/nowhere.yaml'], 'cannot read the config file', '--config'],
   ])('%s: nothing is asked, and it is said what to do', async (args, told, hint) => {

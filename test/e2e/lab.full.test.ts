@@ -176,15 +176,15 @@ describe('fencepost lab up, status and down', () => {
   });
 
   test.each([
-    [['up', 'reddis'], '"reddis "start', 'did you mean redis?'],
+    [['up', 'reddis'], 'the lab cannot start "reddis"', 'did you mean redis?'],
     [['up', 'redis', '--members', '4'], 'a redis lab cannot have "4" members', '--members 1 or 3'],
     [['up', 'redis', '--option', 'x'], 'option "x" has no "="', 'write --option name=value'],
-    [['install', 'etcdd'], '"etcdd "install', 'did you mean etcd?'],
+    [['install', 'etcdd'], 'the lab cannot install "etcdd"', 'did you mean etcd?'],
     [['down', 'redis-1'], 'there is no lab "redis-1"', 'fencepost lab status'],
     [
       ['down', 'redis-1', '--all'],
       '"redis-1" and --all cannot be used together',
-      'remove one of the two options',
+      'remove one of the options',
     ],
   ])('lab %j is refused in one sentence', async (args, sentence, hint) => {
     const { stdout, stderr, code } = await lab(...args);

@@ -166,7 +166,7 @@ describe('Redis behind a sentinel of the user', () => {
   const own = useOwnServers(ownSentinel);
 
   test.each([
-    ['failover-clean', 'failover', 'are lost'],
+    ['failover-clean', 'failover', 'writes to the old primary are lost'],
     ['writes-paused', 'pause-writes', "other clients' writes would also be lost"],
     ['retry-herd', 'crash-primary', 'allow it with --allow retry-herd'],
   ])('is spared %s, whatever is allowed besides', async (name, fault, why) => {

@@ -50,7 +50,7 @@ test("kazoo's lock survives the classic, with the czxid of its node as the fence
 describe("redis-py's lock without a fence", () => {
   const server = useLab({ system: 'redis', tls: true });
   // Behind TLS it speaks TLS to its proxies, too, and trusts what the run gave it.
-  test.each(['traffic gets the credentials to acquire', 'over TLS'])(
+  test.each(['in clear text', 'over TLS'])(
     'lets the old owner write last, and is seen to, %s',
     async (how) => {
       const python = pythonWith({ module: 'redis', debian: 'python3-redis', pypi: 'redis' });

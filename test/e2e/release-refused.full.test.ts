@@ -55,7 +55,7 @@ describe('consent', () => {
     expect((await stage.release('lock:a', 'lock:b')).code).toBe(2);
     const pattern = await stage.release('lock:*');
     expect(pattern.code).toBe(2);
-    expect(pattern.stderr).toContain('one lock');
+    expect(pattern.stderr).toContain('this command takes one lock');
   });
 
   test('an override of no guard, or of a hard one, is a usage error before anything is asked', async () => {

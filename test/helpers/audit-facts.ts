@@ -95,7 +95,7 @@ export function facts({
 
 /** Everything refused, as an account without rights sees it. */
 export function refusedFacts(): AuditFacts<RedisFacts> {
-  const refused = unknown('if rejected (NOPERM)', 'needs +it');
+  const refused = unknown('it was refused (NOPERM)', 'needs +it');
   return facts({
     redis: {
       encrypted: false,
@@ -124,11 +124,7 @@ export function lock(name: string, ttlMs: number | undefined): LockSnapshot {
   const lease =
     ttlMs === undefined
       ? ({ kind: 'never' } as const)
-      : ({
-          kind: 'ttl',
-          ttlMs,
-          grantedMs: unknown('the record does not store the acquire time'),
-        } as const);
+      : ({ kind: 'ttl', ttlMs, grantedMs: unknown('the record does not say') } as const);
   return {
     ref: { name: stringToText(name) },
     state: ttlMs === undefined ? 'no-ttl' : 'held',
@@ -148,9 +144,9 @@ export function lock(name: string, ttlMs: number | undefined): LockSnapshot {
       },
     ]),
     lease,
-    waiters: { kind: 'unknown', reason: 'not saved' },
+    waiters: { kind: 'unknown', reason: 'not kept' },
     fence: { kind: 'token', token: 41n, source: 'counter' },
-    heldForMs: unknown('not saved'),
+    heldForMs: unknown('not kept'),
     helpers: [],
     notes: [],
     identity: undefined,

@@ -56,7 +56,7 @@ export function zkMember(number: 1 | 2 | 3, changes: MemberChanges = {}): ZooKee
 
 /** A lock whose holder is the child `record` of its node. */
 export function contended(record: string, owner: string): LockSnapshot {
-  const place = unknown('the znode data contains no address');
+  const place = unknown('the node data names no address');
   const holder = { owner: stringToText(owner), record: stringToText(record), place, holds: 1 };
   return {
     ...lock('/locks/a', 9000),
@@ -92,7 +92,7 @@ export function zooKeeperFacts(
 
 /** Everything refused, as from a member that tells nothing to an account that may read nothing. */
 export function refusedZooKeeper(): AuditFacts<ZooKeeperFacts> {
-  const refused = unknown('if rejected', 'check depends on it');
+  const refused = unknown('it was refused', 'needs it');
   const silent = { role: refused, monitor: refused, settings: refused, properties: refused };
   return zooKeeperFacts(
     {

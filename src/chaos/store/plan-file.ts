@@ -23,8 +23,8 @@ export interface ScenarioSource {
 /** Descriptions that come from fencepost, not from the scenario. They can differ between versions. */
 const wordingShape = z.object({
   protocolTitle: z.string(),
-  steps: z.array(z.object({ undo: z.string().optional() })),
-  controls: z.array(z.object({ reason: z.string().optional() })),
+  steps: z.array(z.object({ undo: z.string().optional() })).readonly(),
+  controls: z.array(z.object({ reason: z.string().optional() })).readonly(),
 });
 type CellWording = z.output<typeof wordingShape>;
 

@@ -44,20 +44,22 @@ export function renderAudit(report: AuditReport, options: AuditTableOptions): re
   const layout = { indent, titles: beside ? titles : undefined, columns, paint };
   const findings = withoutRepeats(results);
   return [
-    ...hang(`Audit of ${whose(report)} at ${report.at}`, 2, columns).map((line) => paint.heading(line)),
+    ...hang(`Audit of ${whose(report)} at ${report.at}`, 2, columns).map((line) =>
+      paint.heading(line),
+    ),
     ...results.flatMap((result, at) => [
       ...resultLines(result, findings[at] ?? '', layout),
       ...detailLines(result, options).flatMap((line) =>
         hang(' '.repeat(indent) + line, indent + (/^\w+: /.exec(line)?.[0].length ?? 0), columns),
       ),
     ]),
-    countsText(report),
+    ...hang(countsText(report), 2, columns),
     ...(isShort ? [paint.faint('Add --verbose for all checks and their evidence.')] : []),
   ];
 }
 
 function isFinding(result: AuditResult): boolean {
-return !['pass', 'not-applicable'].includes(stateOf(result));
+  return !['pass', 'not-applicable'].includes(stateOf(result));
 }
 
 /** `FAIL  high  R04  `, as wide as the widest of each. */
@@ -106,12 +108,15 @@ function withoutRepeats(results: readonly AuditResult[]): readonly string[] {
   });
 }
 
-function detailLines(result: AuditResult, { verbose, columns }: AuditTableOptions): readonly string[] {
+function detailLines(
+  result: AuditResult,
+  { verbose, columns }: AuditTableOptions,
+): readonly string[] {
   const failed = stateOf(result) === 'fail';
   if (verbose !== true) {
-if (!failed) return [];
-return columns === undefined ? remedyLines(result) : fixLines(result);
-}
+    if (!failed) return [];
+    return columns === undefined ? remedyLines(result) : fixLines(result);
+  }
   const seen = evidenceText(result.judgement);
   return [
     `why: ${result.why}`,

@@ -14,7 +14,7 @@ const topologies = [
 ] as const satisfies readonly { system: string; members: number; url: RegExp }[];
 
 const ways = [
-  { way: 'traffic gets the credentials to acquire', tls: false, options: {} },
+  { way: 'in clear', tls: false, options: {} },
   { way: 'over TLS with a password', tls: true, options: { requirepass: password } },
 ] as const;
 

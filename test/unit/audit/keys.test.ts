@@ -51,7 +51,7 @@ const failing: readonly (readonly [
   ],
   [
     'N06',
-    'a lock that is held for many leases',
+    'a hold of many leases',
     [named('eu:job:1', { heldForMs: known(900_000) })],
     'held for 15m on a lease of 10s',
   ],

@@ -41,11 +41,7 @@ describe('a waiver', () => {
   test.each([
     ['for another check', { id: 'R05' }, undefined],
     ['for another target', { scope: 'redis://10.0.1.*' }, undefined],
-    [
-      'cannot be renewed, and its node',
-      { expires: '2027-01-30' },
-      /^the waiver of storage expired on 2027-01-30/,
-    ],
+    ['that has ended', { expires: '2027-01-30' }, /^the waiver by storage expired on 2027-01-30/],
   ])('%s leaves the failure what it is', (_title, change, ended) => {
     const { result, verdict } = outcome(change);
     expect(verdict).toBe('failed');
@@ -53,7 +49,7 @@ describe('a waiver', () => {
     if (ended !== undefined) expect(result?.expiredWaiver).toMatch(ended);
   });
 
-  test('that excuses nothing is told', () => {
+  test('that is not needed is told', () => {
     const { idle } = outcome({}, facts());
     expect(idle).toEqual(['the waiver of R04 (w.yaml:3) is not needed: the check is "pass"']);
   });

@@ -45,7 +45,7 @@ describe('parseLabSpec', () => {
     ['redis', '1', ['=1mb'], 'write --option name=value'],
     ['redis', '1', ['a b=1mb'], 'write --option name=value'],
     ['redis', '1', ['maxmemory=1mb\nport 1'], 'write it on one line'],
-    ['redis', '1', ['port=6379'], 'leave it out'],
+    ['redis', '1', ['port=6379'], 'remove the option'],
     ['zookeeper', '1', ['4lw=maybe'], 'write 4lw=on or 4lw=off'],
   ])('refuses %s with members %s and options %j', (system, members, options, hint) => {
     expect(() => parseTestSpec(system, members, options)).toThrow(

@@ -9,7 +9,7 @@ import type { RegisterCommand } from '../command.ts';
 
 const details = `
 Examples:
-  fencepost audit --target redis://inspector@redis.example.com:6379 --ask-password
+  fencepost audit --target redis://inspector@redis.example.com --ask-password
   fencepost audit --context prod-redis --fail-on high --allow-unknown R10,R13
   fencepost audit --context prod-redis --profile fencepost.profile.yaml
   fencepost audit --context prod-redis,prod-etcd --as orders

@@ -12,10 +12,10 @@ import type { TestContextsOptions } from './test.ts';
 
 const details = `
 Examples:
-  fencepost context add prod-redis redis://redis.example.com:6379 --username inspector \\
+  fencepost context add prod redis://redis.example.com --username inspector \\
     --password-env PROD_REDIS_PASSWORD --production
   fencepost context ls
-  fencepost context use prod-redis
+  fencepost context use prod
 
 A context is a named connection for --context. Contexts are stored in
 ~/.config/fencepost/config.yaml (XDG_CONFIG_HOME), or in the file given by
@@ -45,7 +45,7 @@ function registerTest(context: Command, io: Io, setExit: (code: ExitCode) => voi
       'after',
       `
 Examples:
-  fencepost context test prod-redis
+  fencepost context test prod
   fencepost context test -o json
 
 Missing permissions are listed. The exit code is 4 if a context is unreachable.`,
@@ -125,7 +125,7 @@ Examples:
 
 const addDetails = `
 Examples:
-  fencepost context add prod-redis redis://redis.example.com:6379 --username inspector \\
+  fencepost context add prod redis://redis.example.com --username inspector \\
     --password-env PROD_REDIS_PASSWORD --production \\
     --release-username releaser --release-password-command 'pass show releaser'
   fencepost context add staging-etcd etcd://a,b,c --pattern 'jobs/*' --use \\

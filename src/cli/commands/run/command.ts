@@ -19,7 +19,7 @@ Examples:
   fencepost run scenarios/paused-holder-resumes.yaml --lab \\
     --matrix redis,etcd,zookeeper
   fencepost run --plan fencepost-runs/latest/plan.json --lab --shrink
-  fencepost run scenarios/ --target redis://redis.example.com --junit result.xml \\
+  fencepost run scenarios/ --context staging --junit result.xml \\
     --deadline 20m
   fencepost run scenarios/paused-holder-resumes.yaml --lab --dry-run
   fencepost run scenarios/failover-clean.yaml --context staging --allow failover

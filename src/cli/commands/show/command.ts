@@ -10,7 +10,7 @@ Examples:
   fencepost show report:eod --target redis://redis.example.com:6379
   fencepost show /locks/deploy --target etcd://a,b,c --observe 30s
   fencepost show sku:12 --target redis://redis.example.com --convention redisson
-  fencepost show report:eod --target redis://redis.example.com --observe off -o json
+  fencepost show report:eod --context prod --observe off -o json
 
 By default the lease is observed for up to 20 s, or 5 s if its TTL is long.
 A renewal shows that the holder is alive. The absence of one counts only if the

@@ -20,8 +20,8 @@ Examples:
   fencepost watch --target redis://redis.example.com:6379
   fencepost watch 'orders:*' --target etcd://a,b,c --target zk://a,b,c
   fencepost watch --target redis://redis.example.com -o jsonl | jq -r .text
-  fencepost watch --target redis://redis.example.com -o text --kind fence-fell
-  fencepost watch --target redis://redis.example.com --record locks.jsonl --metrics :9464
+  fencepost watch --context prod -o text --kind fence-fell
+  fencepost watch --context prod --record locks.jsonl --metrics :9464
 
 On a terminal, watch shows a live table; press ? for the keys. Otherwise it
 prints one JSON line for each existing lock (kind "seen"), then one per change.

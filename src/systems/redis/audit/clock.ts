@@ -1,4 +1,5 @@
 /** Checks of clocks and of leases against the network: what makes a TTL other than it seems. */
+import { valueOf } from '../../../domain/known.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { leaseSource, limit } from '../../../audit/check.ts';
@@ -44,7 +45,10 @@ export const shortTtl: RedisCheck = {
         ),
       ],
       ([trip = '', renewed = '']) => {
-        const minMs = Math.max(limit(limits, minTtl), roundTrips * parseFloat(trip));
+        const minMs = Math.max(
+          limit(limits, minTtl),
+          roundTrips * (valueOf(clock)?.roundTripMs ?? Infinity),
+        );
         const short = renewed
           .split('; ')
           .filter((one) => Number(/ (\d+) ms$/.exec(one)?.[1] ?? Infinity) < minMs);

@@ -96,7 +96,7 @@ function joined(nodes: readonly OnNode[]): Judgement {
   }
 }
 
-/** `10.0.0.1:6379 and 2 more: appendfsync no; redis.example.com:6379: no append-only file`. */
+/** `10.0.0.1:6379 and 2 more: appendfsync no; 10.0.0.4:6379: no append-only file`. */
 function byServers(nodes: readonly OnNode[], of: (one: Judgement) => string): string {
   const servers = new Map<string, string[]>();
   for (const { endpoint, judgement } of nodes) {

@@ -229,7 +229,7 @@ describe('on etcd', () => {
       },
       { endSession: true },
     ],
-    ['next-in-line', 'info warn', '; check whether', twice],
+    ['next-in-line', 'info warn', 'somebody waits', twice],
     ['fence', 'hard ok', 'a floor is written', take, { fenceFloor: parseText('/fences/job') }],
   ]);
 
@@ -279,7 +279,7 @@ describe('on ZooKeeper', () => {
   judge(() => lab.target, name, [
     ...common(take),
     ['no-renewal', 'soft refused', 'its session is heard of', take, { observe: 'auto' }],
-    ['next-in-line', 'info warn', '; check whether', twice],
+    ['next-in-line', 'info warn', 'somebody waits', twice],
     ['fence', 'hard refused', 'no floor here', take, { fenceFloor: parseText('/floor') }],
     ['format-recognised', 'hard refused', 'no hold here', take, { holdMs: 60_000 }],
   ]);

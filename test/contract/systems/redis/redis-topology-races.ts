@@ -39,7 +39,7 @@ export function describeRedisTopologyRaces(length: number | RaceLength): void {
     });
   }
   describe('on Redlock', () => {
-    describeReleaseRace('its servers', useRedlockArena(), length);
+    describeReleaseRace('a Redlock', useRedlockArena(), length);
   });
 }
 

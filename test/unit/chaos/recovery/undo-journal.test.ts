@@ -68,7 +68,7 @@ describe('the undo journal', () => {
     await expect(requireCleanJournals(env)).rejects.toMatchObject({ code: 'dirty-journal' });
     const left = [
       { runId: 'new', left: [expect.stringContaining('a thing: another version')] },
-      { runId: 'noise', left: [expect.stringContaining('it is damaged')] },
+      { runId: 'noise', left: [expect.stringContaining('the file is damaged')] },
     ];
     expect(await heal(catalog, env, secrets)).toMatchObject(left);
     expect(await heal(catalog, env, secrets)).toMatchObject(left);

@@ -91,7 +91,7 @@ describe("an invariant of the user's own", () => {
 
   test.each([
     ['sql: { name: x, query: some }', 'rows'],
-    ['sql: { name: x, query: some, rows: 1, value: 2 }', 'one of them'],
+    ['sql: { name: x, query: some, rows: 1, value: 2 }', 'specify either rows'],
     ['sql: { name: progress, query: some, rows: 1 }', '" is a built-in invariant'],
     ['http: { name: x, url: "ftp://h/" }', 'must be a URL'],
     ['comand: { name: x, run: [sh] }', 'unknown invariant'],

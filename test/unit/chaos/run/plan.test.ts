@@ -119,7 +119,7 @@ describe('the plan file', () => {
       columns: [redis, { name: 'etcd', kind: 'etcd', protocol: 'etcd-single-key' }],
     });
     // It changes with what a plan says: with the words of a step or an undo, too.
-    expect(plan.hash).toBe('97889ab5832db59d9762583854973eff47c620b40c7519ce3a58e0a90611a32c');
+    expect(plan.hash).toBe('0d9b60111e451cd2f8a652a9242afb9e844d115c18d6a6387c359ffbb2d12acd');
   });
 
   test('gives the run again that it came from, and is refused when it was edited', async () => {

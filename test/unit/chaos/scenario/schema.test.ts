@@ -95,7 +95,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'a lease that no timer can wait for',
       text: small.replace('lease: 2s', 'lease: 25d'),
-      says: 's.yaml:5:25: "25d" is too long',
+      says: 's.yaml:5:25: duration "25d" is too long',
     },
     {
       what: 'a span without a unit',
@@ -150,7 +150,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'an operation of a paused worker',
       text: small.replace('- B: acquire', '- A: release'),
-      says: 's.yaml:12:5: A is already affected by "pause" since step A-pause',
+      says: 's.yaml:12:5: A is affected by "pause" since step A-pause',
     },
     {
       what: 'a resume of a worker that is not paused',

@@ -37,7 +37,10 @@ test.each([
   ],
   ['  a: { target: "redis://h", release: { password: { env: X } } }', /"username" is missing/],
   ['  a: { target: "redis://h", chaos: yes-please }', /"chaos" cannot be "yes-please".*allowed/],
-  ['  a: { target: "redis://h", ownerLinks: { l: "https://{host}/" } }', /^c.yaml:3:\d+: .*server/],
+  [
+    '  a: { target: "redis://h", ownerLinks: { l: "https://{host}/" } }',
+    /^c.yaml:3:\d+: .*host name/,
+  ],
   [
     '  a: { target: "redis://h" }\ncurrent: b',
     /^c.yaml:4:\d+: the current context "b" is not defined/,

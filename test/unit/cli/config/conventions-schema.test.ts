@@ -181,23 +181,27 @@ describe('a file with errors is refused with line, column and what to do', () =>
   test.each([
     [
       `${head}"<x>" }`,
-      '3:50: "<x>" matches every key',
+      '3:50: the key pattern "<x>" matches every key',
       'add a literal prefix or suffix, as in lock:<name>',
     ],
     [`${head}"l:<x><y>" }`, '3:50: two placeholders are adjacent;', undefined],
-    [`${head}"l:<key>" }`, '3:50: <key> is reserved for the whole key', 'choose another'],
+    [
+      `${head}"l:<key>" }`,
+      '3:50: the placeholder <key> is reserved for the whole key',
+      'rename the placeholder',
+    ],
     [`${head}"l", tipe: x }`, '3:55: unknown key "tipe"', 'did you mean "type"?'],
     [`${head}"l", owner: { field: f } }`, 'a Redis string has no fields', 'type: hash'],
-    [`${head}"l", grant: [f] }`, 'a Redis string has no fields', 'leave it out'],
+    [`${head}"l", grant: [f] }`, 'a Redis string has no fields', 'remove "grant"'],
     [
       `${head}"l:<x>", fence: "f" }`,
-      '<x" is missing <f"',
+      '"f" is missing <x>',
       'the name must be unique to each lock: include every placeholder of the key pattern, or <',
     ],
     [
       `${head}"l:<x>", fence: "l:<x>" }`,
       'this auxiliary key is the same as the lock key',
-      'another key',
+      'a different key',
     ],
     [
       `${head}"l:<x>", wake: [{ publish: "<y>" }] }`,
@@ -230,7 +234,7 @@ describe('a file with errors is refused with line, column and what to do', () =>
     [
       '  - { name: z, system: zookeeper, type: node, key: l }',
       'is not an absolute znode path',
-      'begin with /',
+      'start the path with /',
     ],
     ['  - { name: z, system: zookeeper, type: queue, key: /l }', 'requires "contender"', 'job-'],
   ])('%s', (body, message, hint) => {

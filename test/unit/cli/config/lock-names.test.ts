@@ -30,6 +30,6 @@ describe('the lock of a resource', () => {
 
 test('a template that cannot be meant is a problem', () => {
   expect(problemOf({ resources: 'order/*', lock: 'lock:{sha512}' })).toMatch(/unknown/);
-  expect(problemOf({ resources: 'order/*', lock: 'lock' })).toMatch(/one lock for all/);
+  expect(problemOf({ resources: 'order/*', lock: 'lock' })).toMatch(/would share one lock/);
   expect(problemOf({ resources: 'order/42', lock: 'lock' })).toBeUndefined();
 });

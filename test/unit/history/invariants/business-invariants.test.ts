@@ -333,7 +333,7 @@ describe('work after a known loss', () => {
     expect(resultOf(history, 'no-work-after-known-loss')).toMatchObject({
       verdict: 'not-exercised',
       note: expect.stringContaining(
-        'A (fence 1) outlived its lease by 300 ms: 105 ms without a lease, then 195 ms beside B (fence 2)',
+        'A (fence 1) outlived its lease by 300 ms: 105 ms without a lease, then 195 ms concurrently with B (fence 2)',
       ) as string,
     });
   });

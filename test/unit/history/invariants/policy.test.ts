@@ -75,15 +75,15 @@ describe('policy onBusy', () => {
     ['skip', 'who is refused and leaves it', refusedOnce, 'held'],
     ['skip', 'who asks again for the same hold', refusedTwice, 'violated'],
     ['skip', 'who asks again and gets no answer', thenUnknown, 'violated'],
-    ['skip', 'all waiters continue', waitedLong, 'violated'],
+    ['skip', 'who waits', waitedLong, 'violated'],
     ['skip', 'who got it late, by a wait or a slow request', waited, 'inconclusive'],
     ['skip', 'who is refused by a slow answer', slowlyRefused, 'held'],
     ['skip', 'a slow answer about a lock that is free', slowlyGranted, 'not-exercised'],
-    ['queue', 'all waiters continue', waited, 'held'],
+    ['queue', 'who waits', waited, 'held'],
     ['queue', 'who is refused at once', refusedOnce, 'violated'],
     ['retry', 'who asks once', refusedOnce, 'violated'],
     ['retry', 'who asks again and gets no answer', thenUnknown, 'held'],
-    ['retry', 'all waiters continue', waited, 'held'],
+    ['retry', 'who waits', waited, 'held'],
     ['skip', 'a lock that nobody else wants', held, 'not-exercised'],
   ] as const)('%s: %s', (declared, _, history, verdict) => {
     expect(judged(history(), 'onBusy', declared).verdict).toBe(verdict);

@@ -33,7 +33,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
   test('the time X worked without a lease is told, and nothing was begun in it', () => {
     expect(of('no-work-after-known-loss')).toMatchObject({
       verdict: 'not-exercised',
-      note: 'no work was begun or committed outside a lease; X outlived its lease by 2000 ms: 50 ms without a lease, then 1950 ms beside Y',
+      note: 'no work was begun or committed outside a lease; X outlived its lease by 2000 ms: 50 ms without a lease, then 1950 ms concurrently with Y',
     });
   });
 

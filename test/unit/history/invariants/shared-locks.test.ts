@@ -161,7 +161,7 @@ describe('a semaphore', () => {
       .op('acquire', 'A', [2, 3], 'ok', permit('p'));
     expect(resultOf(history, 'mutual-exclusion')).toMatchObject({
       verdict: 'inconclusive',
-      note: expect.stringContaining('each permit') as string,
+      note: expect.stringContaining('use a separate owner token for each permit') as string,
     });
   });
 });

@@ -138,7 +138,7 @@ describe('a lock file', () => {
     await writeFile(lockFile(), '');
     await expect(
       withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 100 }),
-    ).rejects.toThrow('keeps');
+    ).rejects.toThrow('has locked');
     await utimes(lockFile(), new Date(0), new Date(0));
     await withFileLock(lockFile(), () => Promise.resolve());
   });

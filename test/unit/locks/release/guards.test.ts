@@ -252,12 +252,7 @@ describe('what only informs', () => {
   const next = { owner: stringToText('pod-2'), position: 1 };
   const cases: readonly (readonly [string, Guard['state'], RegExp, InputChange])[] = [
     ['stuck-work', 'unknown', /making progress/, { request: { reason: undefined } }],
-    [
-      'stuck-work',
-      'ok',
-      /reason given: it hangs/,
-      { request: { reason: 'the node has no session, so it is never renewed' } },
-    ],
+    ['stuck-work', 'ok', /reason given: it hangs/, { request: { reason: 'it hangs' } }],
     ['next-in-line', 'ok', /no known waiters/, { preview: { next: known('nobody') } }],
     ['next-in-line', 'unknown', /no queue here/, { preview: { next: unknown('no queue here') } }],
     ['next-in-line', 'warn', /^pod-2 acquires it next/, { preview: { next: known(next) } }],

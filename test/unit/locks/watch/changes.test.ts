@@ -125,7 +125,7 @@ describe('renewals', () => {
     );
     expect(changesOver(looks[0] ?? inspect(0, []), ...looks.slice(1)).map(changeSentence)).toEqual([
       'renewed to 30s from 25s',
-      'renewed to 30s from 25s, 10s after the last',
+      'renewed to 30s from 25s, 10s after the previous renewal',
     ]);
   });
 
@@ -156,7 +156,7 @@ describe('fences', () => {
     );
     expect(
       saidOf({ fence: 42n }, { owners: ['B'], fence: 5n }, { owners: ['C'], fence: 6n }).filter(
-        (sentence) => sentence.startsWith('fence'),
+        (sentence) => sentence.startsWith('fencing token'),
       ),
     ).toHaveLength(1);
   });
@@ -170,7 +170,9 @@ describe('fences', () => {
   test('the same one under another owner is told', () => {
     expect(
       saidOf({ fence: 42n }, { owners: [], fence: 42n }, { owners: ['B'], fence: 42n }),
-    ).toContain('fence 42 of A was reused with B: a resource cannot distinguish the two holders');
+    ).toContain(
+      'fencing token 42 of A was reused by B: a resource cannot distinguish the two holders',
+    );
   });
 
   test('a gap is no fault, a jump of a counter is', () => {
@@ -191,10 +193,10 @@ describe('fences', () => {
 describe('queues and states', () => {
   test('a queue that grew names who came, one that shrank who gave up', () => {
     expect(saidOf({ waiters: ['B'] }, { ...later(1), waiters: ['B', 'C'] })).toEqual([
-      '1 → 2 waiting, came: C',
+      '1 → 2 waiting, joined: C',
     ]);
     expect(saidOf({ waiters: ['B', 'C'] }, { ...later(1), waiters: ['B'] })).toEqual([
-      '2 → 1 waiting, gave up: C',
+      '2 → 1 waiting, left: C',
     ]);
   });
 
@@ -208,7 +210,9 @@ describe('queues and states', () => {
     expect(saidOf({}, { ttlMs: 'never', state: 'no-ttl' })).toEqual([
       'no TTL, held by A: the lock never expires',
     ]);
-    expect(saidOf({}, { ...later(1), state: 'split' })).toEqual(['was held, is split']);
+    expect(saidOf({}, { ...later(1), state: 'split' })).toEqual([
+      'state changed from held to split',
+    ]);
   });
 });
 

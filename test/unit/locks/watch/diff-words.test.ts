@@ -22,7 +22,7 @@ test('a change of hands is told from owner and fence to owner and fence', () => 
   expect(told(from, { owners: ['pod-1'], fence: 13n })).toEqual([
     'pod-1 fence 12 → pod-1 fence 13 (new grant to the same owner)',
   ]);
-  expect(told(from, { owners: [] })).toContain('pod-1 fence 12 → nobody');
+  expect(told(from, { owners: [] })).toContain('pod-1 fence 12 → (none)');
 });
 
 test('a renewal between two captures is no change', () => {

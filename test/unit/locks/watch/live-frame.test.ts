@@ -138,11 +138,11 @@ describe('a frame', () => {
     const lines = frameOf(live, 1000, { typing: true, filter: text });
     const away = frameOf(live, 1000, { troubles: new Map([[0, text]]) });
     for (const line of [...lines, ...away]) expect(line).not.toMatch(/\p{C}/u);
-    expect(away.at(-1)).toContain('is away: \\x1b[2J\\u{202e}; trying again');
+    expect(away.at(-1)).toContain('is unavailable: \\x1b[2J\\u{202e}; trying again');
   });
 
   test('says what it does not know yet, and how to use it', () => {
-    expect(frameOf(live, 1000, { total: undefined })[0]).toContain('looking…');
+    expect(frameOf(live, 1000, { total: undefined })[0]).toContain('loading…');
     expect(frameOf(live, 1000, { help: true }).join('\n')).toContain(
       ', after a plan and a confirmation',
     );

@@ -7,6 +7,14 @@ import { evidence, report } from './audit-report.ts';
 describe('an audit as a table', () => {
   const lines = renderAudit(report, { paint: plainPaint });
 
+  test('a terminal gets the findings and a count, and --verbose adds the other checks', () => {
+    const shown = (verbose: boolean) =>
+      renderAudit(report, { paint: plainPaint, columns: 80, verbose }).join('\n');
+    expect(shown(false)).toMatch(/^FAIL .*^UNKN .*1 not applicable/ms);
+    expect(shown(false)).not.toMatch(/^n\/a|seen:/m);
+    expect(shown(true)).toMatch(/seen:.*^n\/a/ms);
+  });
+
   test('tells failures first, each with its fix and what was seen, and counts last', () => {
     expect(lines).toEqual([
       'Audit of redis://h:1 at 2026-12-01T10:00:00.000Z',
@@ -27,7 +35,8 @@ describe('an audit as a table', () => {
   });
 
   test('on a terminal breaks no word, keeps every one, and fits', () => {
-    const long = ' is end-of-life, or who would';
+    const long =
+      'this version is end-of-life, and the server does not report whether its distribution patches it';
     const [first, ...more] = report.results;
     if (first === undefined) throw new Error('no result');
     const judgement = { state: 'fail', found: long, wanted: 'less', evidence } as const;

@@ -44,14 +44,12 @@ function listed({
       forced: false,
     },
     mode: 'exclusive',
-    holders: known([
-      { owner: parseText(owner), holds: 1, place: unknown('ID contains no host name') },
-    ]),
-    lease: { kind: 'ttl', ttlMs: 900_000, grantedMs: unknown('not saved') },
-    waiters: { kind: 'unknown', reason: 'not saved' },
+    holders: known([{ owner: parseText(owner), holds: 1, place: unknown('names no host') }]),
+    lease: { kind: 'ttl', ttlMs: 900_000, grantedMs: unknown('not kept') },
+    waiters: { kind: 'unknown', reason: 'not kept' },
     fence:
       fence === undefined ? { kind: 'none' } : { kind: 'token', token: fence, source: 'counter' },
-    heldForMs: unknown('not saved'),
+    heldForMs: unknown('not kept'),
     helpers: [],
     notes: note === undefined ? [] : [{ code: 'x', severity: 'warn', text: note }],
     identity: undefined,
@@ -67,7 +65,7 @@ const locks: readonly ListedLock[] = [
     name: 'com.example.billing.InvoiceService:close-month:2026-11:tenant-4711',
     fence: 118n,
   }),
-  listed({ name: '锁:订单:四十二', owner: '工人', note: 'session ends' }),
+  listed({ name: '锁:订单:四十二', owner: '工人', note: 'will never free itself' }),
   listed({ name: 'מנעול:הזמנות', owner: 'עובד', fence: 8589934619n }),
   listed({ name: 'नमस्ते', owner: 'e\u0301' }),
   listed({ name: '🔒:👩‍👩‍👧', owner: '🇩🇪' }),
@@ -101,7 +99,7 @@ describe('a listing on a terminal', () => {
       const lines = table(locks, columns);
       for (const line of lines) expect(displayWidth(line)).toBeLessThanOrEqual(columns);
       expect(startsOf(lines.slice(1), ' held ')).toEqual(startsOf(lines.slice(0, 1), ' STATE '));
-      expect(startsOf(lines.slice(1), ' 15m ')).toEqual(startsOf(lines.slice(0, 1), ' TTL '));
+      expect(startsOf(lines.slice(1), ' 15m')).toEqual(startsOf(lines.slice(0, 1), ' TTL '));
       expect(lines.join('\n').replaceAll('\u200e', '‹LRM›')).toMatchSnapshot();
     },
   );

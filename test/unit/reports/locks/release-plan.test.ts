@@ -11,14 +11,14 @@ const soft: ShownGuard = {
   name: 'no-renewal',
   level: 'soft',
   state: 'unknown',
-  text: 'the lease was not observed',
+  text: 'the lease was not watched',
   remedy: 'use --observe auto',
 };
 const hard: ShownGuard = {
   name: 'format-recognised',
   level: 'hard',
   state: 'refused',
-  text: 'ZooKeeper does not support --hold, because an ephemeral node cannot be transferred',
+  text: 'ZooKeeper cannot hold',
   remedy: 'leave --hold out',
 };
 const consent: ShownGuard = {

@@ -122,7 +122,7 @@ describe('its release', () => {
     for (const index of [0, 1, 2]) await raw[index]?.call('REPLICAOF', '127.0.0.1', '1');
     expect(await backend.release(seen, how, forever)).toMatchObject({
       outcome: 'refused',
-      reason: expect.stringContaining('a replica') as string,
+      reason: expect.stringContaining('has become a replica') as string,
     });
     for (const index of [0, 1, 2]) await raw[index]?.call('REPLICAOF', 'NO', 'ONE');
     for (const index of [0, 1, 2]) expect(await raw[index]?.get('demoted:lock')).toBe(token);

@@ -44,10 +44,10 @@ describe('a template', () => {
 
   test.each([
     ['a<b', 'a placeholder is missing its closing ">"; write a literal "<" as "\\<"'],
-    ['<Name>', 'is not defined in'],
-    ['<a><b>', 'touch'],
+    ['<Name>', 'is not a valid placeholder'],
+    ['<a><b>', 'are adjacent'],
     ['<a>-<a>', 'appears twice; rename one'],
-    ['<>', 'is not defined in'],
+    ['<>', 'is not a valid placeholder'],
   ])('"%s" is refused: %s', (pattern, why) => {
     expect(parseTemplate(pattern)).toMatchObject({
       ok: false,

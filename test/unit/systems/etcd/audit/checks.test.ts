@@ -159,7 +159,7 @@ describe('every check of etcd', () => {
   });
 
   test.each(ids)('%s is unknown when everything was refused', (id) => {
-    const gap = unknown('if rejected', 'check depends on it');
+    const gap = unknown('it was refused', 'needs it');
     const refused: Partial<EtcdFacts> = {
       peers: gap,
       members: [{ member: 'h:1', status: gap, metrics: gap, leases: gap }],
@@ -180,7 +180,7 @@ describe('what was seen of a part', () => {
       const judgement = judge(id, etcdFacts({ members: [member(1)] }));
       expect(judgement).toMatchObject({
         state: 'unknown',
-        reason: 'the target names 1 of 3 members',
+        reason: 'the target lists 1 of 3 members',
       });
     }
   });

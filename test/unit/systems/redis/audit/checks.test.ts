@@ -52,11 +52,11 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
     'R03',
     'a very short lease expires during any brief pause of ',
     { redis: { clock: known({ ...soundClock, roundTripMs: 1500 }) } },
-    'tells yours), 1500.0 ms',
+    '--lease), maximum round trip 1500.0 ms',
   ],
   [
     'R04',
-    'a full server evicts keys, including locks; volatile-* policies select exactly the keys that have a TTL',
+    'an eviction policy',
     { settings: { 'maxmemory-policy': 'volatile-ttl' } },
     'maxmemory-policy volatile-ttl',
   ],
@@ -190,7 +190,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
   ],
   ['R20', 'a timeout shorter than the lease', { settings: { timeout: '5' } }, 'timeout 5 s'],
   ['R20', 'no keepalive', { settings: { 'tcp-keepalive': '0' } }, 'tcp-keepalive 0 s'],
-  ['R21', 'an end-of-life version receives', { info: { redis_version: '7.0.15' } }, '7.0.15'],
+  ['R21', 'an end-of-life version', { info: { redis_version: '7.0.15' } }, '7.0.15'],
   ['R22', 'keys in two databases', { info: { db3: 'keys=1' } }, 'keys in db0 db3'],
   [
     'X02',

@@ -19,7 +19,7 @@ import {
   type Changes,
 } from '../../../../helpers/audit-facts.ts';
 
-const refused = unknown('if rejected', 'check depends on it');
+const refused = unknown('it was refused', 'needs it');
 
 function judge(id: string, of: AuditFacts, leaseMs = 10_000): Judgement {
   const judgement = findCheck(id).judge(of, { leaseMs });
@@ -97,7 +97,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     'S03',
     'a lease that outlives a failover, without a fence',
     sentinels({}, unfenced),
-    'failover from 5s on: a (no fence)',
+    'failover after 5s: a (no fence)',
   ],
   [
     'S04',
@@ -287,7 +287,7 @@ describe('a check of one server, asked of several', () => {
     expect(judge('R09', redlock([node(1), silent, node(3)]))).toMatchObject({
       state: 'unknown',
       reason: '10.0.0.2:6379: it was refused',
-      remedy: 'check depends on it',
+      remedy: 'needs it',
     });
   });
 

@@ -25,7 +25,7 @@ const withMember = (changes: Parameters<typeof zkMember>[1]): AuditFacts =>
   zooKeeperFacts({ members: [zkMember(1), zkMember(2, changes), zkMember(3)] });
 
 const failing: readonly (readonly [id: string, title: string, of: AuditFacts, found: string])[] = [
-  ['Z01', 'a server alone', zooKeeperFacts({ voters: known([]) }), 'a standalone server: see Z01'],
+  ['Z01', 'a server alone', zooKeeperFacts({ voters: known([]) }), 'a standalone server'],
   ['Z01', 'four voters', zooKeeperFacts({ voters: known(['1', '2', '3', '4']) }), '4 voting'],
   [
     'Z02',
@@ -192,7 +192,7 @@ describe('every check of ZooKeeper', () => {
   test.each(ids.filter((id) => id !== 'Z11'))('%s is unknown when all was refused', (id) => {
     expect(judge(id, refusedZooKeeper())).toMatchObject({
       state: 'unknown',
-      remedy: 'check depends on it',
+      remedy: 'needs it',
     });
   });
 });

@@ -140,7 +140,7 @@ describe('kazoo', () => {
     const decoded = kazooSemaphore.decode({ ...record('/k/sem', permits, { data: '2' }), gate });
     expect(decoded.mode).toBe('semaphore');
     expect(decoded.waiters).toMatchObject({ list: [{ owner: 'node-3' }] });
-    expect(decoded.notes[0]?.text).toBe('2 permits taken; there are 2');
+    expect(decoded.notes[0]?.text).toBe('2 permits taken; the znode data sets the total to 2');
     expect(kazooSemaphore.gate?.semaphoreAt(gate.path)).toBe('/k/sem');
     expect(kazooSemaphore.needsData?.(record('/k/sem', permits))).toBe(true);
     expect(kazooSemaphore.matches(record('/k/sem', permits))).toBeUndefined();
