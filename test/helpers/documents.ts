@@ -20,7 +20,9 @@ export interface Block {
 
 export const pages: readonly Page[] = [
   'README.md',
-  ...readdirSync(new URL('docs/', root)).map((name) => `docs/${name}`),
+  ...readdirSync(new URL('docs/', root))
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `docs/${name}`),
 ].map((name) => ({ name, text: readFileSync(new URL(name, root), 'utf8') }));
 
 /** The text of one page. */

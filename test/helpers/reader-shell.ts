@@ -49,7 +49,7 @@ export async function readerOf(page: Page): Promise<Reader> {
 export function withoutServers(command: string): string {
   return Object.keys(possessions).reduce(
     (text, path) => text.replaceAll(path, basename(path)),
-    command.replace(/\b(?:10\.0\.0\.\d+|cache\.internal)(?::\d+)?/g, '127.0.0.1:1'),
+    command.replace(/\b(?:10\.0\.0\.\d+|(?:[\w-]+\.)*example\.com)(?::\d+)?/g, '127.0.0.1:1'),
   );
 }
 

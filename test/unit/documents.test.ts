@@ -1,6 +1,5 @@
 /**
- * What the README and the pages under docs/ show can be used as it stands: every block is of a kind that
- * some test reads, files are valid, links lead somewhere, and options are those of the program.
+ * Static checks of the README and docs/: code blocks, example files, links and option names.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
@@ -90,14 +89,18 @@ describe('links', () => {
   test('lead somewhere', () => {
     const broken = links.filter(
       ({ page, anchor }) =>
-        !pages.some(({ name }) => name === page) ||
+        !(page.startsWith('docs/images/')
+          ? existsSync(new URL(page, root))
+          : pages.some(({ name }) => name === page)) ||
         (anchor !== '' && !anchorsOf(textOf(page)).includes(anchor)),
     );
     expect(broken).toEqual([]);
   });
 
   test('from the README lead to every page, and all are in the package', () => {
-    const linked = links.filter(({ from }) => from === 'README.md').map(({ page }) => page);
+    const linked = links
+      .filter(({ from, page }) => from === 'README.md' && page.endsWith('.md'))
+      .map(({ page }) => page);
     const others = pages.map(({ name }) => name).filter((name) => name !== 'README.md');
     expect([...new Set(linked)].sort()).toEqual(others.sort());
     const { files } = z.object({ files: z.array(z.string()) }).parse(parse(read('package.json')));

@@ -1,4 +1,4 @@
-/** The table of docs/lock-layouts.md names every convention of every registry, and no other. */
+/** The table of docs/conventions.md names every convention of every registry, and no other. */
 import { expect, test } from 'vitest';
 import { etcdConventions } from '../../../src/systems/etcd/conventions/built-in.ts';
 import { redisConventions } from '../../../src/systems/redis/conventions/built-in.ts';
@@ -6,14 +6,14 @@ import { zookeeperConventions } from '../../../src/systems/zookeeper/conventions
 import { textOf } from '../../helpers/documents.ts';
 
 const rows = [
-  ...textOf('docs/lock-layouts.md').matchAll(/^\| (Redis|etcd|ZooKeeper) +\| ([^|]+)\|/gm),
+  ...textOf('docs/conventions.md').matchAll(/^\| (Redis|etcd|ZooKeeper) +\| ([^|]+)\|/gm),
 ];
 
 test.each([
   ['Redis', redisConventions],
   ['etcd', etcdConventions],
   ['ZooKeeper', zookeeperConventions],
-] as const)('each %s layout has its place in the table', (system, conventions) => {
+] as const)('each %s convention is in the table', (system, conventions) => {
   const named = rows
     .filter((row) => row[1] === system)
     .flatMap((row) => [...(row[2] ?? '').matchAll(/`([^`]+)`/g)].map((match) => match[1]));
