@@ -42,7 +42,7 @@ function judgeRights(
 }
 
 function triedWords({ locks, denied, harm }: ApplicationRights): string {
-  return `locks tried ${locks}, steps refused ${denied.length}, ${harm.length === 0 ? 'no harm' : harm.join(', ')}`;
+  return `locks tried ${locks}, steps refused ${denied.length}, ${harm.length === 0 ? 'no destructive permissions' : harm.join(', ')}`;
 }
 
 /** `take: app may; renew: app may; release: app will be refused at DEL a:lock (…)`. */

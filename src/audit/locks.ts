@@ -1,4 +1,5 @@
 /** Judging the locks themselves, over the bounded sample that was listed. */
+import { amount } from '../domain/amount.ts';
 import type { Judgement } from '../domain/audit/audit-report.ts';
 import type { Known } from '../domain/known.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';
@@ -67,7 +68,7 @@ export function judgeLocks(
   }
   return judgeBy([words], () => ({
     ok: true,
-    found: `${locks.length} sound${rangeNote(sample.value)}`,
+    found: `${amount(locks.length, 'lock')} checked, no problems found${rangeNote(sample.value)}`,
     wanted,
   }));
 }

@@ -18,6 +18,7 @@ import type { RegisteredCheck } from './registry.ts';
 import { waive } from './waive.ts';
 import { weigh } from './weigh.ts';
 import type { AuditSuite } from './suite.ts';
+import { timeoutSignal } from '../domain/waiting.ts';
 
 /** Limits on the size and duration of the lock sample, which keep an audit cheap. */
 const sampledLocks = 1000;
@@ -107,7 +108,7 @@ export async function sampleLocks(
     conventions: undefined,
     ratePerSecond: undefined,
   };
-  const within = AbortSignal.any([signal, AbortSignal.timeout(Math.ceil(sampleMs))]);
+  const within = AbortSignal.any([signal, timeoutSignal(Math.ceil(sampleMs))]);
   // Every request in flight listens to this signal.
   setMaxListeners(0, within);
   const { locks: stream, tally } = backend.list(query, within);

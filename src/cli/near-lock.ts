@@ -3,6 +3,7 @@ import type { Backend } from '../locks/backend.ts';
 import { isWholeName } from '../domain/glob.ts';
 import type { Text } from '../domain/text.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
+import { timeoutSignal } from '../domain/waiting.ts';
 
 /** An answer to a slip of the hand is not worth more of a server's time. */
 const maxNames = 5000;
@@ -23,7 +24,7 @@ export async function perhapsMeant(
     ratePerSecond: undefined,
     withoutLeases: true,
   };
-  const enough = AbortSignal.any([signal, AbortSignal.timeout(forMs)]);
+  const enough = AbortSignal.any([signal, timeoutSignal(forMs)]);
   let seen = 0;
   try {
     for await (const { ref } of backend.list(query, enough).locks) {

@@ -4,6 +4,7 @@ import { formatDuration } from '../domain/duration.ts';
 import { Interrupted, UsageError } from '../domain/errors.ts';
 import { Secret } from '../domain/target.ts';
 import type { Io } from './io.ts';
+import { timeoutSignal } from '../domain/waiting.ts';
 
 /** Somebody may have to type a passphrase meanwhile. */
 const timeoutMs = 60_000;
@@ -17,7 +18,7 @@ const maxChars = 65_536;
  * @throws {Interrupted} on Ctrl-C
  */
 export async function passwordOf(command: string, whose: string, io: Io): Promise<Secret> {
-  const deadline = AbortSignal.timeout(timeoutMs);
+  const deadline = timeoutSignal(timeoutMs);
   const child = spawn('sh', ['-c', command], {
     stdio: [io.inIsTerminal ? 'inherit' : 'ignore', 'pipe', 'inherit'],
     signal: AbortSignal.any([io.signal, deadline]),

@@ -27,6 +27,18 @@ export async function untilAborted<T>(
   }
 }
 
+/**
+ * Replaces `AbortSignal.timeout`. In Node 20, that signal is garbage-collected and never fires if
+ * only `AbortSignal.any` refers to it.
+ */
+export function timeoutSignal(ms: number): AbortSignal {
+  const controller = new AbortController();
+  setTimeout(() => {
+    controller.abort(new DOMException('the time limit was reached', 'TimeoutError'));
+  }, ms).unref();
+  return controller.signal;
+}
+
 /** @throws {Interrupted} when `signal` is aborted before `ms` have passed */
 export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
   await new Wakeable(signal).sleep(ms);

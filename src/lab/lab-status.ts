@@ -59,7 +59,7 @@ export async function chooseLabs(
   const kept = await keptRecords(env);
   const own = kept.filter(({ owner }) => owner === undefined).map((record) => record.id);
   if (all || own.length <= 1) return own;
-  throw new UsageError(`${own.length} labs run`, {
+  throw new UsageError(`${own.length} labs are running`, {
     code: 'which-lab',
     hint: `specify a lab, or use --all: ${own.join(', ')}`,
     definite: true,

@@ -143,8 +143,11 @@ export interface Backend {
   inspect(ref: LockRef, signal: AbortSignal): Promise<LockDetail | undefined>;
   /** For a name that `inspect` did not find: a hint that gives the stored name or the right target. */
   locate?(name: Text, signal: AbortSignal): Promise<string | undefined>;
-  /** Returns the lock's past grants, as far as the server stores them. */
-  history(ref: LockRef, signal: AbortSignal): LockHistory;
+  /**
+   * Returns the lock's past grants, as far as the server stores them.
+   * @param seen a current result of `inspect`, which the backend may reuse
+   */
+  history(ref: LockRef, signal: AbortSignal, seen?: LockDetail): LockHistory;
   /**
    * Observes one grant's lease. With `auto`, stops when a renewal is seen or overdue, within 20 s.
    * The outcome is `discarded` if the server's role, term or epoch changes meanwhile.

@@ -63,7 +63,7 @@ export const zooKeeperQueue: Bench = {
               measure(
                 fencepost(
                   [command, `/locks/q${waiters}`, '--target', target, ...flags],
-                  command === 'ls' ? 2 : waiters,
+                  command === 'ls' ? 2 : Math.min(waiters, 200),
                 ),
               ),
           });

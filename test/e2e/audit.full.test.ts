@@ -141,7 +141,7 @@ describe('fencepost audit', () => {
     await writeFile(file, `version: 1\n${locks}\n`);
     const declared = await audit(redis.target, '--check', 'R11', '--profile', file);
     expect(declared.stdout).toMatch(
-      /^FAIL +low +R11 .*\n.*\n.*\n +low for locks of efficiency: \*/m,
+      /^FAIL +low +R11 .*\n.*\n.*\n +severity low, because the lock purpose is efficiency: \*/m,
     );
     expect(declared.code).toBe(0);
   });

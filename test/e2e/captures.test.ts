@@ -89,9 +89,9 @@ describe('what changed hands since a capture', () => {
     expect(live.stdout).toMatch(
       /lock:import +handed-over +pod-1-9f31c0a7d2e84b5f → pod-2-aa31c0a7d2e84b5f$/m,
     );
-    expect(live.stdout).toMatch(/lock:export +freed +pod-4-0c5be2a7d2e84b5f → nobody$/m);
-    expect(live.stdout).toMatch(/lock:new +taken +nobody → pod-3-bb31c0a7d2e84b5f$/m);
-    expect(live.stderr).toMatch(/^since the capture of .*\n3 changed · 2 there\n$/);
+    expect(live.stdout).toMatch(/lock:export +freed +pod-4-0c5be2a7d2e84b5f → \(none\)$/m);
+    expect(live.stdout).toMatch(/lock:new +taken +\(none\) → pod-3-bb31c0a7d2e84b5f$/m);
+    expect(live.stderr).toMatch(/^since the capture of .*\n3 changed · 2 present\n$/);
     await fencepost(['ls', '--target', redis.target, '--save', after]);
     const offline = await fencepost(
       ['ls', 'lock:i*', '--from', after, '--diff', before, '-o', 'json'],
@@ -116,6 +116,6 @@ describe('what changed hands since a capture', () => {
   test('nothing is an answer too', async () => {
     const same = await fencepost(['ls', '--from', before, '--diff', before]);
     expect(same).toMatchObject({ code: 0, stdout: '' });
-    expect(same.stderr).toContain('0 changed · 2 there');
+    expect(same.stderr).toContain('0 changed · 2 present');
   });
 });

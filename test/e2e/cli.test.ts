@@ -102,7 +102,7 @@ describe('usage errors', () => {
     [
       'a question without a terminal',
       ['ls', '--target', 'redis://x', '--ask-password'],
-      /no terminal/,
+      /without a terminal/,
     ],
   ];
 

@@ -77,7 +77,9 @@ describe('a lock with a history on the server', () => {
     const args = ['show', 'orders:42', '--target', redis.target, '--observe', 'off'];
     const { stdout } = await fencepost(args);
     expect(stdout).toMatch(/fence +3 \(counter\)/);
-    expect(stdout).toMatch(/history +complete .*\n +1 +owner-1 +.*\n +2 +owner-2 /);
+    expect(stdout).toMatch(
+      /history +complete .*\n +FENCE +OWNER +ENDED\n +1 +owner-1 +.*\n +2 +owner-2 /,
+    );
   });
 });
 
@@ -150,7 +152,7 @@ test('events tell an incident, with the interval in which two attempts worked at
   const { stdout, stderr, code } = await fencepost(['history', 'lock:o', '--events', file]);
   expect(code).toBe(0);
   expect(stdout).toMatch(
-    /^at once 1: 1\.110 to 2\.061 s \(951ms\) {2}B \(fence 2\) and C \(fence 3\);/m,
+    /^overlap 1: 1\.110 to 2\.061 s \(951ms\) {2}B \(fence 2\) and C \(fence 3\);/m,
   );
   expect(stderr).toBe('3 grants · 1 interval of overlapping work\n');
   const other = await fencepost(['history', 'nope', '--events', file]);

@@ -113,7 +113,7 @@ test('a recorded double holder is told with the interval, and with what the lock
     /granted to B \(fence 2\), lease 4000 ms, after A \(fence 1\)/,
     /A \(fence 1\) and B \(fence 2\) work concurrently from here/,
     /A: write o-42 with fence 1 REFUSED stale-token/,
-    /^at once 1: .* A \(fence 1\) and B \(fence 2\); writes by the older holder: 0 accepted, 1 refused/,
+    /^overlap 1: .* A \(fence 1\) and B \(fence 2\); writes by the older holder: 0 accepted, 1 refused/,
   ].map(placeOf);
   expect(story).toEqual([...story].sort((a, b) => a - b));
   // A look may end before the worker has its answer, or after.

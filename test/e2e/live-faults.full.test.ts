@@ -102,7 +102,7 @@ describe('an etcd cluster of the user', () => {
     await etcdDo('lease/grant', { TTL: 600 });
     const crowded = await run(marked, steps, ...allowed);
     expect(crowded).toMatchObject({ code: 5 });
-    expect(crowded.stderr).toMatch(/REFUSED +other-clients +1 leases of others/);
+    expect(crowded.stderr).toMatch(/REFUSED +other-clients +1 other leases/);
     const override = ['--override', 'other-clients=a test of our own'];
     const dry = await run(marked, steps, ...allowed, ...override, '--dry-run');
     expect(dry).toMatchObject({ code: 0 });

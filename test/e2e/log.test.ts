@@ -78,7 +78,7 @@ describe('fencepost log --verify', () => {
     await twoReleases();
     const { stdout, code } = await log('--verify');
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^whole {3}3 lines, last digest [0-9a-f]{64}\n$/);
+    expect(stdout).toMatch(/^intact {2}3 lines, last digest [0-9a-f]{64}\n$/);
   });
 
   test.each([

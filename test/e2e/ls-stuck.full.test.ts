@@ -155,6 +155,23 @@ describe('ZooKeeper', () => {
     expect(found.locks[0]?.diagnosis.command).toBe('fencepost release /locks/0 --execute');
   });
 
+  test('finds a queue that does not advance; show limits its text, but not its JSON', async () => {
+    const [holder, waiting] = [await open(), await open()];
+    await holder.makePath('/slow/q');
+    await contend(holder, '/slow/q');
+    await contend(waiting, '/slow/q');
+    expect(causes(await ls(lab.target, '/slow/q', ...briefly))).toEqual(['/slow/q stalled-queue']);
+    await Promise.all(Array.from({ length: 204 }, () => contend(waiting, '/slow/q')));
+    const show = ['show', '/slow/q', '--observe', 'off', '--target', lab.target];
+    expect((await fencepost(show)).stdout).toMatch(
+      / 5 more waiters;.* 5 more stranded-waiter notes;/s,
+    );
+    expect(JSON.parse((await fencepost([...show, '-o', 'json'])).stdout)).toHaveProperty(
+      'waiters.list.length',
+      205,
+    );
+  });
+
   test('a name or prefix does not visit its siblings', async () => {
     const session = await open();
     await session.makePath('/wide/held');

@@ -89,7 +89,7 @@ describe('what is a lock, and until when', () => {
     const env = { FENCEPOST_TARGET: redis.target };
     const part = await fencepost(['ls', 'import'], env);
     expect(part).toMatchObject({ stdout: '', code: 0 });
-    const told = /: (fencepost ls '\*import\*')$/m.exec(part.stderr)?.[1] ?? '';
+    const told = /^ {2}(fencepost ls '\*import\*')$/m.exec(part.stderr)?.[1] ?? '';
     expect((await inShell(`${told} -o name`, env)).stdout).toBe('lock:import\n');
     // Where the target was named, the command names it, too.
     expect((await ls('import')).stderr).toContain(`ls '*import*' --target ${redis.target}\n`);
@@ -189,7 +189,7 @@ describe('forms', () => {
     expect(stdout).toContain('9f31c0a7…');
     const wide = stdout.split('\r\n').filter((line) => line.length > 60);
     expect(wide).toEqual([]);
-    expect(stdout).toContain('no room for HELD: widen the terminal, or -o wide');
+    expect(stdout).toMatch(/^NAME +STATE +OWNER +TTL\r$/m);
   });
 
   test('--explain says what the columns mean on each kind of target, and asks none', async () => {
@@ -235,7 +235,7 @@ describe('several targets', () => {
     expect(stdout).toMatch(/^TARGET +NAME /);
     expect(stdout).toContain(`${redis.target}  lock:import`);
     expect(stderr).toContain(
-      `incomplete: nothing of ${dead} failed, so some or all of its locks are missing`,
+      `incomplete: reading ${dead} failed, so some or all of its locks are missing`,
     );
   });
 

@@ -83,16 +83,16 @@ describe('a lock in full', () => {
 
   test.each([
     [
-      'the lock became free',
+      'now free',
       ['DEL', 'lock:ends'],
       'nothing to release: the lock became free during the observation',
     ],
     [
-      'changed hands',
+      'holder changed',
       ['SET', 'lock:ends', 'a0a1a2a3a4a5', 'KEEPTTL'],
       'run this command again: the holder changed during the observation',
     ],
-  ])('that %s while it was watched is no lock to release', async (what, command, words) => {
+  ])('offers no release after the observation reports: %s', async (what, command, words) => {
     await redisDo(redis, ['SET', 'lock:ends', 'f0f1f2f3f4f5', 'PX', '600000']);
     const screen = watchedTerminal([
       'show',
@@ -106,7 +106,7 @@ describe('a lock in full', () => {
     await redisDo(redis, command);
     expect(await screen.ended()).toBe(0);
     expect(screen.shown()).toContain(`   ${what.toUpperCase()}`);
-    expect(screen.shown()).toMatch(/lease +over: /);
+    expect(screen.shown()).toMatch(/lease +ended: /);
     expect(screen.shown()).toContain(`Next: ${words}`);
     expect(screen.shown()).not.toContain('--expect');
   });
@@ -182,7 +182,7 @@ describe('what is not there, or not a lock', () => {
   test('an unknown layout is refused with the known ones', async () => {
     const { stderr, code } = await show('lock:import', '--convention', 'curator');
     expect(code).toBe(2);
-    expect(stderr).toMatch(/known: .*redisson/);
+    expect(stderr).toMatch(/available conventions: .*redisson/);
   });
 });
 
@@ -221,7 +221,7 @@ describe('pointed at a replica', () => {
   test('the lock is shown with where to release it', async () => {
     const args = ['--target', replica.target];
     const shown = await fencepost(['show', 'lock:a', '--observe', 'off', ...args]);
-    const where = `this is a replica of 127.0.0.1:${redisPort(primary)}; it may lag by `;
+    const where = `this server is a replica of 127.0.0.1:${redisPort(primary)}; it may lag by `;
     expect(shown.stdout).toContain(where);
     expect(shown.stdout).toContain(
       `Next: release the lock on the primary, 127.0.0.1:${redisPort(primary)}`,

@@ -41,17 +41,19 @@ function judgePoint(
 ): PointResult {
   const { id, question } = point;
   const sources = given === undefined ? [] : sourcesOf(point, given, evidence);
-  const [first] = sources;
-  if (given === undefined || first === undefined) {
+  if (given === undefined || sources.every(({ state }) => state === 'idle')) {
     const next = `add checks, scenarios or an answer under points.${id}`;
     const nothing: SourceResult = {
       source: 'evidence',
       state: 'missing',
-      text: 'none is listed',
+      text:
+        sources.length === 0
+          ? 'none is listed'
+          : 'no listed check applies; if the audit found no lock, repeat it while a lock is held',
       next,
-      absent: true,
+      ...(sources.length === 0 && { absent: true }),
     };
-    return { number, id, question, state: 'unanswered', sources: [nothing] };
+    return { number, id, question, state: 'unanswered', sources: [...sources, nothing] };
   }
   const person =
     given.answer === undefined ? undefined : answerResult(given.answer, evidence.nowMs);

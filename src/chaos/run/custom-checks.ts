@@ -12,6 +12,7 @@ import type {
 } from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
+import { timeoutSignal } from '../../domain/waiting.ts';
 
 export interface CustomCheckContext {
   /** One read-only statement on the run's own database. */
@@ -161,7 +162,7 @@ export async function queryHttp(
 ): Promise<Answer> {
   const { origin, pathname } = new URL(url);
   try {
-    const signal = AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)]);
+    const signal = AbortSignal.any([context.signal, timeoutSignal(timeoutMs)]);
     const reply = await fetch(url, { redirect: 'manual', signal });
     await reply.body?.cancel();
     return reply.status === status ? undefined : wrong(`status ${reply.status}, not ${status}`);

@@ -20,6 +20,7 @@ import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from './timing.ts';
 import { Undoing } from '../recovery/undoing.ts';
 import { invariantReports } from './verdicts.ts';
+import { timeoutSignal } from '../../domain/waiting.ts';
 
 export interface ExecutionResult {
   readonly report: ExecutionReport;
@@ -146,7 +147,7 @@ function runSteps(
   context: ExecutionContext,
   environment: Environment,
 ): Promise<ScriptResult> {
-  const limit = AbortSignal.timeout(scenario.limits.runMs);
+  const limit = timeoutSignal(scenario.limits.runMs);
   return runScript({
     scenario,
     ...environment,

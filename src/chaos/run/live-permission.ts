@@ -154,7 +154,7 @@ function clientsOf({ clients }: Surroundings): Seen {
   }
   const { count, as } = clients;
   if (count === 0) return { guard, state: 'ok', text: `no other ${as}` };
-  return { guard, state: 'refused', text: `${count} ${as} of others` };
+  return { guard, state: 'refused', text: `${count} other ${as}` };
 }
 
 function recordsOf({ records }: Surroundings): Seen {

@@ -104,7 +104,7 @@ async function inUse(protocol: LockProtocol, target: Target): Promise<TargetErro
   try {
     const state = await observer.state(markerName);
     const who = state.kind === 'held' ? `run ${state.owner}` : 'another run, which is just ending,';
-    return new TargetError(`${who} is on ${displayTarget(target)}`, {
+    return new TargetError(`${who} is active on ${displayTarget(target)}`, {
       code: 'target-in-use',
       hint: `wait for that run to finish; the marker of a killed run expires after ${leaseMs / 1000} s`,
       definite: true,

@@ -97,7 +97,7 @@ export function controlProblems(
 /** How a control's result is said. */
 export const controlWords: Readonly<Record<ControlReport['result'], string>> = {
   'went-red': 'failed as expected',
-  'stayed-green': 'stayed green',
+  'stayed-green': 'did not fail',
   prevented: 'prevented by design',
   'not-run': 'was not run',
   inconclusive: 'is inconclusive',

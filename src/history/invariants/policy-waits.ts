@@ -55,7 +55,7 @@ export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: num
     ({ operation, tookNs }) => operation.complete !== undefined && tookNs > boundNs + requestNs,
   );
   const words = ({ operation, tookNs }: Try, verb: string): string =>
-    `${operation.invoke.worker} ${verb} ${formatNs(tookNs)}; declared are ${formatNs(boundNs)}`;
+    `${operation.invoke.worker} ${verb} ${formatNs(tookNs)}; the declared limit is ${formatNs(boundNs)}`;
   const [maybe] = long;
   return {
     violation: late && { witness: bothSeqs(late.operation), note: words(late, 'waited') },

@@ -3,6 +3,7 @@ import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { formatDuration } from '../../domain/duration.ts';
 import { bytesToText, type Text } from '../../domain/text.ts';
+import { timeoutSignal } from '../../domain/waiting.ts';
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;
 
@@ -26,7 +27,7 @@ export async function tellCommand(
   });
   const printed = lastWords(child);
   const ending = endOf(child);
-  const deadline = AbortSignal.timeout(timeoutMs);
+  const deadline = timeoutSignal(timeoutMs);
   const stop = AbortSignal.any([signal, deadline]);
   const kill = (): void => {
     killGroup(child);

@@ -34,7 +34,9 @@ export function remedyLines(result: AuditResult): readonly string[] {
   return [
     ...fixLines(result),
     `seen: ${evidenceText(judgement)}`,
-    ...(basis === undefined ? [] : [`${severity} for locks of ${clean(basis)}`]),
+    ...(basis === undefined
+      ? []
+      : [`severity ${severity}, because the lock purpose is ${clean(basis)}`]),
   ];
 }
 
@@ -122,7 +124,7 @@ export function auditMarkdown(report: AuditReport): string {
   return [
     `# Audit of ${escapeMarkdown(report.target)}: ${report.verdict}`,
     '',
-    escapeMarkdown(`${countsText(report)}. Asked ${report.server} at ${report.at}.`),
+    escapeMarkdown(`${countsText(report)}. Queried ${report.server} at ${report.at}.`),
     '',
     '| | severity | check | | found |',
     '| --- | --- | --- | --- | --- |',

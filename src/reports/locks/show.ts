@@ -1,7 +1,7 @@
 /** One lock in full, for people: a heading, then one labelled block for each question. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { FenceRecord } from '../../domain/lock/fence.ts';
-import type { Holder, Waiter } from '../../domain/lock/holder.ts';
+import type { Holder } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
 import type { Liveness, LivenessVerdict } from '../../domain/lock/liveness.ts';
@@ -20,9 +20,10 @@ import {
   unknownSentence,
 } from './words.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
-import { renderTable, type Column } from '../../platform/terminal/table.ts';
+import { renderTable } from '../../platform/terminal/table.ts';
 import { hang, hangFields } from '../../platform/terminal/width.ts';
 import { suspectLines } from './stuck.ts';
+import { noteLines, waiterLines } from './show-queue.ts';
 import { foldedTable } from './fitted-table.ts';
 
 export interface ShownHistory {
@@ -237,47 +238,6 @@ function heldLine({ heldForMs, holders }: LockDetail): string {
   return `for ${formatDuration(heldForMs.value)} ${min}`.trimEnd();
 }
 
-function waiterLines({ waiters }: LockDetail, columns: number | undefined): readonly string[] {
-  switch (waiters.kind) {
-    case 'unknown':
-      return [unknownSentence(waiters)];
-    case 'count':
-      return [`${waiters.count} (count only; source: ${waiters.source})`];
-    case 'exact':
-      if (waiters.list.length === 0) return ['0'];
-      return waiterTable(waiters.list, columns);
-  }
-}
-
-const waiterColumns: readonly Column<Waiter>[] = [
-  { title: '#', cell: ({ position }) => String(position) },
-  { title: 'WAITER', cell: ({ owner }) => owner ?? '?', shrinkTo: 12, cut: 'middle' },
-  { title: 'RECORD', cell: ({ record }) => record ?? '–', shrinkTo: 12, cut: 'middle' },
-  { title: 'LEASE', cell: ({ lease }) => (lease === undefined ? '–' : leaseCell(lease)) },
-  {
-    title: 'CLIENT',
-    cell: ({ place }) =>
-      place === undefined ? '–' : knownWord(place, ({ host, source }) => host ?? source),
-    dropRank: 3,
-  },
-  {
-    title: 'WATCHES',
-    cell: ({ watches }) => (watches === undefined ? '–' : knownWord(watches, (one) => one)),
-    dropRank: 2,
-    shrinkTo: 12,
-    cut: 'middle',
-  },
-  { title: 'NOTE', cell: ({ note }) => note ?? '', dropRank: 1 },
-];
-
-/** A question that does not arise for any waiter of this layout has no column. */
-function waiterTable(waiters: readonly Waiter[], columns: number | undefined): readonly string[] {
-  const requested = waiterColumns.filter((column) =>
-    waiters.some((waiter) => !['–', ''].includes(column.cell(waiter))),
-  );
-  return foldedTable(requested, waiters, columns);
-}
-
 function fenceLine({ fence }: LockDetail): string {
   if (fence.kind === 'unknown') return unknownSentence(fence);
   if (fence.kind === 'none') return 'none: without a fencing token, a stale holder can still write';
@@ -306,10 +266,6 @@ function recordingLines(recorded: ShownRecording | undefined, paint: Paint): rea
       ? 'no renewal of this grant is recorded'
       : `lowest TTL: ${lowest.late ? paint.warn(lowest.sentence) : lowest.sentence}`;
   return [renewal, ...flags.map((flag) => paint.bad(flag)), ...statements];
-}
-
-function noteLines({ notes }: LockDetail, paint: Paint): readonly string[] {
-  return notes.map((note) => (note.severity === 'warn' ? paint.warn(note.text) : note.text));
 }
 
 function livenessLines({ liveness, sample }: ShownLock, paint: Paint): readonly string[] {

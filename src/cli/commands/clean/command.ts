@@ -6,20 +6,20 @@ import { addConventionsOption, addTargetOptions } from '../../target-options.ts'
 import type { ActOptions } from '../../release-consent.ts';
 
 const details = `
-Without --execute this is a plan: everything is read, nothing is changed.
+Without --execute, only the plan is printed.
 
 Examples:
   fencepost clean import:eu --target redis://redis.example.com:6379
   fencepost clean import:eu --target redis://redis.example.com --execute
   fencepost clean import:eu --expect c1.5be2c07d --confirm import:eu --execute
 
-Only what is past its time by the clock of the server is removed: waiters of a
-fair queue that gave up, permits that ran out. The lock itself, fencing tokens
-and counters of the application stay. Nobody holds it: whoever sleeps is woken.
-One script compares every entry; when one differs, none is removed.
-Exit codes: 0 cleaned; 3 unknown; 5 a guard refused, nothing could be removed
-and no waiter was notified, or the target does not support cleaning;
-6 it changed, or nothing is left.`;
+Only entries that have expired by the server's clock are removed: fair-queue
+waiters and semaphore permits. The lock and its counters are not changed. If the
+lock is free, blocked waiters are notified. If any entry has changed since the
+plan was made, none is removed.
+
+Exit codes: 0 cleaned; 3 outcome unknown; 5 refused, unsupported, or nothing to
+remove or notify; 6 the entries changed or are already gone.`;
 
 export const registerClean: RegisterCommand = (program, io, setExit) => {
   const command = program

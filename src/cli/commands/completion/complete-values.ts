@@ -9,6 +9,7 @@ import type { Wanted } from './complete.ts';
 import type { Io } from '../../io.ts';
 import { openTarget } from '../../target-options.ts';
 import { auditSuites, chaosCatalog, chaosSystems, targetKinds } from '../../../systems/registry.ts';
+import { timeoutSignal } from '../../../domain/waiting.ts';
 
 /** Nobody waits longer for a Tab; what was found by then is offered. */
 const timeoutMs = 1000;
@@ -107,7 +108,7 @@ async function gatherLocks(words: readonly string[], io: Io, found: string[]): P
     io,
   );
   // Counted from here: what a busy machine needs to load the client is not the server's fault.
-  const signal = AbortSignal.any([io.signal, AbortSignal.timeout(timeoutMs)]);
+  const signal = AbortSignal.any([io.signal, timeoutSignal(timeoutMs)]);
   const query = {
     pattern: parseText(`${typed.slice(head.length)}*`),
     all: false,

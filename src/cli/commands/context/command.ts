@@ -89,7 +89,7 @@ function registerUse(context: Command, io: Io): void {
     .description(
       'Set the default context. --target, --context and FENCEPOST_TARGET take precedence.',
     )
-    .argument('<context>', 'its name');
+    .argument('<context>', 'context name');
   addConfigOption(command)
     .addHelpText(
       'after',
@@ -108,7 +108,7 @@ function registerRemove(context: Command, io: Io): void {
   const command = context
     .command('rm')
     .description('Remove a context from the config file. The server is not affected.')
-    .argument('<context>', 'its name');
+    .argument('<context>', 'context name');
   addConfigOption(command)
     .addHelpText(
       'after',

@@ -40,7 +40,7 @@ export function readScenarios(
   const names = scenarios.map(({ scenario: { name } }) => name).join(', ');
   throw new UsageError(`no scenario's name matches --filter "${filter}"`, {
     code: 'no-scenario',
-    hint: `given are ${names}`,
+    hint: `available scenarios: ${names}`,
     definite: true,
   });
 }

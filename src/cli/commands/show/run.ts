@@ -60,7 +60,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     const sample = await watchLease(backend, lock, options, io);
     const recorded = await recordedHold(lock, backend.display, options);
     const history = await telling('reading the lock history', io, () =>
-      latestFences(backend, ref, io.signal),
+      latestFences(backend, ref, io.signal, lock),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const now = lockNow(lock, sample, readAtMs, performance.now());
@@ -147,8 +147,9 @@ async function latestFences(
   backend: Backend,
   ref: LockRef,
   signal: AbortSignal,
+  seen: LockDetail,
 ): Promise<ShownHistory> {
-  const history = backend.history(ref, signal);
+  const history = backend.history(ref, signal, seen);
   const records: FenceRecord[] = [];
   let total = 0;
   try {

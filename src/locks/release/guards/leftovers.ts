@@ -28,6 +28,6 @@ export function timesPassed({ removes }: Leftovers): Guard {
 export function holderKept({ detail }: GuardInput): Guard {
   const base = { name: 'holder-kept', level: 'info', state: 'ok' } as const;
   return (valueOf(detail.holders) ?? []).length === 0
-    ? { ...base, text: 'nobody holds the lock' }
+    ? { ...base, text: 'the lock is free' }
     : { ...base, text: 'the holder keeps the lock' };
 }

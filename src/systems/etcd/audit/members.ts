@@ -50,7 +50,7 @@ export const oneLeader: EtcdCheck = {
         if (!distinct.has('none') && distinct.size <= 1) return undefined;
         return `the members report ${[...distinct].join(' and ')}`;
       },
-      sound: ([leader = '']) => `all name ${leader}`,
+      sound: ([leader = '']) => `all report ${leader}`,
       wanted: 'one leader',
     });
   },

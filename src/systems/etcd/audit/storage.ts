@@ -137,7 +137,7 @@ export const applyLag: EtcdCheck = {
 
 export const keptHistory: EtcdCheck = {
   id: 'E15',
-  title: 'kept history',
+  title: 'retained history',
   severity: 'low',
   reads: ['/metrics etcd_debugging_mvcc_compact_revision, etcd_debugging_mvcc_current_revision'],
   why: 'lock history is available only since the last compaction',

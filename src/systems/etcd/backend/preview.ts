@@ -113,7 +113,7 @@ function warnings(
     'the key keeps its name, so an unlock by the old holder would end your hold',
     grant.lease === 0n
       ? unnotifiedWithoutLease
-      : 'the holder is not notified: its lease lives on, and it may go on working',
+      : 'the holder is not notified: its lease remains valid, and it may keep working',
   ];
 }
 
@@ -125,5 +125,5 @@ function untoldWarning(seen: LockSnapshot, { lease }: StoredGrant): string {
   const falls = fallsWithLease(seen);
   const price =
     falls.kind === 'unknown' || falls.value.length > 0 ? ', and deletes its other keys' : '';
-  return `the holder is not notified: lease ${leaseHex(lease)} lives on, and it may go on working; --end-session ends that lease${price}`;
+  return `the holder is not notified: lease ${leaseHex(lease)} remains valid, and it may keep working; --end-session ends that lease${price}`;
 }

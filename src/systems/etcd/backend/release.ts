@@ -74,7 +74,7 @@ async function recheckGrant(
   if (clusterId === grant.clusterId) return compare(grant, key, 'nothing was sent');
   return refused(
     `the cluster ID is now ${clusterId}, but the plan was made for ${grant.clusterId}`,
-    'plan again',
+    'run the command again',
   );
 }
 
@@ -144,7 +144,7 @@ function notApplied({ grant, floor }: Step, { header, responses }: ITxnResponse)
   if (floor?.raisedTo === undefined)
     return unknownOutcome("the server's reply is inconsistent", words);
   const moved = `the floor ${floor.record} was written by another client during the release`;
-  return { ...refused(moved, 'plan again'), reply: words };
+  return { ...refused(moved, 'run the command again'), reply: words };
 }
 
 /** The operator's key stands where the owner's stood, so the create revision stays the same. */

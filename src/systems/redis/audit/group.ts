@@ -75,7 +75,12 @@ function joined(nodes: readonly OnNode[]): Judgement {
   );
   const [first] = nodes;
   if (first === undefined)
-    return { state: 'unknown', reason: 'no server was queried', remedy: 'name one', evidence };
+    return {
+      state: 'unknown',
+      reason: 'no server was queried',
+      remedy: 'specify one server',
+      evidence,
+    };
   const { judgement } = first;
   const words = (of: (one: Judgement) => string): string => byServers(nodes, of);
   switch (judgement.state) {

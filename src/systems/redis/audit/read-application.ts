@@ -87,7 +87,7 @@ async function deniedSteps(
     for (const [index, reply] of replies.entries()) {
       const one = tried[index];
       if (reply instanceof Error && reply.message.includes(' not found')) {
-        return unknown(`there is no user ${user}`, '`ACL USERS` names them');
+        return unknown(`there is no user ${user}`, '`ACL USERS` lists the users');
       }
       const word = answered(reply, `ACL DRYRUN ${user}`, '+acl|dryrun', asText);
       if (word.kind === 'unknown') return word;

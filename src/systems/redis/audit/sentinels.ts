@@ -111,8 +111,10 @@ export const onePrimary: SentinelCheck = {
       [],
       {
         fault: (named) =>
-          new Set(named).size > 1 ? `they name ${[...new Set(named)].join(' and ')}` : undefined,
-        sound: ([primary = '']) => `all name ${primary}`,
+          new Set(named).size > 1
+            ? `the sentinels report ${[...new Set(named)].join(' and ')}`
+            : undefined,
+        sound: ([primary = '']) => `all report ${primary}`,
         wanted: 'one primary',
       },
     ),

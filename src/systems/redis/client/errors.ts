@@ -101,7 +101,7 @@ const replies: readonly Rule[] = [
     make: (text, at) => [
       TargetError,
       'cluster-down',
-      `${at.display} serves nothing: ${quoted(text)}`,
+      `${at.display} is not serving requests: ${quoted(text)}`,
       'repair the cluster first: see CLUSTER INFO',
     ],
   },

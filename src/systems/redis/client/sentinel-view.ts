@@ -124,7 +124,7 @@ export function stillPrimary({ primary, reports }: SentinelView, endpoint: strin
   return {
     can: false,
     reason: `the sentinels now report ${stringToText(named)} as primary, not ${stringToText(endpoint)}`,
-    remedy: 'plan again',
+    remedy: 'run the command again',
   };
 }
 

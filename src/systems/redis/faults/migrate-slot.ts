@@ -118,7 +118,7 @@ async function stateEvidence(
   return {
     source: `${from.name} and ${to.name}`,
     atNs: nowNs(),
-    fact: `slot ${slot} ${leaves ? 'leaves' : 'stays at'} ${from.name}, ${to.name} ${arrives ? 'takes it' : 'is not importing it'}`,
+    fact: `slot ${slot} ${leaves ? 'leaves' : 'stays at'} ${from.name}, ${to.name} ${arrives ? 'is importing it' : 'is not importing it'}`,
     proves: 'the slot is migrating',
     holds: leaves && arrives,
   };

@@ -36,7 +36,9 @@ export async function inspectLock(
     else found.push(...read.value);
   }
   const [gap] = gaps;
-  if (found.length > 0 || gap === undefined) return chooseOne(found, ref);
+  // A free row does not show that an unreadable table has no lock of the same name.
+  if (found.some(({ state }) => state !== 'free') || gap === undefined)
+    return chooseOne(found, ref);
   throw new PermissionError(`cannot determine whether "${ref.name}" is held: ${gap.reason}`, {
     code: 'target-refused',
     hint: gap.remedy,

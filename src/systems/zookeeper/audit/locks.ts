@@ -40,7 +40,7 @@ export const strandedWaiters: ZooKeeperCheck = {
     );
     return judgeBy([words], ([found = '']) => ({
       ok: found === '',
-      found: found === '' ? 'every waiter has a watch' : `watching nothing: ${found}`,
+      found: found === '' ? 'every waiter has a watch' : `without a watch: ${found}`,
       wanted: 'each waiter watches the one before it',
     }));
   },

@@ -26,10 +26,11 @@ export async function withSharedSession(
 
 function without(all: Known<readonly string[]>, own: string): Known<readonly Text[]> {
   if (all.kind === 'unknown') return all;
-  const others = all.value.filter((path) => path !== own).map(stringToText);
+  const others = all.value.filter((path) => path !== own);
+  const listed = others.slice(0, shown).map(stringToText);
   return others.length <= shown
-    ? known(others)
-    : partial(others.slice(0, shown), `${others.length - shown} more are not shown`);
+    ? known(listed)
+    : partial(listed, `${others.length - shown} more are not shown`);
 }
 
 /** Every member knows all ephemerals: the first that answers will do. */

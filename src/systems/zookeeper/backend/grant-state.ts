@@ -51,7 +51,7 @@ async function readParent(session: Session, grant: NodeIdentity): Promise<GrantS
   return {
     kind: 'refused',
     reason: `its parent was created again (czxid ${grant.parentCzxid} → ${parent.czxid}): sequence numbers restarted`,
-    remedy: 'plan again',
+    remedy: 'run the command again',
   };
 }
 

@@ -46,7 +46,7 @@ function* contendersOf({ lock, record }: InspectedLock): Generator<FenceRecord> 
       fence: { kind: 'unknown', reason: 'it has not been granted the lock' },
       owner: known(waiter.owner ?? waiter.record ?? stringToText('')),
       ...(waiter.record === undefined ? {} : { record: waiter.record }),
-      grantedAt: unknown('it waits'),
+      grantedAt: unknown('still waiting'),
       ended: { how: 'waiting' },
       source: 'present contenders',
     };

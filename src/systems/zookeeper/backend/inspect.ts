@@ -71,7 +71,16 @@ export async function inspectLock(
     evidence: evidenceOf(shared, record, await withCoverage(context, connections)),
     facts: { parentCversion: String(record.cversion) },
   };
+  records.set(lock, record);
   return { lock, record };
+}
+
+const records = new WeakMap<LockDetail, ZooKeeperRecord>();
+
+/** Recovers an earlier result of `inspectLock`, so that a long queue is not read twice. */
+export function inspectionOf(lock: LockDetail): InspectedLock | undefined {
+  const record = records.get(lock);
+  return record && { lock, record };
 }
 
 /** A missing connection is evidence only if the target names every member of the ensemble. */

@@ -146,7 +146,7 @@ function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly
     'the next grant has a larger czxid; the resource must reject the smaller one',
     grant.ephemeralOwner === 0n
       ? 'the holder is not notified, and its node has no session'
-      : 'the holder is not notified: its session lives on, and it may go on working',
+      : 'the holder is not notified: its session remains open, and it may keep working',
   ];
   const others = otherHolders(seen, grant);
   if (others.length > 0) {

@@ -90,7 +90,7 @@ export function bareRecord(
     path: stringToText(path),
     node: toChild(nodeName(path), own.data, own.stat),
     cversion: own.stat.cversion,
-    children: children.map((name) => ({ ...empty, name: stringToText(name) })),
+    children: children.map((name) => ({ name: stringToText(name), ...empty })),
   };
 }
 

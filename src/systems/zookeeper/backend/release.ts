@@ -214,7 +214,7 @@ async function afterWrite(act: Act, error: unknown): Promise<ReleaseResult> {
   const now = await rereadGrantState(act);
   if (typeof now === 'string') return lost(`${doubt}; it could not be read again: ${now}`, error);
   if (now.kind !== 'same') return resultOfState(now, `${error.message}; ${doubt}`);
-  return { ...refusal(doubt, { remedy: 'plan again' }), reply: error.message };
+  return { ...refusal(doubt, { remedy: 'run the command again' }), reply: error.message };
 }
 
 async function afterRemove(act: Act, error: unknown, before: string): Promise<ReleaseResult> {

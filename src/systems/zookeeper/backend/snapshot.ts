@@ -2,7 +2,7 @@
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import type { Fence } from '../../../domain/lock/fence.ts';
-import type { Holder } from '../../../domain/lock/holder.ts';
+import type { Holder, Waiter } from '../../../domain/lock/holder.ts';
 import { mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
 import {
@@ -127,17 +127,18 @@ function keepReason(holder: Holder, place: Holder['place']): Holder['place'] {
 
 function withWaiterSessions(decoded: Decoded, input: SnapshotInput): LockSnapshot['waiters'] {
   if (decoded.waiters.kind !== 'exact') return decoded.waiters;
+  const sessions = new Map<bigint, Pick<Waiter, 'lease' | 'place'>>();
   return {
     kind: 'exact',
     list: decoded.waiters.list.map((waiter) => {
       const node = nodeOf(waiter.record, input.record);
-      return node === undefined
-        ? waiter
-        : {
-            ...waiter,
-            lease: sessionLease(node, input.connections),
-            place: sessionPlace(node, input.connections),
-          };
+      if (node === undefined) return waiter;
+      const session = sessions.get(node.ephemeralOwner) ?? {
+        lease: sessionLease(node, input.connections),
+        place: sessionPlace(node, input.connections),
+      };
+      sessions.set(node.ephemeralOwner, session);
+      return Object.assign({}, waiter, session);
     }),
   };
 }

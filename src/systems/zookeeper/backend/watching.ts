@@ -30,9 +30,9 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
     const seen = watchOf(childNamed(children, waiter.record)?.ephemeralOwner, before);
     const forAnyPermit = before === undefined || queue.record.gate === undefined;
     if (seen === 'nothing' && snapshot.mode === 'semaphore' && forAnyPermit) {
-      return { ...waiter, watches: childrenWatched };
+      return { watches: childrenWatched, ...waiter };
     }
-    if (seen === undefined) return { ...waiter, watches: gapOf(watches) };
+    if (seen === undefined) return { watches: gapOf(watches), ...waiter };
     if (seen === 'nothing') {
       stranded.push({
         code: 'stranded-waiter',
@@ -40,7 +40,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
         text: `${waiter.record ?? ''} has no watch, so it will not be notified of its turn`,
       });
     }
-    return { ...waiter, watches: known(seen) };
+    return { watches: known(seen), ...waiter };
   });
   const notes = [...snapshot.notes, ...stranded];
   return { ...snapshot, waiters: { kind: 'exact', list }, notes };

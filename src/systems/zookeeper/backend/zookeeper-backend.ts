@@ -10,7 +10,7 @@ import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.
 import { Connection, memberTimeoutMs } from './connection.ts';
 import { followLocks } from './follow.ts';
 import { presentContenders } from './history.ts';
-import { inspectLock, type InspectedLock, type InspectContext } from './inspect.ts';
+import { inspectionOf, inspectLock, type InspectedLock, type InspectContext } from './inspect.ts';
 import { listLocks } from './list.ts';
 import { previewRelease } from './preview.ts';
 import { probeEnsemble } from './probe.ts';
@@ -72,7 +72,8 @@ export function openZooKeeperBackend(
         query,
       ),
     inspect: async (ref, signal) => (await inspect(ref, signal))?.lock,
-    history: (ref, signal) => presentContenders(() => inspect(ref, signal)),
+    history: (ref, signal, seen) =>
+      presentContenders(async () => (seen && inspectionOf(seen)) ?? inspect(ref, signal)),
     sample: async (seen, forMs, signal, onProgress) =>
       sampleSession(await context(signal), seen, forMs, signal, onProgress),
     preview: (seen, how) => previewRelease(conventions, seen, how),

@@ -38,7 +38,8 @@ function describe(error: unknown): string {
 
 /** JSON.parse, but integers of 16 digits and more arrive as decimal strings. */
 export function parseWithBigNumbers(json: string): unknown {
-  const quoted = json.replace(/"(?:[^"\\]|\\.)*"|-?\d{16,}/g, (token) =>
+  // Consecutive strings are skipped in one match, because `dump` can list many thousands of paths.
+  const quoted = json.replace(/(?:"[^"\\]*(?:\\.[^"\\]*)*"[\s,]*){1,1000}|-?\d{16,}/g, (token) =>
     token.startsWith('"') ? token : `"${token}"`,
   );
   return JSON.parse(quoted);

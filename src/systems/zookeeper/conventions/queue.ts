@@ -24,7 +24,8 @@ export function orderContenders(
   const contenders: Contender[] = [];
   for (const node of record.children) {
     const name = read(node.name);
-    if (name !== undefined) contenders.push({ ...name, node });
+    // Adding a field after a leading spread costs several hundred bytes per object in Node 20.
+    if (name !== undefined) contenders.push({ node, ...name });
   }
   contenders.sort((a, b) => (a.node.czxid < b.node.czxid ? -1 : 1));
   return inSequenceOrder(contenders);

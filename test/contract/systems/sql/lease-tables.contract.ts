@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { valueOf } from '../../../../src/domain/known.ts';
 import { changeWords } from '../../../../src/locks/release/plan.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { inSeconds, inspect, listAll, type TestDatabase } from './database.ts';
+import { inSeconds, inspect, jobsConvention, listAll, type TestDatabase } from './database.ts';
 
 interface Fixture {
   readonly library: string;
@@ -203,6 +203,14 @@ export function describeLeaseTables(database: TestDatabase) {
         outcome: 'refused',
       });
       expect(await jobRow('busy')).toEqual(['pod-1', '1']);
+    });
+
+    test('a free row does not make a name free while another table is unreadable', async () => {
+      await query(`INSERT INTO job_lease VALUES ('idle', NULL, 1, NULL)`);
+      expect(await inspect(await database.backend(), 'idle')).toMatchObject({ state: 'free' });
+      const other = `name: other, system: ${database.system}, table: missing, columns: { name: name, owner: owner }`;
+      const backend = await database.backend({ entry: `${jobsConvention} }\n  - { ${other}` });
+      await expect(inspect(backend, 'idle')).rejects.toMatchObject({ code: 'target-refused' });
     });
 
     test('missing privileges and a wrong column are reported, and never read as free', async () => {

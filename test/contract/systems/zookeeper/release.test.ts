@@ -213,7 +213,7 @@ describe('what was lost on the way', () => {
     relay.next('delete', unique, () => Promise.resolve('request-lost'));
     const result = await release(seen, 1_000);
     expect(result).toMatchObject({ outcome: 'unknown' });
-    expect(result.outcome === 'unknown' && result.reason).toContain('still there');
+    expect(result.outcome === 'unknown' && result.reason).toContain('still exists');
     expect(await owner.read(unique)).toBeDefined();
     expect(relay.count('delete')).toBe(1);
   });
@@ -331,7 +331,7 @@ describe('who is released', () => {
     await take(third ?? '', 'w3', other);
     const stranded = await look('/locks/a');
     expect(stranded.notes.filter(({ code }) => code === 'stranded-waiter')).toHaveLength(2);
-    expect(backend.preview(stranded, {}).warnings.join(' ')).toContain('next holder');
+    expect(backend.preview(stranded, {}).warnings.join(' ')).toContain('the next waiter');
     await other.watch(unique);
     await other.watch(second ?? '');
     const seen = await look('/locks/a');

@@ -2,7 +2,12 @@ import { expect, test } from 'vitest';
 import { known } from '../../../../src/domain/known.ts';
 import { weakNote } from '../../../../src/systems/redis/conventions/string-lock.ts';
 import { lockOf } from '../../../helpers/looks.ts';
-import { causeOf, diagnose, needsAttention } from '../../../../src/domain/lock/diagnosis.ts';
+import {
+  causeOf,
+  diagnose,
+  diagnoseHolder,
+  needsAttention,
+} from '../../../../src/domain/lock/diagnosis.ts';
 
 test('a weak owner value needs nobody now, a state or a warning about it does', () => {
   expect(needsAttention({ ...lockOf({}), notes: [weakNote('is short')] })).toBe(false);
@@ -23,4 +28,15 @@ test('a long hold of a short lease needs attention, unless it is an election', (
 
 test('diagnosing a saved lock again adds nothing', () => {
   expect(diagnose(diagnose(lockOf({ state: 'no-ttl' }))).notes).toHaveLength(1);
+});
+
+test('a holder is reported as dead only with evidence', () => {
+  const diagnosed = (points: 'likely-dead' | 'none') =>
+    diagnoseHolder(
+      lockOf({}),
+      [{ name: 'owner-connection', source: 'cons', points, finding: known('not connected') }],
+      undefined,
+    );
+  expect(causeOf(diagnosed('likely-dead')).code).toBe('dead-holder');
+  expect(needsAttention(diagnosed('none'))).toBe(false);
 });

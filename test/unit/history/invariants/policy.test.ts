@@ -108,7 +108,7 @@ describe('policy wait, maxWaiters and workP99', () => {
     expect(judged(queue(), 'wait', 3000).verdict).toBe('held');
     const result = judged(queue(), 'wait', 900);
     expect(result.verdict).toBe('violated');
-    expect(result.note).toContain('B waited 2920 ms; declared are 900 ms');
+    expect(result.note).toContain('B waited 2920 ms; the declared limit is 900 ms');
   });
 
   test('a wait that one slow request explains is in doubt, and so is one whose end nobody saw', () => {

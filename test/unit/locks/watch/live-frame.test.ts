@@ -47,6 +47,13 @@ function frameOf(live: LiveLocks, nowMs: number, more: Partial<FrameInput> = {})
 const names = (live: LiveLocks, order: (typeof sortOrders)[number], nowMs = 0, filter = '') =>
   arranged(live.all(), { order, filter, nowMs }).map(({ track }) => track.snapshot.ref.name);
 
+test('at 80 columns, empty columns are hidden before a name is cut', () => {
+  const name = 'lock:tenant:4711:invoice-export:eu-west-1';
+  const frame = frameOf(after(inspect(0, [lockOf({ name })])), 0, { columns: 80 });
+  expect(frame.find((line) => line.startsWith('>'))).toContain(name);
+  expect(frame.join('\n')).not.toContain('WAITERS');
+});
+
 describe('a frame', () => {
   const live = after(
     inspect(0, [

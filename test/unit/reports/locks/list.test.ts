@@ -11,7 +11,7 @@ import {
   type TargetWord,
 } from '../../../../src/reports/locks/list.ts';
 import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
-import { ColumnLayout } from '../../../../src/platform/terminal/table.ts';
+import { fitTable } from '../../../../src/reports/locks/fitted-table.ts';
 import { displayWidth } from '../../../../src/platform/terminal/width.ts';
 
 const nowMs = Date.UTC(2026, 11, 3, 3, 0, 0);
@@ -80,10 +80,11 @@ function table(
     wide: false,
     withTarget,
     brief: true,
+    width: columns,
     nowMs: () => nowMs,
     paint: plainPaint,
   });
-  const lines = new ColumnLayout(layout, rows, columns);
+  const { layout: lines } = fitTable(layout, rows, columns);
   return [lines.heading(), ...rows.map((row) => lines.line(row))];
 }
 

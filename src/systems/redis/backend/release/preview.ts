@@ -153,7 +153,7 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
       fenceKey === undefined
         ? 'this convention has no fencing tokens, so a fence floor cannot be set'
         : `the release already increments the lock's counter, ${fenceKey}, atomically`,
-    remedy: 'leave --fence-floor out',
+    remedy: 'remove --fence-floor',
   };
 }
 

@@ -163,7 +163,10 @@ export async function roleProblem(
   }
   const runId = facts.runId.kind === 'known' ? facts.runId.value : undefined;
   if (stored.runId !== undefined && runId !== undefined && stored.runId !== runId) {
-    return refused('the server was restarted or replaced since the snapshot', 'plan again');
+    return refused(
+      'the server was restarted or replaced since the snapshot',
+      'run the command again',
+    );
   }
   return undefined;
 }
@@ -266,7 +269,10 @@ async function afterError(
 ): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
   if (context.ahead !== undefined && redirection(error) !== undefined) {
-    return refused('the slot has moved to another node; nothing was deleted', 'plan again');
+    return refused(
+      'the slot has moved to another node; nothing was deleted',
+      'run the command again',
+    );
   }
   if (error.definite) {
     return {

@@ -75,7 +75,7 @@ export function previewRedlock(
 const noHold = {
   can: false,
   reason: '--hold cannot replace a lock atomically on several servers',
-  remedy: 'leave --hold out',
+  remedy: 'remove --hold',
 } as const;
 
 /** Joins what the servers answered. Pure. */
@@ -120,7 +120,10 @@ export function untouched(
   if (!sameOwner) return { endpoint, result: { outcome: 'lacks' } };
   return {
     endpoint,
-    result: refused('the owner has a copy here that the plan did not include', 'plan again'),
+    result: refused(
+      'the owner has a copy here that the plan did not include',
+      'run the command again',
+    ),
   };
 }
 

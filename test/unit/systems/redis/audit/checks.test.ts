@@ -50,7 +50,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
   ],
   [
     'R03',
-    'a very short lease expires during any brief pause of ',
+    'a lease of a few round trips',
     { redis: { clock: known({ ...soundClock, roundTripMs: 1500 }) } },
     '--lease), maximum round trip 1500.0 ms',
   ],
@@ -81,7 +81,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
   ],
   [
     'R07',
-    "if all holders write the same value, a release can delete the next holder's lock",
+    'a value that every holder writes',
     {
       locks: lockSample([
         {

@@ -83,12 +83,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     withMember({ numbers: { max_latency: 7000 } }),
     'a request took 7s',
   ],
-  [
-    'Z06',
-    'maximum outstanding requests',
-    withMember({ outstanding: known(40) }),
-    '40 requests wait',
-  ],
+  ['Z06', 'outstanding requests', withMember({ outstanding: known(40) }), '40 requests wait'],
   [
     'Z07',
     'a stranded waiter',
@@ -209,7 +204,7 @@ describe('half of the truth is no pass', () => {
   test('queues of which a part was looked at', () => {
     const some = partial(
       [{ lock: stringToText('/locks/a'), stranded: [] }],
-      'of 40 queues 20 queues were checked',
+      'only 20 of 40 queues were checked',
     );
     expect(judge('Z07', zooKeeperFacts({ queues: some })).state).toBe('unknown');
   });

@@ -1,0 +1,72 @@
+/** The parts of `show` that grow with the queue. Text is limited in length; JSON is complete. */
+import { amount } from '../../domain/amount.ts';
+import type { Waiter } from '../../domain/lock/holder.ts';
+import type { LockDetail } from '../../domain/lock/lock.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import type { Column } from '../../platform/terminal/table.ts';
+import { foldedTable } from './fitted-table.ts';
+import { knownWord, leaseCell, unknownSentence } from './words.ts';
+
+const maxRows = 200;
+
+function omitted(total: number, noun: string): readonly string[] {
+  return total > maxRows ? [`${amount(total - maxRows, noun)}; -o json lists all`] : [];
+}
+
+export function waiterLines(
+  { waiters }: LockDetail,
+  columns: number | undefined,
+): readonly string[] {
+  switch (waiters.kind) {
+    case 'unknown':
+      return [unknownSentence(waiters)];
+    case 'count':
+      return [`${waiters.count} (count only; source: ${waiters.source})`];
+    case 'exact':
+      if (waiters.list.length === 0) return ['0'];
+      return [
+        ...waiterTable(waiters.list.slice(0, maxRows), columns),
+        ...omitted(waiters.list.length, 'more waiter'),
+      ];
+  }
+}
+
+const waiterColumns: readonly Column<Waiter>[] = [
+  { title: '#', cell: ({ position }) => String(position) },
+  { title: 'WAITER', cell: ({ owner }) => owner ?? '?', shrinkTo: 12, cut: 'middle' },
+  { title: 'RECORD', cell: ({ record }) => record ?? '–', shrinkTo: 12, cut: 'middle' },
+  { title: 'LEASE', cell: ({ lease }) => (lease === undefined ? '–' : leaseCell(lease)) },
+  {
+    title: 'CLIENT',
+    cell: ({ place }) =>
+      place === undefined ? '–' : knownWord(place, ({ host, source }) => host ?? source),
+    dropRank: 3,
+  },
+  {
+    title: 'WATCHES',
+    cell: ({ watches }) => (watches === undefined ? '–' : knownWord(watches, (one) => one)),
+    dropRank: 2,
+    shrinkTo: 12,
+    cut: 'middle',
+  },
+  { title: 'NOTE', cell: ({ note }) => note ?? '', dropRank: 1 },
+];
+
+/** Omits the columns that apply to no waiter. */
+function waiterTable(waiters: readonly Waiter[], columns: number | undefined): readonly string[] {
+  const requested = waiterColumns.filter((column) =>
+    waiters.some((waiter) => !['–', ''].includes(column.cell(waiter))),
+  );
+  return foldedTable(requested, waiters, columns);
+}
+
+/** The limit applies to each code, so that a frequent note cannot hide another. */
+export function noteLines({ notes }: LockDetail, paint: Paint): readonly string[] {
+  return [...new Set(notes.map(({ code }) => code))].flatMap((code) => {
+    const same = notes.filter((note) => note.code === code);
+    const lines = same
+      .slice(0, maxRows)
+      .map(({ severity, text }) => (severity === 'warn' ? paint.warn(text) : text));
+    return [...lines, ...omitted(same.length, `more ${code} note`)];
+  });
+}
