@@ -59,8 +59,9 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     }
     const sample = await watchLease(backend, lock, options, io);
     const recorded = await recordedHold(lock, backend.display, options);
+    const hasChanged = sample?.outcome === 'gone' || sample?.outcome === 'changed-hands';
     const history = await telling('reading the lock history', io, () =>
-      latestFences(backend, ref, io.signal, lock),
+      latestFences(backend, ref, io.signal, hasChanged ? undefined : lock),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const now = lockNow(lock, sample, readAtMs, performance.now());
@@ -147,7 +148,7 @@ async function latestFences(
   backend: Backend,
   ref: LockRef,
   signal: AbortSignal,
-  seen: LockDetail,
+  seen: LockDetail | undefined,
 ): Promise<ShownHistory> {
   const history = backend.history(ref, signal, seen);
   const records: FenceRecord[] = [];

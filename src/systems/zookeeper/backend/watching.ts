@@ -39,6 +39,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
         severity: 'warn',
         text: `${waiter.record ?? ''} has no watch, so it will not be notified of its turn`,
       });
+      return { watches: nothingWatched, ...waiter };
     }
     return { watches: known(seen), ...waiter };
   });
@@ -64,6 +65,8 @@ function contendersOf({ record, convention }: WatchedQueue): {
 
 /** Who is first at the gate of a semaphore, or needs to pass none, waits for any permit to go. */
 const childrenWatched = unknown('this waiter uses a child watch, which ZooKeeper does not list');
+
+const nothingWatched = known('nothing' as const);
 
 function gapOf(watches: Known<Watches>): Known<never> {
   if (watches.kind === 'known') return unknown('it belongs to no session');
