@@ -1,4 +1,6 @@
 /** Generates a commented checklist file with the default evidence for each point. */
+import { amount } from '../../domain/amount.ts';
+import { exampleAnswer } from './sources.ts';
 import { stringify } from 'yaml';
 import type { Answer, PointId } from '../../domain/audit/checklist.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
@@ -70,10 +72,10 @@ function failoverScenarios(id: PointId, { system }: Draft): readonly string[] {
 
 const exampleLines = [
   '    # answer:',
-  '    #   who: Your Name',
+  `    #   who: ${exampleAnswer.who}`,
   '    #   when: "2026-12-01"',
   '    #   expires: "2027-06-01"',
-  '    #   text: What you checked, and the result',
+  `    #   text: ${exampleAnswer.text}`,
   '    #   link: https://tickets.example.com/OPS-88',
 ];
 
@@ -101,7 +103,7 @@ export function seenOf(target: string, locks: readonly LockSnapshot[]): readonly
   const immortal = locks.filter(({ state }) => state === 'no-ttl').length;
   if (locks.length === 0) return [`${target}: no locks found`];
   return [
-    `${target}: ${locks.length} locks, such as ${names.join(', ')}`,
+    `${target}: ${amount(locks.length, 'lock')}, such as ${names.join(', ')}`,
     `conventions: ${[...layouts].join(', ')}; ${unfenced} without a fence, ${immortal} without an expiry`,
   ];
 }

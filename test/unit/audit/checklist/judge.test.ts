@@ -15,7 +15,7 @@ const dayMs = 86_400_000;
 const at = (daysAgo: number): string => new Date(nowMs - daysAgo * dayMs).toISOString();
 
 const answer: Answer = {
-  who: 'Ana Lima',
+  who: 'Orders team',
   when: '2026-12-01',
   expires: '2026-12-31',
   text: 'looked through all services',
@@ -96,7 +96,6 @@ describe('a point', () => {
     ['waived', 'answered', 'ok'],
     ['fail', 'failed', 'contradicted'],
     ['unknown', 'unanswered', 'unknown'],
-    ['not-applicable', 'unanswered', 'idle'],
   ] as const)('whose one check says %s is %s', (said, state, source) => {
     expect(states(point('isolation', check, { audits: [audit(said)] }))).toEqual([state, source]);
   });
@@ -134,6 +133,15 @@ describe('a point', () => {
     const failed = { audits: [audit('fail')] };
     expect(point('isolation', { ...check, answer }, failed).state).toBe('failed');
   });
+
+  test('says what is missing if none of its checks applies', () => {
+const audits = [audit('not-applicable')];
+expect(states(point('isolation', check, { audits }))).toEqual(['unanswered', 'idle', 'missing']);
+});
+
+test.each([{ who: 'Your Name' }, { text: 'What you checked, and the result' }])('is not answered by the example %j', (example) => {
+expect(point('writers', { answer: { ...answer, ...example } }).state).toBe('unanswered');
+});
 
   test('fails by an honest no', () => {
     const no = { ...answer, satisfied: false };
