@@ -39,7 +39,7 @@ export function judgeDeclaredFences(
     const whose = ownerless === undefined ? 'any lock' : ownerless.ref.name;
     return {
       state: 'unknown',
-      reason: `no profile states whether a resource checks the fencing token of ${whose}`,
+      reason: `no --profile file states whether the protected resource checks the fencing token of ${whose}`,
       remedy: declaration(ownerless?.ref.name, suggestedFence),
       evidence,
     };

@@ -100,7 +100,7 @@ const holdsInLease: Check = {
   title: 'hold time versus lease',
   severity: 'low',
   reads: [sampleReads],
-  why: 'a lock that is held for many leases depends on renewals, so one pause can lose it during the work',
+  why: 'a lock that is held much longer than its lease depends on renewals, so one pause can lose it during the work',
   fix: 'choose a lease that covers the usual hold time; for long tasks, use checkpoints and a fencing token',
   thresholds: [maxLeases],
   judge: ({ locks }, limits) => {

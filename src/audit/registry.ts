@@ -23,7 +23,7 @@ export function combineChecks(suites: readonly AuditSuite[]): readonly Registere
       return {
         ...check,
         kinds: variants.flatMap(({ kinds }) => kinds),
-        reads: [...new Set(variants.map(({ reads }) => reads))].flat(),
+        reads: [...new Set(variants.flatMap(({ reads }) => reads))],
         judge: (facts, limits) =>
           variants.find(({ kinds }) => kinds.includes(facts.server.kind))?.judge(facts, limits),
       };

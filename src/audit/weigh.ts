@@ -95,7 +95,7 @@ function undecided(
   const { found, wanted, evidence } = judgement;
   return {
     state: 'unknown',
-    reason: `${found}; expected ${wanted}; the severity depends on the purpose ${whose}, which is not declared`,
+    reason: `${found}; expected ${wanted}; the severity depends on the purpose ${whose} (such as efficiency or correctness), which is not configured`,
     remedy: declaration(like, suggestedFence),
     evidence,
   };

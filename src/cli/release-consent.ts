@@ -55,7 +55,7 @@ export function requestedAction(
 function requireReason({ execute, reason }: ActOptions): Text | undefined {
   const given = givenReason(reason);
   if (execute !== true || reason === undefined || given !== undefined) return given;
-  throw new UsageError(`--reason "${stringToText(reason)}" gives no reason`, {
+  throw new UsageError(`--reason "${stringToText(reason)}" does not contain an explanation`, {
     code: 'no-reason',
     hint: 'enter a ticket or an explanation, or omit --reason; nothing was changed',
     definite: true,

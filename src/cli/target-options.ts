@@ -47,7 +47,7 @@ export function addTargetOptions(command: Command): Command {
     )
     .option(
       '--config <file>',
-      'file of contexts (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
+      'config file with named connections (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
     )
     .option('--password-file <file>', 'read the password from a file')
     .option('--ask-password', 'prompt for the password (also: FENCEPOST_PASSWORD)');

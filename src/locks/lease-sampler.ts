@@ -54,7 +54,7 @@ export interface LeaseSource {
 export const gone: Ending = { outcome: 'gone', note: 'the lock was released or expired' };
 export const changedHands: Ending = {
   outcome: 'changed-hands',
-  note: 'another grant took its place',
+  note: 'the lock was acquired again during the observation',
 };
 
 /** @throws {TargetError} the server stopped answering; an `ObservationFailed` after the first poll */

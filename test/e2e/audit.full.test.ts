@@ -123,13 +123,16 @@ describe('fencepost audit', () => {
     expect(await session.ended()).toBe(1);
     const lines = stripVTControlCharacters(session.shown()).split(/\r?\n/);
     const rows = lines.slice(lines.findIndex((line) => line.startsWith('FAIL ')));
-    expect(rows.length).toBeGreaterThan(20);
+    expect(rows.join('\n')).toMatch(/^FAIL .*fix: .*\d+ passed/s);
+    expect(rows.filter((line) => line.startsWith('pass '))).toEqual([]);
     expect(rows.filter((line) => line.length > columns)).toEqual([]);
   });
 
   test('weighs by the purpose that a profile declares, and leaves it unknown without', async () => {
     const without = await audit(redis.target, '--check', 'R11', '-o', 'json');
-    expect(without.stdout).toContain('the purpose of any lock, which is not declared');
+    expect(without.stdout).toContain(
+      'the purpose of any lock (such as efficiency or correctness), which is not configured',
+    );
     expect(without.code).toBe(3);
     const file = join(await mkdtemp(join(tmpdir(), 'fencepost-profile-')), 'profile.yaml');
     // What it says to write is a profile as it stands, and settles the question.

@@ -88,7 +88,7 @@ describe('cleaning a fair queue', () => {
     await stage.raw.hset('import:eu', waiter(9), '1');
     await stage.raw.set('redisson_lock_token:{import:eu}', '41');
     const done = await clean(...(await consent('import:eu')));
-    expect(done.stdout).toMatch(/^waiters +0 told$/m);
+    expect(done.stdout).toMatch(/^waiters +0 notified$/m);
     expect(await stage.raw.hgetall('import:eu')).toEqual({ [waiter(9)]: '1' });
     expect(await stage.raw.get('redisson_lock_token:{import:eu}')).toBe('41');
   });

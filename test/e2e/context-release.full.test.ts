@@ -80,7 +80,7 @@ describe('a lock by its context', () => {
     const args = ['show', 'prod/lock:job', '-o', 'name'];
     const { stdout, stderr } = await fencepost(args, env({ FENCEPOST_TARGET: other.target }));
     expect(stdout).toBe('lock:job\n');
-    expect(stderr).toContain('this is "lock:job" of context prod');
+    expect(stderr).toContain('using "lock:job" of context prod');
   });
 
   test.each([
@@ -181,7 +181,7 @@ describe('context test', () => {
     await raw.call('ACL', 'SETUSER', 'bare', 'on', '>look', '~*', '+@read', '+info', '+ping');
     const { stdout } = await run('context', 'test', '--config', bare);
     expect(stdout).toContain('release      no: scripts were refused; needs +eval');
-    expect(stdout).toContain('clients      no: CLIENT LIST was refused; grant +client|list');
+    expect(stdout).toContain('clients      no: CLIENT LIST was refused; needs +client|list');
   });
 });
 

@@ -72,7 +72,11 @@ describe('a context', () => {
   test.each([
     [['--context', 'jav'], 'unknown context "jav"', 'did you mean "java"?'],
     [['--context', 'wrong'], '"redison" matches no known convention', 'did you mean "redisson"?'],
-    [['--context', 'all', '--target', 'redis://h'], 'not both', 'remove one of the two options'],
+    [
+      ['--context', 'all', '--target', 'redis://h'],
+      'cannot be used together',
+      'remove one of the options',
+    ],
     [['--context', 'all', '--config', '/nowhere.yaml'], 'cannot read the config file', '--config'],
   ])('%s: nothing is asked, and it is said what to do', async (args, told, hint) => {
     const { stderr, code } = await fencepost(['ls', ...args], { FENCEPOST_CONFIG: config });
@@ -92,9 +96,9 @@ describe('a context', () => {
     ]);
     expect(namesOfAll(stdout).sort()).toEqual(['all lock:home-made', 'all order:42']);
     expect(stderr).toContain('cannot reach redis://127.0.0.1:1');
-    expect(stderr).toContain('the password of context "fails" failed: exit code 3');
-    expect(stderr).toContain('nothing of nowhere failed, so some or all');
-    expect(stderr).toContain('nothing of fails failed, so some or all');
+    expect(stderr).toContain('the password command of context "fails" failed: exit code 3');
+    expect(stderr).toContain('reading nowhere failed, so some or all');
+    expect(stderr).toContain('reading fails failed, so some or all');
   });
 
   test.each([['ls'], ['audit', '--check', 'R07', '--fail-on', 'crit']])(
@@ -148,7 +152,7 @@ describe('a context', () => {
     const watched = await on('jobs', 'watch', '-o', 'jsonl', '--for', '1500ms');
     expect(watched.stdout).toContain('"job/1"');
     const audited = await on('jobs', 'audit', '--check', 'R07', '-o', 'json');
-    expect(audited.stdout).toContain('job/1 (the owner value is short)');
+    expect(audited.stdout).toContain('job/1 (the owner value is short,');
     const complete = ['__complete', '--', 'show', '--context', 'jobs', 'j'];
     expect((await fencepost(complete, { FENCEPOST_CONFIG: config })).stdout).toBe('job/1\n');
     await raw.del('job/1');
@@ -187,7 +191,7 @@ describe('a context', () => {
   test('a command that gives no password is told by its exit code, and not shown', async () => {
     const { stderr, code } = await on('fails', 'ls');
     expect(code).toBe(2);
-    expect(stderr).toContain('the password of context "fails" failed: exit code 3');
+    expect(stderr).toContain('the password command of context "fails" failed: exit code 3');
     expect(stderr).not.toContain('secret');
   });
 });
@@ -200,7 +204,7 @@ describe('the context command', () => {
   test('adds a context, makes it the current one, lists it, and takes it out', async () => {
     const added = await context('add', 'mine', lab.target, '--use', '--config', file());
     expect([added.code, added.stdout]).toEqual([0, '']);
-    expect(added.stderr).toContain(`context mine is in ${file()}`);
+    expect(added.stderr).toContain(`saved context mine in ${file()}`);
     const listed = await context('ls', '--config', file());
     expect(listed.stdout).toMatch(/^CURRENT {2}NAME .*\n\* +mine +redis:/);
     // Nobody names a target: the current context is asked.
@@ -232,7 +236,7 @@ describe('the context command', () => {
     await writeFile(loose, await readFile(config, 'utf8'));
     await chmod(loose, 0o644);
     const asked = await context('ls', '-o', 'name', '--config', loose);
-    expect(asked.stderr).toContain(`others may read the config file "${loose}": chmod 600`);
+    expect(asked.stderr).toContain(`other users can read the config file "${loose}": chmod 600`);
     await chmod(loose, 0o662);
     const { stderr, code } = await fencepost(['ls', '--context', 'asks', '--config', loose]);
     expect(code).toBe(2);

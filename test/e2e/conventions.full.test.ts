@@ -38,7 +38,7 @@ describe('the list of conventions', () => {
     const [heading, first] = stdout.split('\n');
     expect(heading).toMatch(/^CONVENTION +SYSTEM +RECOGNISES +WAKES$/);
     expect(first).toMatch(
-      /^acme-job \(own\) +redis +string acme:<name> +PUBLISH acme-done:<name>$/,
+      /^acme-job \(custom\) +redis +string acme:<name> +PUBLISH acme-done:<name>$/,
     );
     expect(stdout).toMatch(/patroni +etcd .*never released/);
     expect(stdout).toMatch(

@@ -98,7 +98,7 @@ describe('an account with few rights', () => {
     const args = ['show', 'lock:a', '--observe', 'off', '--target', url('reader')];
     const { stdout, code } = await fencepost(args);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/may not list the clients/);
+    expect(stdout).toMatch(/lacks permission to list the clients/);
     expect(stdout).toMatch(/^Next: for stronger evidence: .*client\|list/m);
   });
 });

@@ -161,7 +161,7 @@ describe('release', () => {
     expect(stdout).toMatch(/warning +the holder is not notified: lease [0-9a-f]+ lives on/);
     const held = await run('release', name, ...unwatched, '--hold', '10m');
     expect(held.stdout).toContain(`Would replace ${a.key}`);
-    expect(held.stdout).toContain('your hold blocks the waiters (2 waiting)');
+    expect(held.stdout).toContain('--hold keeps the waiters blocked (2 waiting)');
     expect(held.stdout).toMatch(/warning +the fence stays \d+ under the hold/);
   });
 
@@ -171,7 +171,7 @@ describe('release', () => {
       const { stdout } = await run('release', '/locks/by-hand', ...unwatched, ...more);
       expect(stdout).toContain('without a lease');
       expect(stdout).toMatch(/warning +the holder is not notified, and has no lease to revoke/);
-      expect(stdout).not.toContain('lives on');
+      expect(stdout).not.toContain('remains valid');
     }
   });
 
@@ -276,7 +276,7 @@ describe('with users', () => {
     expect([some.code, some.stdout]).toEqual([0, expect.stringContaining(name)]);
     const everything = await listing('s3cretpw');
     expect([everything.code, everything.stdout]).toEqual([4, expect.stringContaining(name)]);
-    expect(everything.stderr).toContain('may not read the whole range (every key)');
+    expect(everything.stderr).toContain('do not allow reading the whole range (every key)');
     expect(everything.stderr).toContain('fencepost ls "/locks/*"');
     const wrong = await listing('wr0ngpw', '/locks/*');
     expect([wrong.code, wrong.stdout]).toEqual([4, '']);

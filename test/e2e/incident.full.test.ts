@@ -109,11 +109,11 @@ test('a recorded double holder is told with the interval, and with what the lock
   };
   const story = [
     /granted to A \(fence 1\), lease 4000 ms/,
-    /recording: the record of A \(fence 1\) is gone: its lease ended, or it was released/,
+    /recording: A \(fence 1\) no longer holds the lock: its lease ended, or it was released/,
     /granted to B \(fence 2\), lease 4000 ms, after A \(fence 1\)/,
     /A \(fence 1\) and B \(fence 2\) work concurrently from here/,
     /A: write o-42 with fence 1 REFUSED stale-token/,
-    /^overlap 1: .* A \(fence 1\) and B \(fence 2\); writes by the older holder: 0 accepted, 1 refused/,
+    /^overlap 1: .* A \(fence 1\) and B \(fence 2\); writes by the older holder: 0 accepted, 1 rejected/,
   ].map(placeOf);
   expect(story).toEqual([...story].sort((a, b) => a - b));
   // A look may end before the worker has its answer, or after.

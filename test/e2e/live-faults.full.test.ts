@@ -108,7 +108,7 @@ describe('an etcd cluster of the user', () => {
     expect(dry).toMatchObject({ code: 0 });
     const ran = await run(marked, steps, ...allowed, ...override);
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-    expect(ran.stdout).toMatch(/CHANGE-LEADER +etcd-\d to etcd-\d/);
+    expect(ran.stdout).toMatch(/CHANGE-LEADER +the leader changed from etcd-\d to etcd-\d/);
     expect(await upOf(own())).toEqual([true, true, true]);
   });
 
@@ -167,7 +167,7 @@ describe('Redis behind a sentinel of the user', () => {
 
   test.each([
     ['failover-clean', 'failover', 'writes to the old primary are lost'],
-    ['writes-paused', 'pause-writes', "other clients' writes would also be lost"],
+    ['writes-paused', 'pause-writes', "other clients' writes would be lost"],
     ['retry-herd', 'crash-primary', 'allow it with --allow retry-herd'],
   ])('is spared %s, whatever is allowed besides', async (name, fault, why) => {
     const config = writeContext(own(), 'chaos: allowed');

@@ -95,7 +95,7 @@ describe('a lock that is not the one seen', () => {
     for (const slip of ['garbage', 'e1.2', '', 'r1.abcd.2', 'r1.abcdef1', 'r1.\u001b[31m']) {
       const done = await stage.release('lock:job', '--expect', slip, ...confirm, ...checked);
       expect(done.code).toBe(2);
-      expect(done.stderr).toContain('is not an expect token');
+      expect(done.stderr).toContain('is not a valid --expect value');
       expect(done.stderr).not.toContain('\u001b');
     }
     expect(await stage.raw.get('lock:job')).toBe(token);

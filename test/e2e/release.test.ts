@@ -123,7 +123,10 @@ describe('an executed release', () => {
     expect(intent).toMatchObject({
       overrides: { 'no-renewal': 'the pod is gone' },
       guards: expect.arrayContaining([
-        expect.objectContaining({ name: 'no-renewal', text: 'the lease was not observed' }),
+        expect.objectContaining({
+          name: 'no-renewal',
+          text: 'the lease was not watched for renewals',
+        }),
       ]) as unknown,
     });
   });
@@ -298,7 +301,7 @@ describe('a Redisson lock that two readers share', () => {
     }
     const unnamed = await stage.release('catalog', ...unwatched);
     expect(unnamed.code).toBe(5);
-    expect(unnamed.stdout).toContain(`name it: --holder ${first} or ${second}`);
+    expect(unnamed.stdout).toContain(`choose one: --holder ${first} or ${second}`);
     const named = ['--holder', second, ...unwatched, ...checked];
     const plan = await stage.release('catalog', ...named, '-o', 'json');
     const grant = /"expect": "([^"]+)"/.exec(plan.stdout)?.[1] ?? '';

@@ -110,9 +110,7 @@ describe('fencepost run in a CI job', () => {
     expect(ran.code).toBe(3);
     const { outcome, cells } = outcomes.parse(JSON.parse(ran.stdout));
     expect(outcome).toBe('inconclusive');
-    expect(cells).toMatchObject([
-      { problems: ["not finished: the run's deadline of 3s was over"] },
-    ]);
+    expect(cells).toMatchObject([{ problems: ["not finished: the run's deadline of 3s passed"] }]);
     nothingIsLeft();
   });
 

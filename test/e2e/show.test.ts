@@ -39,7 +39,7 @@ describe('a lock in full', () => {
   test('with a TTL it says when it frees itself', async () => {
     const { stdout } = await show('lock:export', '--observe', 'off');
     expect(stdout).toMatch(/lease +1[45]m\d*s? left/);
-    expect(stdout).toContain('the lease was not observed (--observe off)');
+    expect(stdout).toContain('the lease was not watched for renewals (--observe off)');
   });
 
   test('two holds of one holder are told, and the waiters are counted', async () => {

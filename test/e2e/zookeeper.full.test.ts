@@ -176,7 +176,7 @@ describe('release', () => {
     await first.create('/shedlock/nightly', '2999-01-01T00:00:00.000Z');
     const { stdout } = await run('release', '/shedlock/nightly', '--observe', 'off');
     expect(stdout).toMatch(/warning +the holder is not notified, and its node has no session/);
-    expect(stdout).not.toContain('lives on');
+    expect(stdout).not.toContain('remains open');
   });
 
   test.each([

@@ -53,7 +53,7 @@ test('history joins it with the events, and metrics count it', async () => {
   expect(told).toMatchObject({ code: 0 });
   expect(told.stdout).toMatch(/^ +4\.000 {2}A: work o-42 with fence 41 REFUSED stale-token/m);
   expect(told.stdout).toMatch(
-    /^overlap 1: 2\.105 to 4\.000 s .*A \(fence 41\) and B \(fence 42\); .* 0 accepted, 1 refused$/m,
+    /^overlap 1: 2\.105 to 4\.000 s .*A \(fence 41\) and B \(fence 42\); .* 0 accepted, 1 rejected$/m,
   );
   expect(told.stderr).toContain(`0.000 is ${startedAt}`);
 

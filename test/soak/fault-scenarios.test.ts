@@ -4,7 +4,7 @@ import { describeFaultScenarios } from '../helpers/shipped-scenarios.ts';
 describeFaultScenarios([
   ['clock-set-back', 'redis', /A CLOCK-JUMP by 1h way back +wall clock off by/],
   ['requests-cut', 'etcd', /A CUT .*to-server: 0 bytes forwarded, [1-9]\d* dropped/],
-  ['renewals-late', 'redis', /A DELAY by 4000ms way to-server +to-server: [1-9]\d* bytes seen/],
+  ['renewals-late', 'redis', /A DELAY by 4000ms way to-server +to-server: [1-9]\d* bytes delayed/],
   ['reply-lost', 'zookeeper', /A acquires +outcome unknown[^]*A confirms +ok/],
   [
     'pool-exhausted',
@@ -25,5 +25,5 @@ describeFaultScenarios([
   ['primary-crashes', 'redis-cluster', /A CRASH-PRIMARY/],
   ['record-removed', 'redis', /A REMOVE-RECORD +DEL answered 1 with \d+ ms left/],
   ['key-evicted', 'redis', /A EVICT +1 keys evicted, 0 expired/],
-  ['leader-changed', 'etcd', /A CHANGE-LEADER +etcd-\d to etcd-\d/],
+  ['leader-changed', 'etcd', /A CHANGE-LEADER +the leader changed from etcd-\d to etcd-\d/],
 ]);

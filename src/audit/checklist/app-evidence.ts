@@ -174,7 +174,10 @@ function completedResult(
   const count = (outcome: TrialReport['outcome']): number =>
     trials.filter((trial) => trial.outcome === outcome).length;
   if (count('violated') > 0)
-    return { state: 'unknown', text: 'the test failed on an invariant that this checklist point does not cover' };
+    return {
+      state: 'unknown',
+      text: 'the test failed on an invariant that this checklist point does not cover',
+    };
   const gap = count('passed') === 0 ? 'no trial passed' : rule.gap(trials, test);
   if (gap !== undefined) return { state: 'unknown', text: gap };
   const limits = test.notCovered.filter((note) => note.includes(`${fault} pair`));

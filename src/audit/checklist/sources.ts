@@ -56,7 +56,8 @@ export function checkResults(
 function checkResult(id: string, audit: SavedAudit, maxAgeMs: number, nowMs: number): SourceResult {
   const source = `check ${id} on ${audit.target}`;
   const check = audit.checks.find((one) => one.id === id);
-  if (check === undefined) return { source, state: 'missing', text: 'the audit report has no result for this check' };
+  if (check === undefined)
+    return { source, state: 'missing', text: 'the audit report has no result for this check' };
   const { state, text, severity } = check;
   const next = `fencepost audit explain ${id}`;
   const counts = severities.indexOf(severity) >= severities.indexOf(audit.failOn);
@@ -198,10 +199,10 @@ export const exampleAnswer = { who: 'Your Name', text: 'What you checked, and th
 export function answerResult(answer: Answer, nowMs: number): SourceResult {
   const { who, when, expires, text, link, satisfied } = answer;
   const words = `${text} (${when}${link === undefined ? '' : `, ${link}`})`;
-if (satisfied && (who === exampleAnswer.who || text === exampleAnswer.text)) {
-const next = 'replace the example values of who and text';
-return { source: who, state: 'missing', text: 'the answer is still the example', next };
-}
+  if (satisfied && (who === exampleAnswer.who || text === exampleAnswer.text)) {
+    const next = 'replace the example values of who and text';
+    return { source: who, state: 'missing', text: 'the answer is still the example', next };
+  }
   if (isPast(expires, nowMs)) {
     const next = 'review the answer and sign it again';
     return { source: who, state: 'stale', text: `expired on ${expires}: ${words}`, next };

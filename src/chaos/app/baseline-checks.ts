@@ -151,14 +151,14 @@ export function missingWork(
   if (idle !== undefined) {
     return {
       code: 'no-work',
-      message: `${idle.name} checks "${idle.on}", but the program changed nothing there (${instance.summary})`,
+      message: `invariant ${idle.name} checks the dependency "${idle.on}", but the program changed nothing there (${instance.summary})`,
       hint,
     };
   }
   if (invariants.length === 0 || writes.some(({ occurrence }) => occurrence > 0)) return undefined;
   return {
     code: 'no-work',
-    message: `the program changed no data through a proxy while it held the lock (${instance.summary})`,
+    message: `fencepost saw no data writes from the program while the program held the lock (${instance.summary})`,
     hint,
   };
 }

@@ -198,8 +198,8 @@ function problemsOf(
     .filter(({ confirmed }) => !confirmed)
     .map(({ invariant }): AppProblem => ({
       code: 'shortened-lease-only',
-      message: `${invariant} was violated only with a shortened lease`,
-      hint: 'The program may check its own deadline. Run the test with --natural-expiry.',
+      message: `${invariant} was violated only when fencepost ended the lease early`,
+      hint: 'The program might track the lease expiry itself. Run the test with --natural-expiry.',
     }));
   const problems = [
     ...earlier,

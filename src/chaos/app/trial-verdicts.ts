@@ -14,7 +14,10 @@ export function pointNotReached({ plan: { point }, baseline }: Trial, a: Instanc
       'The program must do the same work after every "setup".',
     );
   }
-  return { outcome: 'not-reached', note: 'A did not send this request in the trial' };
+  return {
+    outcome: 'not-reached',
+    note: 'instance A did not send the request that triggers the fault',
+  };
 }
 
 /** A program may check for work before it takes the lock, and find none. @throws {Inconclusive} */
@@ -32,7 +35,10 @@ export function noTakeover({ records, blocked, rowLocked }: Trial, b: Instance):
   if (blocked === databaseLock)
     return { outcome: 'not-reached', note: 'B was blocked before it took the lock' };
   if (exchanges.length > 0 && !tried)
-    return { outcome: 'not-reached', note: `B did not request the lock (${b.summary})` };
+    return {
+      outcome: 'not-reached',
+      note: `the second instance, B, did not request the lock (${b.summary})`,
+    };
   throw new Inconclusive(
     'no-takeover',
     `no takeover: B did not acquire the lock after A's lease ended (${b.summary})`,
@@ -42,7 +48,10 @@ export function noTakeover({ records, blocked, rowLocked }: Trial, b: Instance):
 
 export function pairNotReached({ plan }: Trial, b: Instance): Verdict | undefined {
   if (plan.pair === undefined || b.gate.held !== undefined) return undefined;
-  return { outcome: 'not-reached', note: 'B did not send its request in the trial' };
+  return {
+    outcome: 'not-reached',
+    note: 'instance B never sent the request at which this trial pauses it',
+  };
 }
 
 /** Checks that the servers answered the held requests of these instances. @throws {Inconclusive} */

@@ -18,10 +18,10 @@ function nothingTested(trials: readonly TrialReport[]): AppProblem {
   if (!trials.some(({ takeover }) => takeover))
     return {
       code: 'no-takeover',
-      message: `no takeover happened in any ${first.fault} trial: ${first.note ?? ''}`,
+      message: `no other instance took over the lock in any ${first.fault} trial: ${first.note ?? ''}`,
     };
   return {
     code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
-    message: `no ${first.fault} trial tested its point: ${first.note ?? ''}`,
+    message: `no ${first.fault} trial was conclusive: ${first.note ?? ''}`,
   };
 }

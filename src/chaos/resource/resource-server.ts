@@ -126,7 +126,7 @@ async function readRows(
   if ('rows' in answer.reply) return answer.reply.rows;
   throw new UsageError(`the database refused the query: ${stringToText(answer.reply.error)}`, {
     code: 'bad-query',
-    hint: 'one SELECT without side effects',
+    hint: 'write the query as one SELECT without side effects',
     definite: true,
   });
 }

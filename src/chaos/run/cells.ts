@@ -111,17 +111,22 @@ function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
   if (worker?.targets?.includes(kind) !== false) return;
   throw new UsageError(`the worker of ${name} does not support ${kind}`, {
     code: 'protocol-target',
-    hint: `its scenario names ${worker.targets.join(', ')}`,
+    hint: `use a target from worker.targets in the scenario: ${worker.targets.join(', ')}`,
     definite: true,
   });
 }
 
 function requireRunDatabase({ name, worker }: Scenario, live: boolean): void {
   if (worker === undefined && !live) return;
-  const why = live ? 'it requires --lab' : 'its worker cannot reach it';
-  throw new UsageError(`scenario ${name} cannot use the run's own database: ${why}`, {
-    code: 'protocol-target',
-    hint: 'run it on a lock server',
-    definite: true,
-  });
+  const why = live
+    ? 'that database requires --lab'
+    : 'a custom worker cannot connect to that database';
+  throw new UsageError(
+    `scenario ${name} cannot keep its locks in the run's temporary database: ${why}`,
+    {
+      code: 'protocol-target',
+      hint: 'run it on a lock server',
+      definite: true,
+    },
+  );
 }

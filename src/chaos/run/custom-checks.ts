@@ -4,6 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { FencepostError } from '../../domain/errors.ts';
+import { amount } from '../../domain/amount.ts';
 import type {
   InvariantSpec,
   CustomCheck,
@@ -115,9 +116,10 @@ async function querySql(
   try {
     const found = await context.query(query);
     if (isExpectedResult(found, rows, value)) return undefined;
-    if (rows !== undefined) return wrong(`${found.length} rows, not ${rows}`);
+    if (rows !== undefined)
+      return wrong(`the query returned ${amount(found.length, 'row')}, not ${rows}`);
     const actual = found[0] === undefined ? 'no row' : shown(Object.values(found[0])[0]);
-    return wrong(`${actual}, not ${shown(value)}`);
+    return wrong(`the query returned ${actual}, not ${shown(value)}`);
   } catch (error) {
     if (error instanceof FencepostError) return unchecked(error.message);
     throw error;

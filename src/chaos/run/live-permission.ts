@@ -172,7 +172,12 @@ function nameOf({ endpoints, path }: Target, context: string): Seen {
   const guard = 'production-name';
   const names = [context, path, ...endpoints.map(displayEndpoint)];
   const found = names.find((name) => ofProduction.test(name));
-  if (found === undefined) return { guard, state: 'ok', text: 'no name suggests production' };
+  if (found === undefined)
+    return {
+      guard,
+      state: 'ok',
+      text: 'the context, path and host names do not look like production',
+    };
   return { guard, state: 'refused', text: `"${found}" looks like a production name` };
 }
 

@@ -298,7 +298,10 @@ class Script {
 function faultOutcome(report: FaultReport, note: string): Outcome {
   const wrong = report.evidence.find(({ holds }) => !holds);
   if (wrong === undefined) return { status: 'done', note };
-  return { status: 'failed', note: `${report.fault} is not proven: ${wrong.fact}` };
+  return {
+    status: 'failed',
+    note: `fault ${report.fault} is not proven to have taken effect; this check failed: ${wrong.fact}`,
+  };
 }
 
 function meets(result: ResultMessage, expect: StepExpectation): boolean {

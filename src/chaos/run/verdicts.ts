@@ -84,9 +84,10 @@ export function controlProblems(
     .filter(({ result }) => result !== 'went-red' && result !== 'prevented')
     .map(({ mutate, result, note }) => `control ${mutate} ${controlWords[result]}: ${note}`);
   const red = controls.some(({ result }) => result === 'went-red');
-  // A violation that was expected and found shows the same.
+  // A violation in the main run shows the same.
   const seen = main?.invariants.some(
-    ({ verdict, expected }) => verdict === 'violated' && expected === 'violated',
+    ({ verdict, expected, reportOnly }) =>
+      verdict === 'violated' && (expected === 'violated' || !reportOnly),
   );
   if (red || seen === true || broken.length > 0) return broken;
   return [

@@ -53,7 +53,10 @@ function parseInvariant(
   const [entry, more] =
     typeof value === 'string' ? [nameAndLevel(value, known)] : (entriesOf(value) ?? []);
   if (entry === undefined || more !== undefined) {
-    problems.push({ path, message: 'an invariant is a name, or one name with its options' });
+    problems.push({
+      path,
+      message: 'an invariant must be a name, or a mapping of one name to its options',
+    });
     return undefined;
   }
   const [name, detail] = entry;
@@ -123,7 +126,11 @@ function checkLevel(
   problems: Problem[],
 ): void {
   if (level === undefined && levels.length > 0) {
-    problems.push({ path, message: `"${name}" needs a level`, hint: levels.join(', ') });
+    problems.push({
+      path,
+      message: `invariant "${name}" needs one of these levels`,
+      hint: levels.join(', '),
+    });
   } else if (level !== undefined && !levels.includes(level)) {
     problems.push({ path, ...unknownWord(level, levels, `"${name}" has no level`) });
   }

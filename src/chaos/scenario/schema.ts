@@ -196,7 +196,10 @@ function checkWorkers(
       problems.push({ path, message: `worker "${worker}" is listed twice` });
     }
     if (reserved.includes(worker)) {
-      problems.push({ path, message: `"${worker}" is a reserved step keyword` });
+      problems.push({
+        path,
+        message: `a worker cannot be named "${worker}", which is a reserved step keyword`,
+      });
     }
   }
 }

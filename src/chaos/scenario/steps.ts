@@ -351,7 +351,10 @@ function stepId(
   if (customId !== undefined) {
     const at = { path: [...path, 'id'] };
     if (typeof customId !== 'string' || !idShape.test(customId)) {
-      problems.push({ ...at, message: 'an id is made of letters, digits, ".", "-" and "_"' });
+      problems.push({
+        ...at,
+        message: 'a step id can contain only letters, digits, ".", "-" and "_"',
+      });
     } else if (taken.has(customId))
       problems.push({ ...at, message: `the id "${customId}" is already used` });
     else return customId;

@@ -65,7 +65,7 @@ function lostTrials(shards: readonly TrialShard[]): readonly AppProblem[] {
     .filter((id) => !ran.has(id))
     .map((id) => ({
       code: 'shard-mismatched',
-      message: `no shard ran ${id}, because the shards found different requests`,
+      message: `no shard ran trial ${id}, because the program sent different requests on different shards`,
       hint: 'Make the program do the same work on every machine, or run without --shard.',
     }));
 }

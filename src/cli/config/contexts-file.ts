@@ -93,12 +93,15 @@ export async function checkPatterns(
   const wrong = patterns.find((one) => !ids.map(stringToText).some(globMatcher([one])));
   if (wrong === undefined) return;
   const near = nearestName(wrong, ids);
-  throw new UsageError(`the context’s "${wrong}" matches no known convention`, {
-    code: 'unknown-convention',
-    hint:
-      near === undefined
-        ? '`fencepost conventions` lists the conventions'
-        : `did you mean "${near}"?`,
-    definite: true,
-  });
+  throw new UsageError(
+    `in the context’s list of conventions, "${wrong}" matches no known convention`,
+    {
+      code: 'unknown-convention',
+      hint:
+        near === undefined
+          ? '`fencepost conventions` lists the conventions'
+          : `did you mean "${near}"?`,
+      definite: true,
+    },
+  );
 }

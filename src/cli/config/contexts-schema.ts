@@ -96,7 +96,7 @@ const passwordShape = z.unknown().transform((value, context): PasswordPlace => {
   const params = { hint: placeHint };
   context.addIssue({
     code: 'custom',
-    message: "specify the password's source, not the password",
+    message: '"password" must name a source (env, file or command), not contain the password',
     params,
   });
   return z.NEVER;

@@ -65,7 +65,10 @@ function ungranted({ operation, seq, fate }: Attempt): Violation | undefined {
   if (grant === undefined)
     return { witness: [seq], note: `${what} was accepted without any grant` };
   if (startNs < grant.startNs) {
-    return { witness: [seq, grant.proof.invoke.seq], note: `${what} began before its grant` };
+    return {
+      witness: [seq, grant.proof.invoke.seq],
+      note: `${what} began before the lock was granted`,
+    };
   }
   const { release } = grant;
   if (release === undefined || startNs <= release.startNs || release.outcome === 'fail') {

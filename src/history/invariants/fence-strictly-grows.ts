@@ -111,7 +111,7 @@ function againstServiceOrder(observed: readonly ObservationRow[]): Violation | u
     if (before !== undefined && !again && before.fence >= grant.fence) {
       return {
         witness: [before.seq, grant.seq],
-        note: `in the service's own order token ${before.fence} was followed by ${grant.fence}`,
+        note: `the fencing token did not increase: the lock service granted ${before.fence}, then ${grant.fence}`,
       };
     }
     last.set(grant.epoch, grant);

@@ -90,7 +90,7 @@ function prolonged(history: HistoryIndex, lock: LockHistory): Violation | undefi
     if (foreign === undefined) continue;
     return {
       witness: [before.seq, foreign.invoke.seq, now.seq],
-      note: `the TTL of ${owner} increased with ${foreign.invoke.worker}'s renewal`,
+      note: `${foreign.invoke.worker}'s renewal increased the lock's TTL while another owner (${owner}) held it`,
     };
   }
   return undefined;
@@ -130,7 +130,7 @@ function recreated(lock: LockHistory): Violation | undefined {
     if (since === undefined || renewal === undefined) continue;
     return {
       witness: [since, renewal.invoke.seq, fact.seq],
-      note: `a renewal re-created the removed record of ${now}`,
+      note: `the lock record of owner ${now} was gone, and a renewal re-created it`,
     };
   }
   return undefined;

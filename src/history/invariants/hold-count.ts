@@ -62,7 +62,7 @@ function miscounted(
   if (said === undefined || (said >= expected.min && said <= expected.max)) return undefined;
   return {
     witness: [before?.seq ?? lastSeq(grant.proof), lastSeq(operation)],
-    note: `after its ${operation.invoke.action} ${grantName(grant)} held the lock ${times(expected)}, but the service reported ${said}`,
+    note: `wrong reentrant hold count: ${grantName(grant)} should hold the lock ${times(expected)} after its ${operation.invoke.action}, but the service reported a count of ${said}`,
   };
 }
 

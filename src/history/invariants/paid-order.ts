@@ -30,7 +30,7 @@ function judge(lock: LockHistory): Findings {
     if (paid !== undefined && closed !== undefined) {
       violation ??= {
         witness: [paid, closed],
-        note: `order "${subject}" was paid and closed`,
+        note: `order "${subject}" was both paid and closed as unpaid`,
       };
     }
     const pay = paid !== undefined || order.maybe.has('pay');

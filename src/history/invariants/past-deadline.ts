@@ -73,6 +73,6 @@ function begunLate(
   const what = `${invoke.worker} began ${invoke.business ?? invoke.action}`;
   return {
     witness: [...bothSeqs(source), invoke.seq],
-    note: `${what} ${formatNs(lateNs)} past the lease of its ${source.invoke.action}, counted from the request`,
+    note: `${what} ${formatNs(lateNs)} after its lease expired (the lease is timed from its ${source.invoke.action} request)`,
   };
 }

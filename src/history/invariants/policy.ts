@@ -74,7 +74,7 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
   const word = policyWords.find((known) => known === spec.level);
   const found = word && judges[word](history, lock, spec.options, boundNs);
   if (found !== undefined) return found;
-  throw new UsageError(`policy ${spec.level ?? ''} is not declared`, {
+  throw new UsageError(`cannot check policy "${spec.level ?? ''}": no value is set for it`, {
     code: 'bad-option',
     hint: 'write its value under `policy` in the scenario',
     definite: true,

@@ -114,7 +114,7 @@ function lateness(
       : `${grantName(to)} was granted the lock after ${formatNs(to.grantedNs - startNs)}`;
   return {
     witness: [startSeq, requested.invoke.seq, ...(to === undefined ? [] : [lastSeq(to.proof)])],
-    note: `${grantName(from)} had to be replaced within ${formatNs(boundNs)}; ${what}`,
+    note: `expected the lock to pass from ${grantName(from)} to a new holder within ${formatNs(boundNs)}; ${what}`,
   };
 }
 

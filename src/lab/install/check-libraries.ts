@@ -13,10 +13,13 @@ export async function checkLibraries(root: string, program: ServerProgram): Prom
     const output = await runProgram('ldd', [file], { env });
     const missing = [...output.matchAll(/^\s*(\S+) => not found/gm)].map(([, name]) => name);
     if (missing.length === 0) continue;
-    throw new TargetError(`${program.name} needs ${missing.join(', ')}, found in no package`, {
-      code: 'library-missing',
-      hint: `install ${program.name} with your package manager, and make sure that it is on PATH`,
-      definite: true,
-    });
+    throw new TargetError(
+      `${program.name} requires shared libraries that were not found: ${missing.join(', ')}`,
+      {
+        code: 'library-missing',
+        hint: `install ${program.name} with your package manager, and make sure that it is on PATH`,
+        definite: true,
+      },
+    );
   }
 }

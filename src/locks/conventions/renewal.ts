@@ -30,7 +30,9 @@ export function overdueAfterMs(
   const { afterFraction, maxLeaseMs = Infinity } = schedule;
   const leaseMs = grantedMs ?? ttlMs;
   if (leaseMs > maxLeaseMs) {
-    return unknown(`this library may never renew a lease over ${formatDuration(maxLeaseMs)}`);
+    return unknown(
+      `a lease longer than ${formatDuration(maxLeaseMs)} might have been set by the application, and the lock library does not renew such leases`,
+    );
   }
   const overdueTtlMs = (leaseMs * (1 - afterFraction)) / 2;
   const waitMs = Math.max(0, Math.ceil(Math.min(ttlMs, leaseMs) - overdueTtlMs));

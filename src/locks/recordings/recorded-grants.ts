@@ -105,6 +105,6 @@ function endOf({ end, watchedUntil }: RecordedHold): FenceRecord['ended'] {
     case 'lease-may-have-ended':
       return { how: 'lease-ended-or-deleted', at: end.at };
     case 'unknown':
-      return { how: 'unknown', reason: `ended by ${end.at}, cause unknown` };
+      return { how: 'unknown', reason: `ended at or before ${end.at}, cause unknown` };
   }
 }

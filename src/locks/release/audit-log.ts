@@ -95,7 +95,7 @@ export class AuditLog {
   readonly #copyTo: string | undefined;
   readonly #lines: readonly AuditLine[];
   /** Saves a bulk release from reading the whole file again for each line. */
-#tail: (Tail & { readonly version: string }) | undefined;
+  #tail: (Tail & { readonly version: string }) | undefined;
   /** Why nothing can be appended, or undefined. */
   readonly problem: string | undefined;
   /** Number of the first line that does not continue the one before; undefined: whole. */
@@ -179,33 +179,39 @@ export class AuditLog {
     });
   }
 
-async #appendTo(handle: FileHandle, entry: AuditEntry): Promise<AuditPlace & { readonly line: string }> {
-  const at = new Date().toISOString();
-  const day = at.slice(0, 10);
-  const tail = this.#tail?.version === (await versionOf(handle, day)) ? this.#tail : tailOf(await readFile(this.#file, 'utf8'), day);
-  const line = formatLine({ at, schemaVersion: 1, ...entry, previous: digest(tail.line) });
-  await appendLines(handle, line);
-  const written = { number: tail.number + 1, line: line.trimEnd() };
-  this.#tail = { ...written, version: await versionOf(handle, day) };
-  return { file: this.#file, day, ...written };
-}
+  async #appendTo(
+    handle: FileHandle,
+    entry: AuditEntry,
+  ): Promise<AuditPlace & { readonly line: string }> {
+    const at = new Date().toISOString();
+    const day = at.slice(0, 10);
+    const tail =
+      this.#tail?.version === (await versionOf(handle, day))
+        ? this.#tail
+        : tailOf(await readFile(this.#file, 'utf8'), day);
+    const line = formatLine({ at, schemaVersion: 1, ...entry, previous: digest(tail.line) });
+    await appendLines(handle, line);
+    const written = { number: tail.number + 1, line: line.trimEnd() };
+    this.#tail = { ...written, version: await versionOf(handle, day) };
+    return { file: this.#file, day, ...written };
+  }
 }
 
 /** The last line of a log, and the number of lines written today. */
 interface Tail {
-readonly line: string;
-readonly number: number;
+  readonly line: string;
+  readonly number: number;
 }
 
 function tailOf(text: string, day: string): Tail {
-const number = text.split('\n').filter((line) => line.startsWith(`{"at":"${day}`)).length;
-return { line: lastLine(text), number };
+  const number = text.split('\n').filter((line) => line.startsWith(`{"at":"${day}`)).length;
+  return { line: lastLine(text), number };
 }
 
 /** Changes when the file is modified or replaced, and at midnight UTC. */
 async function versionOf(handle: FileHandle, day: string): Promise<string> {
-const { ino, size, mtimeMs } = await handle.stat();
-return [ino, size, mtimeMs, day].join(' ');
+  const { ino, size, mtimeMs } = await handle.stat();
+  return [ino, size, mtimeMs, day].join(' ');
 }
 
 /** Reads the text of a log. Lines that are no records are passed over: the chain tells of them. */

@@ -109,7 +109,7 @@ async function readCandidate(captured: LockSnapshot, context: BulkContext): Prom
   const { identity, recognition, ref } = captured;
   if (identity === undefined || isOtherRecord(captured)) {
     throw new UsageError(
-      'the capture has no single lock grant for this record; use `fencepost show`',
+      'the capture file does not identify one holder to release; inspect the lock with `fencepost show`',
       { code: 'no-grant' },
     );
   }
@@ -145,7 +145,9 @@ async function sampleAfter(
   );
   return {
     windowMs,
-    neededMs: unknown('a bulk release does not wait until a renewal is overdue'),
+    neededMs: unknown(
+      'a bulk release does not observe each lock long enough to detect a missed renewal',
+    ),
     observations: [{ atMs, ttlMs: ttlMsOf(now), incarnation: request.expect, epoch: undefined }],
     renewals: renewed ? partial(1, 'the lease was read only twice') : known(0),
     outcome: renewed ? 'renewed' : 'not-renewed',

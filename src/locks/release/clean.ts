@@ -171,7 +171,7 @@ function previewOf({ removes, wakes }: Leftovers): ReleasePreview {
   return {
     deletes: removes,
     wakes,
-    next: unknown('the queue can advance'),
+    next: unknown('clean does not determine which waiter acquires the lock next'),
     raisesFence: undefined,
     atomicity: cleanAtomicity,
     alsoFalls: known([]),

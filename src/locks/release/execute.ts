@@ -143,7 +143,10 @@ async function pollAgain(
   if (now === undefined || isAbsent(now, plan.detail.ref.holder))
     return { ...nothingSent, outcome: 'already-gone' };
   if (now.identity === undefined && now.holders.kind === 'partial') {
-    return refusal(`the grant cannot be compared: ${now.holders.reason}`, 'run the command again');
+    return refusal(
+      `cannot check that the holder is unchanged: ${now.holders.reason}`,
+      'run the command again',
+    );
   }
   if (now.identity?.expect === plan.detail.identity?.expect)
     return lateRenewal(plan, now, sentAtMs);

@@ -273,9 +273,9 @@ function requireToken(given: string, seen: string): void {
     return `${kind}.${parts.map((part) => (/^\d+$/.test(part) ? '#' : '?')).join('.')}.${digits}`;
   };
   if (form(given) === form(seen)) return;
-  throw new UsageError(`"${stringToText(given)}" is not an expect token of this target`, {
+  throw new UsageError(`"${stringToText(given)}" is not a valid --expect value for this target`, {
     code: 'bad-expect',
-    hint: `\`fencepost show\` prints it; the current grant is ${seen}`,
+    hint: `\`fencepost show\` prints the value for --expect; it is currently ${seen}`,
     definite: true,
   });
 }

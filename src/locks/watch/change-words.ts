@@ -20,7 +20,8 @@ function say<K extends ChangeKind>(kind: K, change: ByKind[K]): string {
 
 const sentences: { readonly [K in ChangeKind]: (change: ByKind[K]) => string } = {
   gap: ({ lostMs, reason }) => `not watched for ${formatDuration(lostMs)}: ${reason}`,
-  seen: ({ state, owners, fence }) => `${state}${list(owners, ' by ')}${withFence(fence)}`,
+  seen: ({ state, owners, fence }) =>
+    `${state}${list(owners, state === 'held' ? ' by ' : ', held by ')}${withFence(fence)}`,
   taken: ({ owner, fence }) => `taken by ${ownerName(owner)}${withFence(fence)}`,
   retaken: ({ owner, oldFence, fence }) =>
     `taken again by ${ownerName(owner)}${fromTo(oldFence, fence)}`,

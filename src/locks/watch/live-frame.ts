@@ -104,7 +104,7 @@ function headLine(input: FrameInput): string {
   const to = Math.min(locks.length, from + lockLinesOf(input));
   const hidden = help || (from === 0 && to === locks.length);
   const part = hidden ? '' : `  rows ${from + 1}–${to} of ${countWord(locks.length)}`;
-  return `${targets.join(' ')}  ${count}${attention}${part}  by ${order}`;
+  return `${targets.join(' ')}  ${count}${attention}${part}  sorted by ${order}`;
 }
 
 function hotLine({ locks }: FrameInput): string {
@@ -142,7 +142,8 @@ function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
   const target: Column<LiveLock> = {
     title: 'TARGET',
     cell: (lock) => targets[lock.target] ?? '',
-    shrinkTo: 8,
+    shrinkTo: 12,
+    cut: 'middle',
     cutRank: 1,
     dropRank: 9,
   };
@@ -209,7 +210,7 @@ function ttlCell(lock: LiveLock, nowMs: number): string {
 function lastCell({ last }: LiveLock, nowMs: number): string {
   if (last === undefined) return '';
   const agoS = Math.max(0, Math.round((nowMs - last.atMs) / 1000));
-  return `${formatDuration(agoS * 1000).replace(/^0ms$/, 'now')} ${changeSentence(last)}`;
+  return `${agoS === 0 ? 'now' : `${formatDuration(agoS * 1000)} ago`}: ${changeSentence(last)}`;
 }
 
 function eventLine(

@@ -123,7 +123,7 @@ function ambiguities(document: Document, meant: MeantWords): readonly YamlProble
       if (isAlias(node)) {
         add(
           anchors.has(node.source)
-            ? { message: 'aliases are not allowed', hint: 'repeat the value instead' }
+            ? { message: 'YAML aliases (*name) are not allowed', hint: 'repeat the value instead' }
             : leadingStar,
         );
       } else if (node.anchor !== undefined || node.tag !== undefined) {

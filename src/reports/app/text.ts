@@ -47,7 +47,9 @@ export function summary(report: AppReport): string {
     ...shardSummary(report),
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(expiries.has('shortened') ? ['shortened leases'] : []),
-    ...(expiries.has('natural') ? ['natural expiry'] : []),
+    ...(expiries.has('natural')
+      ? [expiries.has('shortened') ? 'some with natural expiry' : 'natural expiry']
+      : []),
     formatDuration(tookMs),
   ].join(' · ');
 }

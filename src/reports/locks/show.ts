@@ -271,7 +271,8 @@ function recordingLines(recorded: ShownRecording | undefined, paint: Paint): rea
 function livenessLines({ liveness, sample }: ShownLock, paint: Paint): readonly string[] {
   if (liveness === undefined) return [];
   const verdict = paintVerdict(liveness.verdict, paint);
-  const watched = sample === undefined ? ['the lease was not observed (--observe off)'] : [];
+  const watched =
+    sample === undefined ? ['the lease was not watched for renewals (--observe off)'] : [];
   return [verdict, ...liveness.reasons, ...watched];
 }
 

@@ -44,7 +44,7 @@ export interface Diagnosis {
 
 export function stuckHeadline(found: number, { checked, observedMs }: StuckSummary): string {
   const observed = observedMs === 0 ? '' : ` · observed for ${formatDuration(observedMs)}`;
-  return `${countWord(found)} of ${amount(checked, 'lock')} found to need attention${observed}`;
+  return `${countWord(found)} of ${amount(checked, 'lock')} ${found === 1 ? 'needs' : 'need'} attention${observed}`;
 }
 
 export function undecidedLine({ count, names, reason }: Undecided): string {
@@ -72,6 +72,9 @@ export function suspectLines(
 /** Only the operator can know that the holder of such a lock has stopped. */
 export function undecidedAdvice(undecided: readonly Undecided[]): readonly string[] {
   return undecided.some(({ code }) => code === 'long-lease' || code === 'open-session')
-    ? ['if you know that a holder has stopped: fencepost release NAME --execute']
+    ? [
+        'if you know that a holder has stopped: fencepost release NAME --execute',
+        'for many locks, use `ls PATTERN --save FILE`, then `release --from FILE`',
+      ]
     : [];
 }

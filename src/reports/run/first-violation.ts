@@ -32,7 +32,10 @@ function completedAt({ witness }: InvariantReport): number {
   return witness.length === 0 ? Number.MAX_SAFE_INTEGER : Math.max(...witness);
 }
 
-export function violationHtml({ cell, execution, invariant }: Violation, report: RunReport): string {
+export function violationHtml(
+  { cell, execution, invariant }: Violation,
+  report: RunReport,
+): string {
   const { expected, note, because, witnessLines } = invariant;
   const tone = invariantTone(invariant);
   const kind = expected === 'violated' ? 'Expected violation' : 'First violation';
@@ -40,11 +43,15 @@ export function violationHtml({ cell, execution, invariant }: Violation, report:
     ({ fault, target, beganAtMs, proven }) =>
       `${fault} of ${target} at ${(beganAtMs / 1000).toFixed(2)} s${proven ? '' : ' (not proven)'}`,
   );
+  // A custom invariant has no witness events, so the steps stand in for them.
+  const steps = execution.timeline.map(({ text }) => text).join(' → ');
   return [
     `<div class="first${tone === 'bad' ? '' : ' expected'}">`,
     element('strong', `${kind}: ${invariant.invariant} in ${cellName(cell, report)}`, tone),
     element('p', `Cause: ${note}`),
-    `<ol>${witnessLines.map((line) => element('li', line)).join('')}</ol>`,
+    witnessLines.length === 0
+      ? element('p', `Steps: ${steps}`)
+      : `<ol>${witnessLines.map((line) => element('li', line)).join('')}</ol>`,
     faults.length === 0 ? '' : element('p', `Injected faults: ${faults.join('; ')}`),
     because === undefined ? '' : element('p', `Expected ${expected}: ${because}`),
     '</div>',

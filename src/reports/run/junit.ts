@@ -110,7 +110,10 @@ function faultCase(fault: NonNullable<CellReport['main']>['faults'][number]): Ca
     .filter(({ holds }) => !holds)
     .map(({ source, fact }) => `${source}: ${fact}`)
     .join('\n');
-  return { name, problem: { kind: 'error', message: 'the fault is not proven', text } };
+  return {
+    name,
+    problem: { kind: 'error', message: 'no proof that the injected fault took effect', text },
+  };
 }
 
 function controlCase(control: CellReport['controls'][number]): Case {

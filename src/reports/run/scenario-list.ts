@@ -1,6 +1,7 @@
 /** The list of scenarios for people: a block each. */
 import { formatDuration } from '../../domain/duration.ts';
 import { printable } from '../../platform/terminal/escape.ts';
+import { hang } from '../../platform/terminal/width.ts';
 
 /** One scenario as it is listed. */
 export interface ScenarioView {
@@ -18,15 +19,17 @@ export interface ScenarioView {
   readonly typicalMs: number;
 }
 
+const valueIndent = 14;
+
 /** Ends with a line break. */
-export function renderScenarioList(scenarios: readonly ScenarioView[]): string {
+export function renderScenarioList(scenarios: readonly ScenarioView[], columns = 100): string {
   const totalMs = scenarios.reduce((sum, { typicalMs }) => sum + typicalMs, 0);
   const lines = [
     ...scenarios.flatMap(blockOf),
     `${scenarios.length} ${scenarios.length === 1 ? 'scenario' : 'scenarios'} · ` +
       `about ${formatDuration(totalMs)} in sequence; up to three run in parallel`,
   ];
-  return `${lines.map(printable).join('\n')}\n`;
+  return `${lines.flatMap((line) => hang(printable(line), valueIndent, columns)).join('\n')}\n`;
 }
 
 function blockOf(scenario: ScenarioView): readonly string[] {
@@ -34,8 +37,8 @@ function blockOf(scenario: ScenarioView): readonly string[] {
   return [
     `${name}: ${title}`,
     `  faults      ${faults.join(', ') || 'none'}`,
-    ...wrapped('  invariants  ', scenario.invariants),
-    ...wrapped('  needs       ', needsOf(scenario)),
+    `  invariants  ${scenario.invariants.join(', ')}`,
+    `  needs       ${needsOf(scenario).join('; ')}`,
     `  takes       about ${formatDuration(typicalMs)}`,
     '',
   ];
@@ -50,24 +53,6 @@ function needsOf(scenario: ScenarioView): readonly string[] {
     ...(servers > 1 ? [`${servers} servers or more`] : []),
     ...(worker === undefined ? [] : [`a custom worker (${worker.join(' ')})`]),
     `--lab on ${lab.join(' ')}`,
-    target.length === 0 ? 'not --target' : `--target on ${on}${allowed}`,
+    target.length === 0 ? 'cannot run with --target' : `--target on ${on}${allowed}`,
   ];
-}
-
-const widest = 100;
-
-/** The words behind `head`, in lines of at most 100 cells. */
-function wrapped(head: string, words: readonly string[]): readonly string[] {
-  const lines: string[] = [];
-  let line = head;
-  for (const [at, word] of words.entries()) {
-    const next = at < words.length - 1 ? `${word},` : word;
-    const fits = line.trim() === '' || line.length + next.length <= widest;
-    if (!fits) {
-      lines.push(line.trimEnd());
-      line = ' '.repeat(head.length);
-    }
-    line += `${next} `;
-  }
-  return [...lines, line.trimEnd()];
 }

@@ -124,7 +124,7 @@ describe('an account that an application has', () => {
     await user('wide', '~*', '+@all');
     expect(await rights('own')).toMatchObject({
       state: 'unknown',
-      reason: 'no lock exists on which to test the permissions of own on',
+      reason: 'no lock exists on which to test the permissions of own',
     });
     for (const name of ['own:lock', 'other:lock']) {
       await raw.set(name, '8f14e45fceea167a5a36dedd4bea2543', 'PX', 60_000);

@@ -37,7 +37,8 @@ describe('X01, the resources that check the fence', () => {
     expect(judge('X01', [])).toMatchObject({ state: 'unknown' });
     expect(judge('X01', [orders], 'job:1')).toMatchObject({
       state: 'unknown',
-      reason: 'no profile states whether a resource checks the fencing token of job:1',
+      reason:
+        'no --profile file states whether the protected resource checks the fencing token of job:1',
     });
   });
 

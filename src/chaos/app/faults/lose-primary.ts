@@ -75,5 +75,8 @@ async function loseAtPoint(trial: Trial, a: Instance, loss: PrimaryLoss): Promis
 function notReached(trial: Trial, a: Instance): Verdict {
   if (!a.gate.trace.exchanges.some(({ request }) => request.awaitsReplicas === true))
     return pointNotReached(trial, a);
-  return { outcome: 'not-reached', note: 'A stopped after no replica confirmed its write' };
+  return {
+    outcome: 'not-reached',
+    note: 'instance A did not continue, because no replica confirmed its write',
+  };
 }

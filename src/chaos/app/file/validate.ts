@@ -112,7 +112,7 @@ function* actionProblems({ app }: AppSpec): Iterable<Problem> {
       yield {
         path: ['app', key],
         atKey: true,
-        message: `"${key}" applies only to services`,
+        message: `"${key}" applies only to an application in service mode`,
         hint: 'add "mode: service"',
       };
     }
@@ -174,7 +174,7 @@ function* referenceProblems(
   if (name === lockChannel && type !== 'http') {
     yield {
       path,
-      message: 'the lock service is not a database',
+      message: 'cannot run SQL on the lock service, because it is not a SQL database',
       hint: `set lock.system to ${type}, or name a dependency`,
     };
     return;
@@ -212,7 +212,7 @@ function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterab
     ) {
       yield {
         path,
-        message: `"${name}" is never checked after the program has started`,
+        message: `invariant "${name}" is checked only before the program starts`,
         hint: 'add "after" to "when"',
       };
     }

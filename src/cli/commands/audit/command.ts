@@ -37,7 +37,10 @@ export const registerAudit: RegisterCommand = (program, io, setExit) => {
     .option('--keys', 'check only the names and scope of the current locks')
     .option('--as <user>', "also check this user's permissions")
     .option('--list', 'list the checks without running them')
-    .option('--profile <file>', 'file of lock purposes and thresholds (also: FENCEPOST_PROFILE)')
+    .option(
+      '--profile <file>',
+      'read the purpose of each lock and the audit thresholds from this file (also: FENCEPOST_PROFILE)',
+    )
     .option(
       '--waivers <file>',
       'file of accepted findings, each with an owner and expiry date (also: FENCEPOST_WAIVERS)',

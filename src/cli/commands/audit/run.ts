@@ -14,6 +14,7 @@ import { stringToText } from '../../../domain/text.ts';
 import { auditJson, auditJunit, auditMarkdown } from '../../../reports/audit/terminal.ts';
 import { explainCheck, renderCheckList } from '../../../reports/audit/checks.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
+import { hang } from '../../../platform/terminal/width.ts';
 import { auditSarif } from '../../../reports/audit/sarif.ts';
 import { renderAudit } from '../../../reports/audit/table.ts';
 import { reportMissing } from '../../exit.ts';
@@ -48,7 +49,12 @@ const defaultLeaseMs = 10_000;
  */
 export async function explain(id: string, io: Io): Promise<ExitCode> {
   const check = findCheck(combineChecks(await auditSuites()), id);
-  return print(explainCheck(check).join('\n'), io);
+  return print(
+    explainCheck(check)
+      .flatMap((line) => hang(line, 9, io.columns))
+      .join('\n'),
+    io,
+  );
 }
 
 /**

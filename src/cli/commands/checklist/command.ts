@@ -55,7 +55,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .argument('[file]', 'file to write', defaultFile)
     .option('--service <name>', 'name of your service')
     .option('--who <name>', 'person or team that signs the answers')
-    .option('--expires <day>', 'last date on which the answers are valid')
+    .option('--expires <day>', 'last date on which the --answer sign-offs are valid')
     .option('--answer <text>', 'POINT=TEXT (repeatable)', listValue)
     .addOption(
       new Option('--for <kind>', 'kind of lock service, if no target is given').choices(

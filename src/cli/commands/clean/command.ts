@@ -26,17 +26,24 @@ export const registerClean: RegisterCommand = (program, io, setExit) => {
     .command('clean')
     .description('Remove the expired waiter and holder entries of a lock, and verify the result.')
     .argument('<name>', 'the name as `ls` prints it; no patterns')
-    .option('--execute', 'remove the entries instead of only printing the plan')
-    .option('--expect <token>', 'token of the entries to remove, as `show` prints it')
+    .option('--execute', 'remove the expired entries instead of only printing the plan')
+    .option(
+      '--expect <token>',
+      'remove the entries only if they still match this token from `show`',
+    )
     .option('--confirm <name>', "the lock's name, to confirm without a terminal")
-    .option('--override <guard=reason>', 'override a guard and log the reason', listValue)
+    .option(
+      '--override <guard=reason>',
+      'override a failed safety check and log the reason',
+      listValue,
+    )
     .option('--reason <text>', 'reason or ticket for the release log')
     .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
     .option('--convention <id>', 'use this convention instead of detecting one')
-    .option('--audit-log <file>', 'path of the release log')
+    .option('--audit-log <file>', 'append a record of the removal to this release log')
     .option(
       '--audit-copy <command>',
-      'send each log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
+      'also send each new release log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
     );
   addOutputOption(command, ['text', 'json']);

@@ -59,7 +59,7 @@ Missing permissions are listed. The exit code is 4 if a context is unreachable.`
 function addConfigOption(command: Command): Command {
   return command.option(
     '--config <file>',
-    'file of contexts (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
+    'config file with named connections (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
   );
 }
 
@@ -139,7 +139,7 @@ function registerAdd(context: Command, io: Io): void {
   const command = context
     .command('add')
     .description('Add a context to the config file without connecting to it.')
-    .argument('<new-name>', 'letters, digits, ".", "_" and "-"')
+    .argument('<new-name>', 'context name: letters, digits, ".", "_" and "-"')
     .argument('<target>', 'URL of the lock service, without a password');
   addAccountOptions(command)
     .option('--production', 'require --expect, a reason and confirmation for every release')
@@ -186,11 +186,11 @@ function addAccountOptions(command: Command): Command {
     .option('--release-username <name>', 'account that only `release` uses')
     .option(
       '--release-password-env <variable>',
-      "read the account's password from this environment variable",
+      "read the release account's password from this environment variable",
     )
-    .option('--release-password-file <file>', "read the account's password from this file")
+    .option('--release-password-file <file>', "read the release account's password from this file")
     .option(
       '--release-password-command <command>',
-      "read the account's password from this command's first output line",
+      "read the release account's password from this command's first output line",
     );
 }

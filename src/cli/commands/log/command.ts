@@ -22,9 +22,9 @@ export const registerLog: RegisterCommand = (program, io, setExit) => {
     .command('log')
     .description('List the releases that were recorded by this user on this machine, oldest first.')
     .argument('[name]', 'show only the releases of this lock, or of names that match this glob')
-    .option('--verify', 'check that the log has not been modified')
+    .option('--verify', 'check that the release log has not been modified')
     .option('--limit <n>', 'show only the newest n entries', countValue)
-    .option('--audit-log <file>', 'path of the release log')
+    .option('--audit-log <file>', 'release log file to read')
     .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'json', 'jsonl'])
     .addHelpText('after', details)

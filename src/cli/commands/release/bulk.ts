@@ -39,6 +39,8 @@ export async function runBulkRelease(
       );
     const probe = await backend.probe(signal);
     const locks = await locksOfTarget(capture, display, clusterIdOf(probe));
+    if (capture.header.targets.length > 1)
+      io.err(`fencepost: the capture has several targets; this plan covers only ${display}\n`);
     checkConfirmOption(locks.length, options, io);
     const log = await openAuditLog(options, io);
     let plan = await telling('reading the locks', io, (onProgress) =>

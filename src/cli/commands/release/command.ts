@@ -31,22 +31,34 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
     .description('Release exactly the grant that you inspected, and verify the result.')
     .argument('[name]', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns')
     .option('--execute', 'release the lock instead of only printing the plan')
-    .option('--override <guard=reason>', 'override a guard and log the reason', listValue)
+    .option(
+      '--override <guard=reason>',
+      'override a failed safety check and log the reason',
+      listValue,
+    )
     .option('--reason <text>', 'reason or ticket for the release log')
     .addOption(
       new Option('--from <file>', 'release the locks saved by `ls --save`').conflicts(
         singleLockOptions,
       ),
     )
-    .option('--expect <token>', 'the grant to release, as `show` prints it')
-    .option('--confirm <name>', "the lock's name, for scripts; with --from, the number of locks")
+    .option('--expect <token>', 'release only if the lock still matches this token from `show`')
+    .option(
+      '--confirm <name>',
+      "confirm without a prompt: give the lock's name or, with --from, the number of locks",
+    )
     .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
-    .option('--convention <id>', 'use this convention instead of detecting one')
+    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
     .option('--holder <owner>', 'the holder to release, if there are several')
-    .option('--observe <duration>', 'time to wait for a renewal, auto or off', observeValue, 'auto')
+    .option(
+      '--observe <duration>',
+      'how long to watch for lease renewals before releasing: a duration, auto or off',
+      observeValue,
+      'auto',
+    )
     .option(
       '--verify <duration>',
-      'verification period (default: 3s; 10s in scripts and production)',
+      'how long to watch after the release for the old holder to return (default: 3s; 10s in scripts and production)',
       durationValue,
     )
     .option('--wait-expiry', 'wait for the lease to expire instead of releasing')
@@ -56,16 +68,19 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
       durationValue,
     )
     .option('--end-session', "end the holder's SQL session or etcd lease (not atomic)")
-    .option('--fence-floor <key>', 'atomically raise this key above the fencing token (etcd)')
+    .option(
+      '--fence-floor <key>',
+      'with the release, atomically raise the number in this etcd key above the released fencing token',
+    )
     .option(
       '--notify <command>',
-      'send the fence floor to this command as JSON; release only if it exits with 0',
+      'first send this command the new minimum fencing token (JSON on stdin); release only if it exits with 0',
       commandValue,
     )
-    .option('--audit-log <file>', 'path of the release log')
+    .option('--audit-log <file>', 'append a record of the release to this log file')
     .option(
       '--audit-copy <command>',
-      'send each log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
+      'also send each new release log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
     );
   addOutputOption(command, ['text', 'json']);

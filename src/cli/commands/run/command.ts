@@ -68,7 +68,7 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
     )
     .option(
       '--allow <fault>',
-      'allow a fault to act on the servers of --context, which must allow chaos',
+      'allow this fault on the servers of --context; the context must have `chaos: allowed`',
       wordsValue,
     )
     .option(
@@ -76,7 +76,10 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
       'override a safety check of the target, with a reason',
       listValue,
     )
-    .option('--no-controls', 'skip the control runs; the result is then at best inconclusive')
+    .option(
+      '--no-controls',
+      'skip the control runs, which prove that violations are detected; the run then cannot pass',
+    )
     .option(
       '--dry-run',
       'print the plan and undo steps, and validate the target and any custom worker',

@@ -34,7 +34,7 @@ export async function listRun(
   await io.out(
     output === 'json'
       ? `${toJsonText({ schemaVersion, scenarios })}\n`
-      : renderScenarioList(scenarios),
+      : renderScenarioList(scenarios, io.columns),
   );
   return exitCodes.ok;
 }

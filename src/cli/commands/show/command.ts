@@ -30,7 +30,7 @@ export const registerShow: RegisterCommand = (program, io, setExit) => {
       'treat records whose names match this glob as locks (repeatable)',
       listValue,
     )
-    .option('--convention <id>', 'read the lock with this convention instead of detecting one')
+    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
     .option('--holder <owner>', 'select one holder by owner token if the lock has several')
     .option(
       '--observe <duration>',

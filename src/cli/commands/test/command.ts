@@ -58,7 +58,10 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     .description('Inject faults while your program holds its lock, and check your invariants.')
     .argument('[file]', 'application file', defaultAppFile)
     .option('--lab', 'start a temporary lock service')
-    .option('--list', 'run the program without faults and list the trials')
+    .option(
+      '--list',
+      'run the program without faults and list the fault trials that a test would run',
+    )
     .addOption(
       new Option('--only <trial>', 'run one trial, or several separated by commas')
         .argParser(trialValue)
@@ -66,7 +69,11 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     )
     .addOption(shardOption())
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
-    .option('--allow-writes <name>', 'allow writes to a dependency that has a url', wordsValue)
+    .option(
+      '--allow-writes <name>',
+      'let the test write to this existing server (a dependency in the application file, or "lock")',
+      wordsValue,
+    )
     .addOption(
       new Option('--fault <list>', 'faults to inject (default: "faults" in the file, or pause)')
         .choices(appFaultChoices)
@@ -75,17 +82,27 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     .option('--allow <fault>', 'allow a fault to act on the servers of --context', wordsValue)
     .option(
       '--override <guard=reason>',
-      'continue although a guard of the target refuses',
+      'override a failed safety check of the target, with a reason',
       listValue,
     )
-    .option('--max-points <n>', 'maximum number of points per fault', countValue, 40)
-    .option('--max-pairs <n>', 'maximum number of pairs of points per fault', countValue, 100)
+    .option(
+      '--max-points <n>',
+      'maximum number of injection points (program requests) per fault',
+      countValue,
+      40,
+    )
+    .option(
+      '--max-pairs <n>',
+      'per fault, maximum number of trials that hold two instances, each at one request',
+      countValue,
+      100,
+    )
     .option('--fail-fast', 'stop at the first confirmed violation')
     .option('--deadline <duration>', 'stop and clean up after this time', durationValue)
     .option('--dry-run', 'validate the file and print the plan without starting anything')
     .option('--out <folder>', 'folder for results', 'fencepost-runs')
     .option('--junit <file>', 'also write JUnit XML to this file')
-    .option('--summary <file>', 'also write Markdown to this file');
+    .option('--summary <file>', 'also write a Markdown summary to this file');
   addTargetOptions(addOutputOption(command, runFormats))
     .addHelpText('after', details)
     .action(async (file: string, options: TestOptions) => {
@@ -98,7 +115,7 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     .description('Write a commented application file for a command.')
     .argument('<command...>', 'the program and its arguments, after --')
     .option('--file <file>', 'file to write', defaultAppFile)
-    .option('--force', 'overwrite an existing file')
+    .option('--force', 'overwrite the application file (--file) if it exists')
     .addHelpText('after', initDetails)
     .action(async (words: readonly string[], options: InitOptions) => {
       const { writeStarterFile } = await import('./init.ts');

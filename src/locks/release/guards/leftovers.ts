@@ -8,11 +8,7 @@ import { namedBefore } from './named-before.ts';
 export function sameLeftovers({ identity }: Leftovers, { request }: GuardInput): Guard {
   const name = 'same-leftovers';
   return request.expect === undefined
-    ? namedBefore(
-        name,
-        { what: 'the expired entries', it: 'them', token: identity.expect },
-        request,
-      )
+    ? namedBefore(name, { what: 'the expired entries', token: identity.expect }, request)
     : { name, level: 'hard', state: 'ok', text: 'the expired entries are unchanged' };
 }
 

@@ -41,14 +41,22 @@ export function sameGrant({ detail, request }: GuardInput): Guard {
   const base = { name: 'same-grant', level: 'hard' } as const;
   const seen = detail.identity?.expect;
   if (seen === undefined) {
-    return { ...base, state: 'refused', text: 'the record has no grant to compare' };
+    return {
+      ...base,
+      state: 'refused',
+      text: 'the record identifies no holder to check before the release',
+    };
   }
   if (request.expect === undefined) {
-    return namedBefore(base.name, { what: 'the grant', it: 'it', token: seen }, request);
+    return namedBefore(base.name, { what: 'the grant', token: seen }, request);
   }
   return request.expect === seen
-    ? { ...base, state: 'ok', text: 'same grant as seen' }
-    : { ...base, state: 'refused', text: `the lock changed: ${request.expect} is now ${seen}` };
+    ? { ...base, state: 'ok', text: 'the lock has not changed hands since it was inspected' }
+    : {
+        ...base,
+        state: 'refused',
+        text: `the lock changed: expected ${request.expect}, found ${seen}`,
+      };
 }
 
 /** G6. */
@@ -98,7 +106,7 @@ export function singleHold({ detail }: GuardInput): Guard {
       ...base,
       state: 'refused',
       text: `${holders.length} holders share it (${detail.mode})`,
-      remedy: 'check which one the plan would remove',
+      remedy: 'check which holder the release would remove',
     };
   }
   return holds > 1
@@ -122,7 +130,7 @@ export function nextInLine({ preview, detail, request, holdPossible }: GuardInpu
   const { next } = preview;
   if (request.holdMs !== undefined) {
     const out = detail.waiters.kind === 'exact' ? ` (${detail.waiters.list.length} waiting)` : '';
-    return { ...base, state: 'ok', text: `your hold blocks the waiters${out}` };
+    return { ...base, state: 'ok', text: `--hold keeps the waiters blocked${out}` };
   }
   if (next.kind === 'unknown') return { ...base, state: 'unknown', text: next.reason };
   if (next.value === 'nobody') return { ...base, state: 'ok', text: 'no known waiters' };

@@ -4,7 +4,6 @@ import type { Guard, ReleaseRequest } from '../guard.ts';
 /** How the thing is called: `the grant`, looked at as `it`. */
 export interface Seen {
   readonly what: string;
-  readonly it: string;
   /** Its `expect` token as it is now. */
   readonly token: string;
 }
@@ -12,7 +11,7 @@ export interface Seen {
 /** Without `--expect`: on a terminal, outside production, the plan that was just shown is enough. */
 export function namedBefore(
   name: string,
-  { what, it, token }: Seen,
+  { what, token }: Seen,
   { production, interactive }: ReleaseRequest,
 ): Guard {
   const base = { name, level: 'hard' } as const;
@@ -25,6 +24,6 @@ export function namedBefore(
     state: 'refused',
     consent: true,
     text: `${why} ${what} must be specified with --expect`,
-    remedy: `review ${it}, then add --expect ${token}`,
+    remedy: `review the plan, then add --expect ${token}`,
   };
 }

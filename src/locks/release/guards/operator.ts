@@ -42,11 +42,14 @@ export function resourceReported({ detail, preview, request }: GuardInput): Guar
   const base = { name: 'notify', level: 'hard' } as const;
   const floor = floorAfter(detail, preview);
   if (floor === undefined) {
-    const why = detail.fence.kind === 'unknown' ? `its fence is unknown` : 'this lock has no fence';
+    const why =
+      detail.fence.kind === 'unknown'
+        ? 'the fencing token is unknown'
+        : 'this lock has no fencing token';
     return {
       ...base,
       state: 'refused',
-      text: `${why}: there is no fence floor to send`,
+      text: `${why}: --notify has no minimum valid token to send`,
       remedy: 'remove --notify',
     };
   }
@@ -54,14 +57,14 @@ export function resourceReported({ detail, preview, request }: GuardInput): Guar
     return {
       ...base,
       state: 'refused',
-      text: 'a fence floor would also block the other holders',
+      text: 'the lock is shared: raising the minimum fencing token would also block the other holders',
       remedy: 'remove --notify',
     };
   }
   return {
     ...base,
     state: 'ok',
-    text: `the --notify command receives floor ${floor.toString()} first; if it fails, nothing is deleted`,
+    text: `the --notify command first receives the new minimum fencing token, ${floor.toString()}; if it fails, nothing is deleted`,
   };
 }
 
@@ -81,7 +84,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
     return {
       ...base,
       state: 'refused',
-      text: `this target cannot write a fence floor (${key})`,
+      text: `this target does not support writing a minimum fencing token to ${key}`,
       remedy: 'remove --fence-floor or the context’s fenceKeys, and update the resource yourself',
     };
   }
@@ -92,7 +95,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
   return {
     ...base,
     state: 'ok',
-    text: `floor ${floor.record} will be ${floor.atLeast.toString()} or more; the resource must check it`,
+    text: `floor ${floor.record} will be ${floor.atLeast.toString()} or more; the resource must reject smaller fencing tokens`,
   };
 }
 
@@ -147,7 +150,7 @@ export function notAgain({ lastReleaseAgoMs }: GuardInput): Guard {
         text: `this lock was released ${formatDuration(lastReleaseAgoMs)} ago`,
         remedy: 'find out why it is stuck again before you release it again',
       }
-    : { ...base, state: 'ok', text: 'not released in the last 10 minutes' };
+    : { ...base, state: 'ok', text: 'no release of this lock was logged in the last 10 minutes' };
 }
 
 /** G16. A series of releases suggests an outage with a common cause. */
@@ -161,7 +164,11 @@ export function notMany({ recentReleases }: GuardInput): Guard {
         remedy:
           'look for a common cause; to release many locks, use `ls --save FILE` and `release --from FILE`',
       }
-    : { ...base, state: 'ok', text: 'few recent releases from this machine' };
+    : {
+        ...base,
+        state: 'ok',
+        text: `fewer than ${many} locks were released from this machine in the last 10 minutes`,
+      };
 }
 
 /** G17. Elsewhere a reason is welcome, and recorded. */
@@ -195,7 +202,7 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
         };
   }
   if (request.interactive)
-    return { ...base, state: 'ok', text: 'you will be asked to type the name' };
+    return { ...base, state: 'ok', text: 'you will be asked to type the lock name to confirm' };
   const remedy = 'add --confirm with the exact name';
   // Consent belongs to the act: a plan without it is still a plan.
   return request.execute
@@ -203,7 +210,7 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
         ...base,
         state: 'refused',
         consent: true,
-        text: 'without a terminal the name must be confirmed',
+        text: 'the lock name must be confirmed, but there is no terminal for a prompt',
         remedy,
       }
     : { ...base, state: 'warn', text: 'executing without a terminal needs --confirm', remedy };

@@ -71,7 +71,7 @@ export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
     return {
       ...base,
       state: 'unknown',
-      text: 'the lease was not observed',
+      text: 'the lease was not watched for renewals',
       remedy: 'use --observe auto',
     };
   }

@@ -76,7 +76,7 @@ export function accountMayRelease({ probe, request }: GuardInput): Guard {
       return { ...base, state: 'refused', text: ability.reason, ...remedyOf(ability) };
     }
   }
-  return { ...base, state: 'ok', text: 'this account may release' };
+  return { ...base, state: 'ok', text: 'this account has permission to release the lock' };
 }
 
 /** Beyond this a wall clock is worth a word; half of a round trip is the error of the comparison. */

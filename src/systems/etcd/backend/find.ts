@@ -191,7 +191,7 @@ function contenderNote(key: Text): LockNote {
   return {
     code: 'asked-for-contender',
     severity: 'info',
-    text: `${key} is one contender for this lock`,
+    text: `${key} is the key of one holder or waiter of this lock`,
   };
 }
 

@@ -20,7 +20,7 @@ export async function explainRefusal(
   const ranges = (await readableRanges(connection, signal))?.map(toPattern);
   const first = ranges?.[0];
   return new PermissionError(
-    `the roles of user "${user}" may not read the whole range (${what}) on ${connection.display}`,
+    `the roles of user "${user}" do not allow reading the whole range (${what}) on ${connection.display}`,
     {
       code: 'range-refused',
       hint:

@@ -113,7 +113,7 @@ async function replaceMember(
     const problem = await tryReplace(peerUrl(member), livingPorts, tls).catch(String);
     if (problem === undefined) return;
     if (Date.now() > deadline) {
-      throw new TargetError(`${member.name} cannot rejoin its cluster empty`, {
+      throw new TargetError(`${member.name} cannot rejoin its cluster after its data was erased`, {
         code: 'lab-rejoin-failed',
         hint: `a majority of the members must be running; etcd reports: ${stringToText(problem).slice(0, 200)}`,
         definite: true,

@@ -146,7 +146,10 @@ function toRecord(entry: StreamEntry, ended: FenceRecord['ended']): FenceRecord 
         ? { kind: 'unknown', reason: 'the entry has no fencing token' }
         : { kind: 'token', token: fence, source: 'counter' },
     owner: owner === undefined ? unknown('the entry has no owner') : known(owner),
-    grantedAt: at === undefined ? unknown('the entry of the grant was trimmed') : known(at),
+    grantedAt:
+      at === undefined
+        ? unknown('the acquisition entry was trimmed from the history stream')
+        : known(at),
     ended,
     source: streamSource,
   };

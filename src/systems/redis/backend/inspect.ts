@@ -187,7 +187,7 @@ async function findAbsent(
       return {
         record,
         recognised: { convention, confidence, candidates: [], forced: forced !== undefined },
-        idle: { kind: 'unknown', reason: 'there is no record now' },
+        idle: { kind: 'unknown', reason: 'the lock key does not exist' },
         notes: [],
       };
     }

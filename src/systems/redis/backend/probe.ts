@@ -64,7 +64,7 @@ function healthOf({ info, isProxy }: ServerFacts): Known<Ability> {
     return known({ can: false, reason: `a failover is under way: ${stringToText(failover)}` });
   }
   if (info.get('master_link_status') === 'down') {
-    return known({ can: false, reason: 'the link to its primary is down' });
+    return known({ can: false, reason: 'this replica is disconnected from its primary' });
   }
   return known({ can: true });
 }

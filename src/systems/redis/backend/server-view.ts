@@ -95,7 +95,7 @@ function lastHeard(info: ReadonlyMap<string, string>): Known<number> {
   if (info.get('master_link_status') === 'down') {
     return downSince >= 0
       ? known(downSince)
-      : unknown('the link has never been up since this server started');
+      : unknown('this replica has not connected to its primary since it started');
   }
   const seconds = Number(info.get('master_last_io_seconds_ago'));
   return seconds >= 0 ? known(seconds) : unknown('INFO was refused', 'needs +info');
@@ -114,7 +114,7 @@ function lag(info: ReadonlyMap<string, string>): Known<number> {
   return {
     kind: 'partial',
     value: Math.max(0, received - applied),
-    reason: 'counts only data that was received but not yet applied',
+    reason: 'the lag includes only data that the replica has received but not yet applied',
   };
 }
 

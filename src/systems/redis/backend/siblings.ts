@@ -131,7 +131,7 @@ export async function countSubscribers(
 
 function notCounted(error: Error): Known<number> {
   return isRefusal(error)
-    ? unknown('this account may not count subscribers', 'grant +pubsub|numsub')
+    ? unknown('this account is not allowed to count subscribers', 'grant +pubsub|numsub')
     : unknown(`subscribers could not be counted: ${tolerated(error).message}`);
 }
 

@@ -14,6 +14,6 @@ export function isCommandUnavailable(reply: unknown): boolean {
 export function clientsUnknown(error: Error): Known<never> {
   if (isUnknownCommand(error)) return unknown('the server has no CLIENT LIST command');
   if (isRefusal(error))
-    return unknown('this account may not list the clients', 'grant +client|list');
+    return unknown('this account lacks permission to list the clients', 'grant +client|list');
   throw error;
 }

@@ -43,7 +43,7 @@ function readPassword(file: string): Secret {
 }
 
 function unusable(what: string): UsageError {
-  return new UsageError(`${what}, which should hold the password of the sentinels`, {
+  return new UsageError(`Sentinel password file: ${what}`, {
     code: 'password-file',
     hint: 'set sentinel-password-file= in the URL to a readable file that contains only the password',
     definite: true,

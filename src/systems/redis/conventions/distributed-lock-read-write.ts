@@ -51,7 +51,7 @@ export const distributedLockReadWrite: RedisConvention = {
     publish: [],
     push: [],
     warnings: [],
-    hold: { as: 'nothing', reason: 'a read/write lock cannot be replaced atomically' },
+    hold: { as: 'nothing', reason: '--hold cannot take over a read/write lock atomically' },
   }),
 };
 

@@ -149,5 +149,5 @@ const noRelease: RedisRelease = {
   publish: [],
   push: [],
   warnings: [],
-  hold: { as: 'nothing', reason: 'a counter has no holder to replace' },
+  hold: { as: 'nothing', reason: 'a counter records no holder for --hold to replace' },
 };

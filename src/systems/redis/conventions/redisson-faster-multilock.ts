@@ -34,7 +34,7 @@ export const redissonFasterMultiLock: RedisConvention = {
     publish: [{ channel: channelOf(key), message: '0', sharded: true }],
     push: [],
     warnings: ['the release frees every value that this holder has locked in the multilock'],
-    hold: { as: 'nothing', reason: 'a multilock cannot be replaced atomically' },
+    hold: { as: 'nothing', reason: '--hold cannot take over a multilock atomically' },
   }),
 };
 

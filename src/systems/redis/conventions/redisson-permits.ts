@@ -141,6 +141,6 @@ function release({ key }: RedisRecord): RedisRelease {
     publish: [{ channel: channelOf(name), message: { put: 'count' }, sharded: true }],
     push: [],
     warnings: [],
-    hold: { as: 'nothing', reason: 'a semaphore permit cannot be replaced atomically' },
+    hold: { as: 'nothing', reason: '--hold cannot take over a semaphore permit atomically' },
   };
 }

@@ -212,7 +212,7 @@ function release(record: RedisRecord, _: Decoded, holder?: Text): RedisRelease {
     warnings: alone
       ? []
       : ['the other holders keep the lock; writers wait until all of them have released it'],
-    hold: { as: 'nothing', reason: 'a read/write lock cannot be replaced atomically' },
+    hold: { as: 'nothing', reason: '--hold cannot take over a read/write lock atomically' },
   };
 }
 

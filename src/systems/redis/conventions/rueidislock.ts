@@ -70,7 +70,10 @@ export const rueidislock: RedisConvention = {
       publish: [],
       push: [],
       warnings: [],
-      hold: { as: 'nothing', reason: 'a lock with several keys cannot be replaced atomically' },
+      hold: {
+        as: 'nothing',
+        reason: '--hold cannot atomically take over a lock with several keys',
+      },
     };
   },
 };

@@ -46,7 +46,10 @@ export const sidekiqUniqueJobs: RedisConvention = {
       warnings: [
         'the release does not stop the job, so a duplicate job may start while it is still running',
       ],
-      hold: { as: 'nothing', reason: 'this lock can be held only by a Sidekiq job' },
+      hold: {
+        as: 'nothing',
+        reason: '--hold cannot take over this lock: only a Sidekiq job can hold it',
+      },
       ...(older ? { forbidden: olderVersion } : {}),
     };
   },

@@ -177,7 +177,7 @@ const redsync = stringLock({
   recognises: '<name> → 24 base64 characters that end in ==',
   matches: shaped('base64-16', 'medium'),
   warnings: [
-    'if the redsync mutex sets its key on extend, a renewal recreates the deleted key',
+    'if the client is redsync with WithSetNXOnExtend, a renewal recreates the deleted key',
     oneOfSeveral,
   ],
 });

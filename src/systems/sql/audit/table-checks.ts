@@ -136,7 +136,7 @@ export const grantColumns: Check<SqlFacts> = {
   title: 'columns that identify a grant',
   severity: 'high',
   reads: ['the columns of each lease table'],
-  why: 'without an owner and a time or fence, a release can free the next holder',
+  why: 'without an owner column and a timestamp or fencing token column, a release can free a lock that another client has just acquired',
   fix: "add owner, expiry and fence columns; for a library's own table, stop all of its clients before a release, and waive this check",
   judge: ({ server }) =>
     judgeTables(

@@ -149,7 +149,8 @@ function rowAbility(table: LeaseTable, { endSession }: PreviewOptions): Ability 
     ? { can: true }
     : {
         can: false,
-        reason: 'the owner column cannot be cleared',
+        reason:
+          'the row cannot be marked as free: it has no owner column that accepts NULL or an empty string',
         remedy: 'if the application deletes the row, set release: delete in its convention',
       };
 }

@@ -112,7 +112,7 @@ function fenceOf({ columns }: LeaseTable, { fence }: LeaseRow): Fence {
   if (columns.fence === undefined) return { kind: 'none' };
   return fence !== null && /^-?\d+$/.test(fence)
     ? { kind: 'token', token: BigInt(fence), source: 'record' }
-    : { kind: 'unknown', reason: 'the fence column holds no integer' };
+    : { kind: 'unknown', reason: 'the fencing token column does not contain an integer' };
 }
 
 function heldFor(table: LeaseTable, { acquired, acquiredMs = NaN }: LeaseRow): Known<number> {
@@ -148,7 +148,7 @@ function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly Lo
     notes.push({
       code: 'migration-lock',
       severity: 'warn',
-      text: 'a migration is running, or one was killed and left this row set; no other can start',
+      text: 'a migration is running, or one was killed and left this row marked as locked; no other migration can start',
     });
   }
   if (!identifiesGrant(table)) {

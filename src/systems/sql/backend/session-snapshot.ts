@@ -48,7 +48,10 @@ export function sessionSnapshot(
     holders: known(holders.map((claim) => ({ ...participant(claim), holds: 1 }))),
     lease:
       only === undefined
-        ? { kind: 'unknown', reason: 'each hold ends with its own session' }
+        ? {
+            kind: 'unknown',
+            reason: 'each holder keeps the lock until it unlocks or its session ends',
+          }
         : leaseOf(only, all),
     waiters: waitersOf(lock),
     fence: { kind: 'none' },

@@ -109,7 +109,7 @@ async function outstandingOf(
   const later =
     valueOf(admin)?.get('outstanding_requests') ?? valueOf(word)?.get('outstanding_requests');
   return later === undefined
-    ? unknown('the member did not answer a second time')
+    ? unknown('outstanding_requests was high, and a second query to confirm it failed')
     : known(Math.min(first, later));
 }
 

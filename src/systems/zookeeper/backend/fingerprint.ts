@@ -34,7 +34,9 @@ export async function readFingerprint(
 ): Promise<Known<string>> {
   const oldest = chroot === '' ? await oldestNode(session) : await session.exists('/');
   if (oldest === undefined) {
-    return unknown('no persistent node below / identifies this ensemble');
+    return unknown(
+      'the ensemble cannot be identified, because no persistent node was found below /',
+    );
   }
   const facts = [config?.members ?? [], String(oldest.czxid), oldest.ctimeMs];
   const hash = createHash('sha256').update(JSON.stringify(facts)).digest('hex');

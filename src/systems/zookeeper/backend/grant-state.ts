@@ -38,7 +38,8 @@ export async function readGrantState(
   } catch (error) {
     if (isNodeError(error, zooKeeperCodes.noNode))
       return await afterGone({ session, conventions }, grant, seen);
-    if (isRefused(error)) return { kind: 'refused', reason: 'this account may not read the node' };
+    if (isRefused(error))
+      return { kind: 'refused', reason: 'this account is not allowed to read the znode' };
     throw error;
   }
 }
@@ -50,7 +51,7 @@ async function readParent(session: Session, grant: NodeIdentity): Promise<GrantS
   if (parent.czxid === grant.parentCzxid) return undefined;
   return {
     kind: 'refused',
-    reason: `its parent was created again (czxid ${grant.parentCzxid} → ${parent.czxid}): sequence numbers restarted`,
+    reason: `the parent znode was recreated (czxid ${grant.parentCzxid} → ${parent.czxid}): sequence numbers restarted`,
     remedy: 'run the command again',
   };
 }

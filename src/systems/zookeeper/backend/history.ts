@@ -43,7 +43,7 @@ function* contendersOf({ lock, record }: InspectedLock): Generator<FenceRecord> 
   if (lock.waiters.kind !== 'exact') return;
   for (const waiter of lock.waiters.list) {
     yield {
-      fence: { kind: 'unknown', reason: 'it has not been granted the lock' },
+      fence: { kind: 'unknown', reason: 'this client is still waiting for the lock' },
       owner: known(waiter.owner ?? waiter.record ?? stringToText('')),
       ...(waiter.record === undefined ? {} : { record: waiter.record }),
       grantedAt: unknown('still waiting'),

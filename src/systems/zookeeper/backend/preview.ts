@@ -136,7 +136,7 @@ function nextHolder(seen: LockSnapshot, grant: NodeIdentity | undefined): Known<
 
 /** Everything else of the session; the lock's own node is not in the list. */
 function fallsWithSession({ lease }: LockSnapshot): Known<readonly Text[]> {
-  if (lease.kind !== 'session') return unknown('it belongs to no session');
+  if (lease.kind !== 'session') return unknown('the znode belongs to no session');
   return lease.shared ?? unknown('the other nodes of this session were not queried');
 }
 

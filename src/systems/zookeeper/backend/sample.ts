@@ -78,7 +78,7 @@ async function connectionOf(context: InspectContext, sessionId: bigint): Promise
     return { kind: 'connected', socket, packets: found.packetsReceived };
   }
   return connections.kind === 'known'
-    ? { kind: 'disconnected', reason: 'no queried member has its connection' }
+    ? { kind: 'disconnected', reason: 'the session is not connected to any queried member' }
     : { kind: 'unknown', reason: connections.reason };
 }
 

@@ -229,7 +229,7 @@ function backendNotes(
     notes.push({
       code: 'empty-parent',
       severity: 'info',
-      text: `no contenders; changes of the parent’s children: ${input.record.cversion}`,
+      text: `no holder or waiters; child nodes created or deleted so far (cversion): ${input.record.cversion}`,
     });
   }
   if (holders.length > 1) {

@@ -69,7 +69,7 @@ const childrenWatched = unknown('this waiter uses a child watch, which ZooKeeper
 const nothingWatched = known('nothing' as const);
 
 function gapOf(watches: Known<Watches>): Known<never> {
-  if (watches.kind === 'known') return unknown('it belongs to no session');
+  if (watches.kind === 'known') return unknown('the znode belongs to no session');
   return unknown(watches.reason, watches.remedy);
 }
 

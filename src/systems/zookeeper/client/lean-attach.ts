@@ -135,7 +135,7 @@ function connectResponse(
 }
 
 function silent(target: Target, why: string): TargetError {
-  return new TargetError(`${displayTarget(target)} opened no session: ${why}`, {
+  return new TargetError(`cannot open a ZooKeeper session on ${displayTarget(target)}: ${why}`, {
     code: 'target-timeout',
     hint: 'check for overload or a lost quorum with `srvr` on each member',
   });

@@ -61,7 +61,10 @@ function decode(record: ZooKeeperRecord): Decoded {
             },
           ],
     ),
-    waiters: { kind: 'unknown', reason: 'standbys watch the lock znode and are not recorded' },
+    waiters: {
+      kind: 'unknown',
+      reason: 'standbys only watch the lock znode and create no nodes to list',
+    },
     fence:
       lock === undefined ? { kind: 'none' } : { kind: 'token', token: lock.czxid, source: 'czxid' },
     heldForMs: unknown('check the creation time (ctime) of the lock znode'),

@@ -86,7 +86,9 @@ test('what was ended and not started again is in the journal, and restored', asy
   await servers?.restore?.();
   expect(journal.pending.size).toBe(0);
   expect((await upOf(own()))[0]).toBe(true);
-  await expect(servers?.start('redis-1', { empty: true })).rejects.toThrow("other clients' data ");
+  await expect(servers?.start('redis-1', { empty: true })).rejects.toThrow(
+    'cannot be restarted without its data',
+  );
 });
 
 test('a server that dies only after its command ended is waited for, also on Ctrl-C', async () => {

@@ -66,7 +66,7 @@ export function describeServerFault(
         { support: stage.context.support, protocol, kind, live },
         options,
       );
-      expect(why).toMatch(/not ours|others|only --lab/);
+      expect(why).toMatch(/live servers|other clients|requires --lab/);
       expect(
         whyUnavailable(
           fault,

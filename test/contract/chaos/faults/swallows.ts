@@ -85,7 +85,9 @@ export function describeSwallows(
       const full = () => Promise.reject(new Error('the disk is full'));
       await expect(begin(create[what](), 'acquire', full)).rejects.toThrow('the disk is full');
       const active = await begin(create[what](), 'acquire');
-      expect(unproven(await active.end())).toEqual(['proxies of A: no such acquire of A']);
+      expect(unproven(await active.end())).toEqual([
+        'proxies of A: worker A sent no matching acquire',
+      ]);
       expect(await operate('acquire')).toMatchObject({ outcome: 'ok' });
     });
 

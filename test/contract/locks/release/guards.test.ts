@@ -81,7 +81,10 @@ function notWatchedInVain(target: () => string, name: string, take: () => Promis
     const { sample, guards, refusedBy } = await planOf(target(), name, unjudged);
     expect(sample).toBeUndefined();
     const guard = guards.find((one) => one.name === 'no-renewal');
-    expect(guard).toMatchObject({ state: 'unknown', text: 'the lease was not observed' });
+    expect(guard).toMatchObject({
+      state: 'unknown',
+      text: 'the lease was not watched for renewals',
+    });
     expect(refusedBy).not.toContain(guard);
   });
 }

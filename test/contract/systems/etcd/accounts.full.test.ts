@@ -49,7 +49,7 @@ describe('an account that may read a part of a lock', () => {
       expect(lock?.notes).toContainEqual({
         code: 'part-unreadable',
         severity: 'info',
-        text: `this account may not read ${hidden}, so a lock there would not be shown`,
+        text: `this account cannot read ${hidden}, so a lock there would not be shown`,
       });
     } finally {
       await backend.close();

@@ -158,7 +158,7 @@ describe('with users', () => {
     });
     expect(await rights('nobody')).toMatchObject({ reason: 'there is no user nobody' });
     expect(await rights('blind', 'reader')).toMatchObject({
-      reason: 'the roles of blind are visible only to root and to blind only',
+      reason: 'the roles of blind are visible only to root and to blind',
     });
   });
 });

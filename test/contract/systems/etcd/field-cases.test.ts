@@ -162,7 +162,7 @@ describe('a cluster with users', () => {
   test('listing everything is refused as a range that is too wide, and the readable one is named', async () => {
     const told = await refusal('op:oppw');
     expect(told).toMatchObject({ code: 'range-refused', exitCode: 4 });
-    expect(told.message).toMatch(/may not read the whole range \(every key\)/);
+    expect(told.message).toMatch(/do not allow reading the whole range \(every key\)/);
     expect(told.hint).toContain('fencepost ls "/locks/*"');
   });
 

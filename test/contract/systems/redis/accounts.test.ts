@@ -98,7 +98,7 @@ describe('reading', () => {
     const lock = await backend.inspect({ name: parseText('app:lock:1') }, forever);
     expect(lock?.evidence.find((one) => one.name === 'owner-connection')?.finding).toEqual({
       kind: 'unknown',
-      reason: 'this account may not list the clients',
+      reason: 'this account lacks permission to list the clients',
       remedy: 'grant +client|list',
     });
     const probe = await backend.probe(forever);

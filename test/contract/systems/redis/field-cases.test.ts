@@ -158,7 +158,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     expect(lock.identity).toBeUndefined();
     expect(backend.preview(lock, {}).possible).toMatchObject({
       can: false,
-      remedy: `name it: --holder ${alive} or ${dead}`,
+      remedy: `choose one: --holder ${alive} or ${dead}`,
     });
   });
 

@@ -188,7 +188,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     await take('/locks/p/lock-0000000000', 'w2', other);
     const result = await release(seen);
     expect(result).toMatchObject({ outcome: 'refused', reply: 'nothing was sent' });
-    expect(result.outcome === 'refused' && result.reason).toContain('parent was created again');
+    expect(result.outcome === 'refused' && result.reason).toContain('parent znode was recreated');
     expect(await other.read('/locks/p/lock-0000000000')).toMatchObject({ data: 'w2', version: 0 });
   });
 });

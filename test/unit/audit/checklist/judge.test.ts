@@ -135,13 +135,20 @@ describe('a point', () => {
   });
 
   test('says what is missing if none of its checks applies', () => {
-const audits = [audit('not-applicable')];
-expect(states(point('isolation', check, { audits }))).toEqual(['unanswered', 'idle', 'missing']);
-});
+    const audits = [audit('not-applicable')];
+    expect(states(point('isolation', check, { audits }))).toEqual([
+      'unanswered',
+      'idle',
+      'missing',
+    ]);
+  });
 
-test.each([{ who: 'Your Name' }, { text: 'What you checked, and the result' }])('is not answered by the example %j', (example) => {
-expect(point('writers', { answer: { ...answer, ...example } }).state).toBe('unanswered');
-});
+  test.each([{ who: 'Your Name' }, { text: 'What you checked, and the result' }])(
+    'is not answered by the example %j',
+    (example) => {
+      expect(point('writers', { answer: { ...answer, ...example } }).state).toBe('unanswered');
+    },
+  );
 
   test('fails by an honest no', () => {
     const no = { ...answer, satisfied: false };

@@ -57,9 +57,15 @@ async function verdictOf(invariant: string): Promise<string> {
 describe("an invariant of the user's own", () => {
   test.each([
     ['sql: { name: x, query: some, rows: 2 }', /^held/],
-    ['sql: { name: x, query: some, rows: 0 }', /^violated: at the end: 2 rows, not 0$/],
+    [
+      'sql: { name: x, query: some, rows: 0 }',
+      /^violated: at the end: the query returned 2 rows, not 0$/,
+    ],
     ['sql: { name: x, query: some, value: 3 }', /^held/],
-    ['sql: { name: x, query: some, value: "4" }', /^violated: at the end: "3", not "4"$/],
+    [
+      'sql: { name: x, query: some, value: "4" }',
+      /^violated: at the end: the query returned "3", not "4"$/,
+    ],
     ['sql: { name: x, query: none, value: 3 }', /^violated: at the end: no row/],
     ['sql: { name: x, query: bad, rows: 0 }', /^inconclusive: .*refused the query/],
     ['command: { name: x, run: [sh, -c, "test -n $FENCEPOST_LOCK"] }', /^held/],
@@ -76,7 +82,9 @@ describe("an invariant of the user's own", () => {
 
   test('that does not hold before is no steady state, and one that holds is', async () => {
     const wrong = customChecks('sql: { name: x, query: some, rows: 0 }');
-    expect(await wrong.steadyState()).toEqual(['no steady state: x: 2 rows, not 0']);
+    expect(await wrong.steadyState()).toEqual([
+      'no steady state: x: the query returned 2 rows, not 0',
+    ]);
     expect(await customChecks('sql: { name: x, query: some, rows: 2 }').steadyState()).toEqual([]);
   });
 
@@ -85,7 +93,11 @@ describe("an invariant of the user's own", () => {
     await one.run('during', 'after step A-acquire');
     await one.run('after', 'at the end');
     expect(one.results()).toMatchObject([
-      { verdict: 'violated', exercised: 1, note: 'after step A-acquire: 2 rows, not 0' },
+      {
+        verdict: 'violated',
+        exercised: 1,
+        note: 'after step A-acquire: the query returned 2 rows, not 0',
+      },
     ]);
   });
 

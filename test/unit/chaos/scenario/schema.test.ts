@@ -125,7 +125,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'an invariant without the level it needs',
       text: small.replace('fence-strictly-grows', 'mutual-exclusion'),
-      says: 's.yaml:14:5: "mutual-exclusion" needs a level',
+      says: 's.yaml:14:5: invariant "mutual-exclusion" needs one of these levels',
     },
     {
       what: 'a duplicate key',

@@ -27,13 +27,13 @@ test.each([
   ['  a/b: { target: "redis://h" }', /^c.yaml:3:3: "a\/b" is not a valid context name/],
   [
     '  a: { target: "redis://h", password: secret }',
-    /^c.yaml:3:\d+: specify the password's source, not the password/,
+    /^c.yaml:3:\d+: "password" must name a source/,
   ],
   ['  a: { target: "http://u:secret@h" }', /^c.yaml:3:\d+: /],
   ['  a: { target: "redis://h", conventions: [] }', /^c.yaml:3:\d+: /],
   [
     '  a: { target: "redis://h", password: { command: secret, env: X } }',
-    /specify the password's source, not the password/,
+    /"password" must name a source/,
   ],
   ['  a: { target: "redis://h", release: { password: { env: X } } }', /"username" is missing/],
   ['  a: { target: "redis://h", chaos: yes-please }', /"chaos" cannot be "yes-please".*allowed/],

@@ -14,7 +14,9 @@ describe('no step past the deadline', () => {
       complete: { validUntilNs: 1_600_000_000n },
     });
     expect(resultOf(history, name)).toMatchObject({ verdict: 'violated', witness: [0, 1, 2] });
-    expect(resultOf(history, name).note).toContain('began close-order 300 ms past the lease');
+    expect(resultOf(history, name).note).toContain(
+      'began close-order 300 ms after its lease expired',
+    );
   });
 
   test('does not believe the deadline that a worker tells', () => {

@@ -196,7 +196,7 @@ describe('a reentrant lock', () => {
     expect(resultOf(history, 'hold-count')).toMatchObject({
       verdict: 'violated',
       witness: [5, 7],
-      note: 'after its release A held the lock 0 times, but the service reported 1',
+      note: 'wrong reentrant hold count: A should hold the lock 0 times after its release, but the service reported a count of 1',
     });
   });
 

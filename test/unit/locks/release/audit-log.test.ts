@@ -51,12 +51,12 @@ describe('the audit log', () => {
   });
 
   test('writers that take turns continue each other’s lines', async () => {
-const [a, b] = [await AuditLog.open(file), await AuditLog.open(file)];
-const numbers = [];
-for (const log of [a, a, b, a, b]) numbers.push((await log.append(outcome('x'))).number);
-expect(numbers).toEqual([1, 2, 3, 4, 5]);
-expect((await AuditLog.open(file)).brokenAt).toBeUndefined();
-});
+    const [a, b] = [await AuditLog.open(file), await AuditLog.open(file)];
+    const numbers = [];
+    for (const log of [a, a, b, a, b]) numbers.push((await log.append(outcome('x'))).number);
+    expect(numbers).toEqual([1, 2, 3, 4, 5]);
+    expect((await AuditLog.open(file)).brokenAt).toBeUndefined();
+  });
 
   test('an edited line is named, and appending goes on', async () => {
     const log = await AuditLog.open(file);

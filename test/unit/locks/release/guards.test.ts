@@ -256,7 +256,7 @@ describe('what only informs', () => {
     ['next-in-line', 'ok', /no known waiters/, { preview: { next: known('nobody') } }],
     ['next-in-line', 'unknown', /no queue here/, { preview: { next: unknown('no queue here') } }],
     ['next-in-line', 'warn', /^pod-2 acquires it next/, { preview: { next: known(next) } }],
-    ['next-in-line', 'ok', /your hold blocks the waiters/, { request: { holdMs: 60_000 } }],
+    ['next-in-line', 'ok', /--hold keeps the waiters blocked/, { request: { holdMs: 60_000 } }],
     ['owner-asked', 'warn', /the holder is not notified/, { request: { endSession: false } }],
     ['owner-asked', 'ok', /session has ended/, { request: { endSession: true } }],
   ];

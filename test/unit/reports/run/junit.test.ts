@@ -11,7 +11,7 @@ describe('a run as JUnit XML', () => {
   test('tells a violation as a failure, and what is not proven as an error', () => {
     expect(xml).toContain('tests="5" failures="1" errors="3"');
     expect(xml).toContain('<failure message="VIOLATED">');
-    expect(xml).toContain('<error message="the fault is not proven">');
+    expect(xml).toContain('<error message="no proof that the injected fault took effect">');
     expect(xml).toContain('<error message="DID NOT FAIL">');
   });
 

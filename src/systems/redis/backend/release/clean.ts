@@ -139,7 +139,10 @@ function interpret(answer: readonly unknown[]): ReleaseResult {
         : { ...base, outcome: 'unknown', reason: `refused after ${third} entries: ${second}` };
     case 'cleaned': {
       const reported = asNumber(answer[2], 'the clean script');
-      const woken = reported < 0 ? unknown(`the message was refused: ${fourth}`) : known(reported);
+      const woken =
+        reported < 0
+          ? unknown(`Redis refused the notification to waiters: ${fourth}`)
+          : known(reported);
       return { ...base, outcome: 'released', woken };
     }
     default:

@@ -97,15 +97,16 @@ function nothingToRelease(seen: LockSnapshot): Refusal {
     return { reason: 'the lock is free: there is no record to release' };
   }
   if (seen.holders.kind !== 'known' && seen.recognition.convention !== 'none') {
-    return { reason: `the grant cannot be compared: ${seen.holders.reason}` };
+    return { reason: `cannot check that the holder is unchanged: ${seen.holders.reason}` };
   }
   const owners = [...new Set((valueOf(seen.holders) ?? []).map(({ owner }) => owner))];
   if (owners.length > 1) {
     const more = owners.length > 10 ? ' (`fencepost show` lists all holders)' : '';
-    const problem = seen.state === 'split' ? 'owners have copies of it' : 'holders share it';
+    const problem =
+      seen.state === 'split' ? 'owners have copies of the lock' : 'holders share the lock';
     return {
-      reason: `${owners.length} ${problem}, and a release takes one of them`,
-      remedy: `name it: --holder ${owners.slice(0, 10).join(' or ')}${more}`,
+      reason: `${owners.length} ${problem}, but only one can be released at a time`,
+      remedy: `choose one: --holder ${owners.slice(0, 10).join(' or ')}${more}`,
     };
   }
   return seen.recognition.convention === 'none'
@@ -113,7 +114,9 @@ function nothingToRelease(seen: LockSnapshot): Refusal {
         reason: 'the lock format is not recognized',
         remedy: 'if this is a lock, specify its format with --convention',
       }
-    : { reason: `the record contains no grant of the convention ${seen.recognition.convention}` };
+    : {
+        reason: `the record has no holder when read with the convention ${seen.recognition.convention}`,
+      };
 }
 
 export function previewRelease(
@@ -176,7 +179,7 @@ const nothing = {
   deletes: [],
   wakes: [],
   raisesFence: undefined,
-  atomicity: 'one script compares the grant and makes these changes',
+  atomicity: 'one script checks that the grant is unchanged and releases it',
   alsoFalls: known([]),
   warnings: [],
 };

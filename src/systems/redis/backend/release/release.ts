@@ -237,7 +237,10 @@ async function interpret(
   const woken = asNumber(answer[2], 'the release script');
   return {
     outcome: 'released',
-    woken: woken < 0 ? unknown(`the message was refused: ${stringToText(fourth)}`) : known(woken),
+    woken:
+      woken < 0
+        ? unknown(`Redis refused the notification to waiters: ${stringToText(fourth)}`)
+        : known(woken),
     reply,
     fenceRaisedTo: parseFence(second),
   };

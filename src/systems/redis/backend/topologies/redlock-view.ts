@@ -131,7 +131,7 @@ function notesOf(views: readonly NodeView[], leading: Vote | undefined): readonl
     {
       code: 'majority',
       severity: holds ? 'info' : 'warn',
-      text: `${owner} has it on ${endpoints.length} of ${views.length} servers${holds ? '' : short}`,
+      text: `${owner} has the lock key on ${endpoints.length} of ${views.length} servers${holds ? '' : short}`,
     },
     ...views.flatMap((view): LockNote[] =>
       view.kind === 'has' && view.lock.state !== 'free' && !endpoints.includes(view.endpoint)

@@ -42,7 +42,7 @@ async function readInstrumented({ connection, signal }: Reader): Promise<readonl
   } catch (error) {
     if (!(error instanceof Rejected)) throw error;
     return {
-      reason: 'this account may not read performance_schema',
+      reason: 'this account is not allowed to read performance_schema',
       remedy: 'grant SELECT on performance_schema.*',
     };
   }
@@ -192,7 +192,7 @@ export const namedLocks: SessionLocks = {
     if (dirty === '0' || committed !== '0') return [];
     const session = {
       label: 'open transaction',
-      reason: 'a transaction has set the row and has not committed',
+      reason: 'an uncommitted transaction has marked the lock row as held',
       remedy:
         'stop the migration process, or find its session in information_schema.INNODB_TRX and KILL it',
     };
@@ -209,7 +209,7 @@ export const namedLocks: SessionLocks = {
     const privilege = isMariaDb(reader.database) ? 'CONNECTION ADMIN' : 'CONNECTION_ADMIN';
     return {
       result: 'denied',
-      reason: `this account may not end session ${id}`,
+      reason: `this account is not allowed to end session ${id}`,
       remedy: `grant it ${privilege}`,
     };
   },

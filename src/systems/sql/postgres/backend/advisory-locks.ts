@@ -140,7 +140,7 @@ export const advisoryLocks: SessionLocks = {
     if (missing.length === 0) return { result: 'ok' };
     return {
       result: 'denied',
-      reason: `this account may not end session ${id}`,
+      reason: `this account is not allowed to end session ${id}`,
       remedy: `grant it ${missing.join(' and ')}`,
     };
   },

@@ -96,7 +96,7 @@ export const sequentialLayout: ZooKeeperLayout = {
   id: 'sequential',
   name: queueOf,
   reusesName: true,
-  refusesWhenTaken: /its parent was created again/,
+  refusesWhenTaken: /the parent znode was recreated/,
   // Within one life of the parent no number comes twice.
   endsBySessionOnly: false,
   async take(session, home, word) {

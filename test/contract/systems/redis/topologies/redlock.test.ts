@@ -55,7 +55,7 @@ describe('a lock on five servers', () => {
     expect(seen.notes).toContainEqual({
       code: 'majority',
       severity: 'info',
-      text: `${token} has it on 4 of 5 servers`,
+      text: `${token} has the lock key on 4 of 5 servers`,
     });
   });
 

@@ -45,10 +45,12 @@ describe('the manual page', () => {
   });
 
   test('has quotes, hyphens and backslashes as a shell takes them', () => {
-    expect(text).toContain(`fencepost ls 'orders:*' --target redis://10.0.0.4 --state no-ttl`);
+    expect(text).toContain(
+      `fencepost ls 'orders:*' --target redis://redis.example.com --state no-ttl`,
+    );
     expect(text).toContain('  source <(fencepost completion bash)');
     expect(text).toContain('--password-env PROD_REDIS_PASSWORD --production\n');
-    expect(text).toContain('prod-redis redis://10.0.0.4:6379 --username inspector \\\n');
+    expect(text).toContain('prod redis://redis.example.com --username inspector \\\n');
   });
 
   test('names every variable that the program reads or sets', () => {
