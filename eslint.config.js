@@ -56,7 +56,12 @@ export default tseslint.config(
     // Runs in the browser, inside the report.
     files: ['src/reports/page/*.js'],
     languageOptions: {
-      globals: { document: 'readonly', window: 'readonly', placeLabels: 'readonly', axisTicks: 'readonly' },
+      globals: {
+        document: 'readonly',
+        window: 'readonly',
+        placeLabels: 'readonly',
+        axisTicks: 'readonly',
+      },
     },
   },
 );

@@ -11,7 +11,7 @@ export async function loadFeature<T>(feature: Feature<T>, action: string): Promi
   if ('load' in feature) return feature.load();
   throw new UsageError(`cannot ${action}: ${feature.unsupported}`, {
     code: 'target-not-supported',
-    hint: 'choose another target',
+    hint: 'use a lock system that supports this; see docs/servers.md',
     definite: true,
   });
 }

@@ -65,22 +65,22 @@ export function renderPicture(picture: RunPicture, label: string): string {
 }
 
 function placeOf(picture: RunPicture): Place {
-const { lanes } = picture;
-const axis = timeAxis(picture);
+  const { lanes } = picture;
+  const axis = timeAxis(picture);
   const rows = lanes
     .map(({ kind }, lane) => ({ lane, rank: laneOrder.indexOf(kind) }))
     .sort((a, b) => a.rank - b.rank)
     .map(({ lane }) => lane);
   return {
     axis,
-x: (ms) => xOf(positionOf(axis, ms), axis),
+    x: (ms) => xOf(positionOf(axis, ms), axis),
     y: (lane) => top + rows.indexOf(lane) * laneHeight,
     height: top + lanes.length * laneHeight + (axis.segments.length > 1 ? 22 : 8),
   };
 }
 
 function xOf(position: number, { length }: TimeAxis): number {
-return round(left + (position / length) * (right - left));
+  return round(left + (position / length) * (right - left));
 }
 
 function round(value: number): number {
@@ -88,8 +88,10 @@ function round(value: number): number {
 }
 
 function ticks({ axis, height }: Place): string {
-  const all = axisTicks(axis.segments, 0, axis.length).map(({ position, text }) =>
-    `<g class="tick" transform="translate(${xOf(position, axis)} 0)"><line y1="20" y2="${height}"/><text y="14" text-anchor="middle">${text}</text></g>`);
+  const all = axisTicks(axis.segments, 0, axis.length).map(
+    ({ position, text }) =>
+      `<g class="tick" transform="translate(${xOf(position, axis)} 0)"><line y1="20" y2="${height}"/><text y="14" text-anchor="middle">${text}</text></g>`,
+  );
   return `<g class="ticks">${all.join('')}</g>`;
 }
 

@@ -40,7 +40,7 @@ describe('fencepost checklist init', () => {
       session.type(id === 'writers' ? 'all three services, see OPS-88\r' : '\r');
     }
     await session.shows('Signed by (name, email): ');
-    session.type('Ana Lima\r');
+    session.type('Orders team\r');
     await session.shows('Expiry date');
     session.type('soon\r');
     await session.shows('"soon" is not a date: write it as 2027-01-31');
@@ -79,7 +79,7 @@ describe('fencepost checklist init', () => {
     expect(again).toMatchObject({ code: 2 });
     expect(again.stderr).toContain('--force');
     expect((await init('--force')).code).toBe(0);
-    const signed = ['--who', 'Ana', '--answer', 'writers=all of them'];
+    const signed = ['--who', 'Ops', '--answer', 'writers=all of them'];
     const noDay = await init('--force', ...signed, '--expires', 'soon');
     expect(noDay.stderr).toContain('"soon" is not a date');
   });

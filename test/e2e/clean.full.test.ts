@@ -187,7 +187,7 @@ describe('where nothing is to be cleaned', () => {
     ['etcd', /removes a waiter's key when its lease expires/],
     [
       'zk',
-      /ZooKeeper removes a waiter's node when its session ends; a Hadoop breadcrumb must remain for the next holder/,
+      /ZooKeeper removes a waiter's node when its session ends; Hadoop's ActiveBreadCrumb node must remain, so that the next holder can fence the old one/,
     ],
     ['redlock', /each Redlock server has its own expired entries/],
   ])('%s is refused at once, with the reason', async (scheme, reason) => {

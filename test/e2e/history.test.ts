@@ -86,7 +86,7 @@ describe('a lock with a history on the server', () => {
 test('a layout without a history says so, and why', async () => {
   const { stderr, code } = await history('lock:plain');
   expect(code).toBe(0);
-  expect(stderr).toMatch(/completeness unknown: Redis stores no history for this convention/);
+  expect(stderr).toMatch(/completeness unknown: Redis stores no history for this kind of lock/);
 });
 
 describe('a recording', () => {

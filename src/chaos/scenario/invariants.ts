@@ -55,7 +55,8 @@ function parseInvariant(
   if (entry === undefined || more !== undefined) {
     problems.push({
       path,
-      message: 'an invariant must be a name, or a mapping of one name to its options',
+      message:
+        'an invariant must be a name, such as `- no-foreign-release`, or one name with options, such as `- takeover: { within: 5s }`',
     });
     return undefined;
   }

@@ -118,7 +118,12 @@ function withWording(cell: CellPlan, { protocolTitle, steps, controls }: CellWor
  * Returns `plan` with the file's descriptions, so that a replay keeps its hash in later versions.
  * @throws {UsageError} `bad-plan`: the plan differs in anything else
  */
-export function requireSamePlan(file: string, played: PlayedPlan, plan: RunPlan): RunPlan {
+export function requireSamePlan(
+  file: string,
+  played: PlayedPlan | undefined,
+  plan: RunPlan,
+): RunPlan {
+  if (played === undefined) return plan;
   const cells = plan.cells.map((cell, at) => withWording(cell, played.wording[at] ?? cell));
   const stored = planRun(plan, cells, plan.notApplicable);
   if (played.hash === stored.hash) return stored;

@@ -76,7 +76,7 @@ export type Need =
   | { readonly kind: 'test'; readonly file: string | undefined; readonly fault: string };
 
 export interface SourceResult {
-  /** `check R04 on redis://h:1`, `scenario paused-holder-resumes`, `Ana Lima`. */
+  /** `check R04 on redis://h:1`, `scenario paused-holder-resumes`, `Orders team`. */
   readonly source: string;
   readonly state: SourceState;
   readonly text: string;

@@ -133,19 +133,22 @@ function tableLines(input: FrameInput): readonly string[] {
   ];
 }
 
-function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
-  const { targets, paint, nowMs, selected } = input;
-  const painted = (text: string, lock: LiveLock): string => {
-    const alarm = recentAlarm(lock, nowMs);
-    return alarm === 'bad' ? paint.bad(text) : alarm === 'notable' ? paint.warn(text) : text;
-  };
-  const target: Column<LiveLock> = {
+function targetColumn(targets: readonly string[]): Column<LiveLock> {
+  return {
     title: 'TARGET',
     cell: (lock) => targets[lock.target] ?? '',
     shrinkTo: 12,
     cut: 'middle',
     cutRank: 1,
     dropRank: 9,
+  };
+}
+
+function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
+  const { targets, paint, nowMs, selected } = input;
+  const painted = (text: string, lock: LiveLock): string => {
+    const alarm = recentAlarm(lock, nowMs);
+    return alarm === 'bad' ? paint.bad(text) : alarm === 'notable' ? paint.warn(text) : text;
   };
   const last: Column<LiveLock> = {
     title: 'LAST',
@@ -160,7 +163,7 @@ function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
       cell: (lock) => (isSame(selected, lock) ? '>' : ' ') + marks[recentAlarm(lock, nowMs)],
       paint: painted,
     },
-    ...(targets.length > 1 ? [target] : []),
+    ...(targets.length > 1 ? [targetColumn(targets)] : []),
     {
       title: 'NAME',
       cell: ({ track }) => track.snapshot.ref.name,

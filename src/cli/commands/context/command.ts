@@ -147,7 +147,7 @@ function registerAdd(context: Command, io: Io): void {
     .addOption(
       new Option(
         '--convention <ids>',
-        'recognize only these conventions (comma-separated or repeatable)',
+        'recognize only these lock formats, from `fencepost conventions` (comma-separated or repeatable)',
       ).argParser(wordsValue),
     )
     .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)

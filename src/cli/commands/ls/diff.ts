@@ -62,7 +62,7 @@ export async function diffLocks(
     writeNotes([`incomplete: ${gap}`], io);
   }
   const locks = new Set(changes.map(({ target, lock }) => `${target}\t${lock}`)).size;
-  io.err(`${locks} changed · ${compared} present`);
+  io.err(`${locks} changed · ${compared} present\n`);
   return exitCodes.ok;
 }
 

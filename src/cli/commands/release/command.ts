@@ -1,5 +1,5 @@
 /** `fencepost release`: options and wiring. */
-import { Option } from 'commander';
+import { Option, type Command } from 'commander';
 import type { RegisterCommand } from '../command.ts';
 import { commandValue, durationValue, listValue, observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
@@ -29,7 +29,30 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('release')
     .description('Release exactly the grant that you inspected, and verify the result.')
-    .argument('[name]', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns')
+    .argument('[name]', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns');
+  addReleaseOptions(command);
+  addOutputOption(command, ['text', 'json']);
+  addConventionsOption(command);
+  addTargetOptions(command)
+    .addHelpText('after', details)
+    .action(async (name: string | undefined, options: ReleaseCommandOptions) => {
+      if (options.from !== undefined) {
+        if (name !== undefined) command.error('error: specify a lock name or --from, not both');
+        const { runBulkRelease } = await import('./bulk.ts');
+        setExit(await runBulkRelease(options.from, options, io));
+      } else if (name === undefined) {
+        command.error("error: missing required argument 'name'", {
+          code: 'commander.missingArgument',
+        });
+      } else {
+        const { runRelease } = await import('./run.ts');
+        setExit(await runRelease(name, options, io));
+      }
+    });
+};
+
+function addReleaseOptions(command: Command): void {
+  command
     .option('--execute', 'release the lock instead of only printing the plan')
     .option(
       '--override <guard=reason>',
@@ -83,22 +106,4 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
       'also send each new release log line to a command, such as "logger -t fencepost" (also: FENCEPOST_AUDIT_COPY)',
       commandValue,
     );
-  addOutputOption(command, ['text', 'json']);
-  addConventionsOption(command);
-  addTargetOptions(command)
-    .addHelpText('after', details)
-    .action(async (name: string | undefined, options: ReleaseCommandOptions) => {
-      if (options.from !== undefined) {
-        if (name !== undefined) command.error('error: specify a lock name or --from, not both');
-        const { runBulkRelease } = await import('./bulk.ts');
-        setExit(await runBulkRelease(options.from, options, io));
-      } else if (name === undefined) {
-        command.error("error: missing required argument 'name'", {
-          code: 'commander.missingArgument',
-        });
-      } else {
-        const { runRelease } = await import('./run.ts');
-        setExit(await runRelease(name, options, io));
-      }
-    });
-};
+}

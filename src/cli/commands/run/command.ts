@@ -39,7 +39,29 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
   const command: Command = program
     .command('run')
     .description('Run chaos scenarios against temporary servers or a live lock service.')
-    .argument('[scenario...]', 'scenario files (YAML), folders, or names from --list')
+    .argument('[scenario...]', 'scenario files (YAML), folders, or names from --list');
+  addRunOptions(command);
+  addOutputOption(command, runFormats);
+  addTargetOptions(command)
+    .addHelpText('after', examples)
+    .action(async (files: readonly string[], options: RunOptions) => {
+      if (options.workerSchema === true) {
+        const { printWorkerSchema } = await import('./worker-schema.ts');
+        setExit(await printWorkerSchema(io));
+        return;
+      }
+      if (options.list === true) {
+        const { listRun } = await import('./list.ts');
+        setExit(await listRun(files, options, io));
+        return;
+      }
+      const { run } = await import('./run.ts');
+      setExit(await run(files, options, io));
+    });
+};
+
+function addRunOptions(command: Command): void {
+  command
     .option('--lab', 'start temporary servers for the run')
     .option(
       '--matrix <list>',
@@ -85,21 +107,4 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
       'print the plan and undo steps, and validate the target and any custom worker',
     )
     .option('--worker-schema', 'print the JSON Schema of worker messages and exit');
-  addOutputOption(command, runFormats);
-  addTargetOptions(command)
-    .addHelpText('after', examples)
-    .action(async (files: readonly string[], options: RunOptions) => {
-      if (options.workerSchema === true) {
-        const { printWorkerSchema } = await import('./worker-schema.ts');
-        setExit(await printWorkerSchema(io));
-        return;
-      }
-      if (options.list === true) {
-        const { listRun } = await import('./list.ts');
-        setExit(await listRun(files, options, io));
-        return;
-      }
-      const { run } = await import('./run.ts');
-      setExit(await run(files, options, io));
-    });
-};
+}

@@ -48,11 +48,7 @@ export async function run(
     live: deployment.means,
     tool: version(),
   };
-  const planned = await planScenarios(request);
-  const plan =
-    chosen.played === undefined
-      ? planned
-      : requireSamePlan(options.plan ?? '', chosen.played, planned);
+  const plan = requireSamePlan(options.plan ?? '', chosen.played, await planScenarios(request));
   const permitted = await queryTarget(deployment, request, plan, options, io);
   if (options.dryRun === true) return dryRun(plan, request, target, options, io);
   await requireCleanJournals(io.env);

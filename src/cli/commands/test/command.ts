@@ -1,5 +1,5 @@
 /** `fencepost test`: options and wiring. */
-import { InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { appFaultChoices, appFaultNames } from '../../../domain/run/app-faults.ts';
 import {
   choiceListValue,
@@ -56,7 +56,30 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('test')
     .description('Inject faults while your program holds its lock, and check your invariants.')
-    .argument('[file]', 'application file', defaultAppFile)
+    .argument('[file]', 'application file', defaultAppFile);
+  addTestOptions(command);
+  addTargetOptions(addOutputOption(command, runFormats))
+    .addHelpText('after', details)
+    .action(async (file: string, options: TestOptions) => {
+      const { runTest } = await import('./run.ts');
+      setExit(await runTest(file, options, io));
+    });
+  command
+    .command('init')
+    .summary('write a starter application file')
+    .description('Write a commented application file for a command.')
+    .argument('<command...>', 'the program and its arguments, after --')
+    .option('--file <file>', 'file to write', defaultAppFile)
+    .option('--force', 'overwrite the application file (--file) if it exists')
+    .addHelpText('after', initDetails)
+    .action(async (words: readonly string[], options: InitOptions) => {
+      const { writeStarterFile } = await import('./init.ts');
+      await writeStarterFile(words, options, io);
+    });
+};
+
+function addTestOptions(command: Command): void {
+  command
     .option('--lab', 'start a temporary lock service')
     .option(
       '--list',
@@ -103,22 +126,4 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
     .option('--out <folder>', 'folder for results', 'fencepost-runs')
     .option('--junit <file>', 'also write JUnit XML to this file')
     .option('--summary <file>', 'also write a Markdown summary to this file');
-  addTargetOptions(addOutputOption(command, runFormats))
-    .addHelpText('after', details)
-    .action(async (file: string, options: TestOptions) => {
-      const { runTest } = await import('./run.ts');
-      setExit(await runTest(file, options, io));
-    });
-  command
-    .command('init')
-    .summary('write a starter application file')
-    .description('Write a commented application file for a command.')
-    .argument('<command...>', 'the program and its arguments, after --')
-    .option('--file <file>', 'file to write', defaultAppFile)
-    .option('--force', 'overwrite the application file (--file) if it exists')
-    .addHelpText('after', initDetails)
-    .action(async (words: readonly string[], options: InitOptions) => {
-      const { writeStarterFile } = await import('./init.ts');
-      await writeStarterFile(words, options, io);
-    });
-};
+}

@@ -1,7 +1,7 @@
 /** Part of G5: what is acted on must have been seen before, and is named by its token. */
 import type { Guard, ReleaseRequest } from '../guard.ts';
 
-/** How the thing is called: `the grant`, looked at as `it`. */
+/** The subject of the check, such as `the grant`. */
 export interface Seen {
   readonly what: string;
   /** Its `expect` token as it is now. */

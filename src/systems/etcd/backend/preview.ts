@@ -92,7 +92,9 @@ function nextHolder({ waiters }: LockSnapshot): Known<Waiter | 'nobody'> {
 /** Everything on the lease but the lock's key itself, which the transaction deletes. */
 function fallsWithLease({ lease }: LockSnapshot): Known<readonly Text[]> {
   if (lease.kind !== 'ttl') return unknown('the keys of this lease could not be read');
-  return lease.shared ?? unknown('the keys of this lease were not queried');
+  return (
+    lease.shared ?? unknown('the lease’s other keys were not read; `fencepost show` lists them')
+  );
 }
 
 function revocation(seen: LockSnapshot, grant: StoredGrant): string {

@@ -50,7 +50,7 @@ export async function releaseLock(
   if (!('revision' in result)) return result;
   const released: ReleaseResult = {
     outcome: 'released',
-    woken: unknown('etcd notifies the waiters that watch the key'),
+    woken: unknown('etcd notifies waiters itself, and does not report how many'),
     reply: `transaction succeeded at revision ${result.revision}${floorWords(step)}`,
     fenceRaisedTo: floor?.raisedTo,
   };

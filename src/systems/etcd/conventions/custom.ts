@@ -40,7 +40,7 @@ function decode({ type, owner }: CustomEtcd, record: EtcdRecord): Decoded {
       ? decodeQueue(record)
       : decodeKey(record, valueOf(record), {
           kind: 'unknown',
-          reason: 'this convention does not record waiters',
+          reason: 'this lock format does not record waiters',
         });
   return withOwners(decoded, owner, valueAt);
 }

@@ -16,7 +16,7 @@ function onlyKey(record: EtcdRecord): EtcdKey | undefined {
 
 const polled: Waiters = {
   kind: 'unknown',
-  reason: 'this convention does not record waiters: clients poll or give up',
+  reason: 'this lock format does not record waiters: clients poll or give up',
 };
 
 const watched: Waiters = {
@@ -139,7 +139,7 @@ export const plainEtcd: EtcdConvention = {
   decode: (record) =>
     decodeKey(record, record.keys[0]?.value ?? stringToText(''), {
       kind: 'unknown',
-      reason: 'this convention does not record waiters',
+      reason: 'this lock format does not record waiters',
     }),
 };
 

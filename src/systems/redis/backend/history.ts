@@ -28,7 +28,7 @@ export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef
     const fenced = found?.recognised?.convention === fencepostFenced;
     if (found === undefined || !fenced) {
       complete = unknown(
-        'Redis stores no history for this convention: only the current holder is known',
+        'Redis stores no history for this kind of lock: only the current holder is known',
         'record changes with `fencepost watch --record FILE`',
       );
       if (found !== undefined) yield* presentHolders(open, found);
@@ -143,9 +143,9 @@ function toRecord(entry: StreamEntry, ended: FenceRecord['ended']): FenceRecord 
   return {
     fence:
       fence === undefined
-        ? { kind: 'unknown', reason: 'the entry has no fencing token' }
+        ? { kind: 'unknown', reason: 'the history entry has no fencing token' }
         : { kind: 'token', token: fence, source: 'counter' },
-    owner: owner === undefined ? unknown('the entry has no owner') : known(owner),
+    owner: owner === undefined ? unknown('the history entry has no owner') : known(owner),
     grantedAt:
       at === undefined
         ? unknown('the acquisition entry was trimmed from the history stream')

@@ -86,7 +86,7 @@ export function joined(pages: readonly Page[]): Page {
     cursor: '0',
     scanned: 0,
     hidden: pages.reduce((sum, { hidden }) => sum + hidden, 0),
-    serverTimeMs: pages[0]?.serverTimeMs ?? unknown('no node was queried'),
+    serverTimeMs: pages[0]?.serverTimeMs ?? unknown('no Cluster node was queried'),
     records: pages.flatMap(({ records }) => records),
   };
 }

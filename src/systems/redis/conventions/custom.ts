@@ -160,7 +160,7 @@ function waitersOf(
     kind: 'unknown',
     reason: list
       ? 'waiters block on a list, and Redis does not report which list a client is blocked on'
-      : 'this convention does not record waiters',
+      : 'this lock format does not record waiters',
   };
 }
 

@@ -20,7 +20,7 @@ export function isHandle(value: Text): boolean {
 export function handlePlace(value: Text): Known<OwnerPlace> {
   const [, host, pid] = handle.exec(value) ?? [];
   return host === undefined
-    ? unknown('the value does not match this convention')
+    ? unknown('the value does not match the selected lock format')
     : known({ host: parseText(host), pid: Number(pid), source: 'value' });
 }
 

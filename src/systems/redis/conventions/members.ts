@@ -50,7 +50,11 @@ export function scoredHolders(
 /** `Decoded.holders` of them. */
 export function knownHolders({ holders, capped }: ScoredHolders): Decoded['holders'] {
   return capped
-    ? { kind: 'partial', value: holders, reason: 'only some members of the set were read' }
+    ? {
+        kind: 'partial',
+        value: holders,
+        reason: 'the lock has too many holders to read all of them',
+      }
     : known(holders);
 }
 

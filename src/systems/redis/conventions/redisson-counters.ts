@@ -149,5 +149,8 @@ const noRelease: RedisRelease = {
   publish: [],
   push: [],
   warnings: [],
-  hold: { as: 'nothing', reason: 'a counter records no holder for --hold to replace' },
+  hold: {
+    as: 'nothing',
+    reason: '--hold cannot take over this lock, because it is a counter with no holder',
+  },
 };

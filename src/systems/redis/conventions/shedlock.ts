@@ -20,7 +20,7 @@ const base = stringLock({
   place(value) {
     const host = hostIn(value);
     return host === undefined
-      ? unknown('the value does not match this convention')
+      ? unknown('the value does not match the selected lock format')
       : known({ host, source: 'value' });
   },
   grantedAtMs: (value) => Date.parse(shape.exec(value)?.[1] ?? ''),

@@ -86,7 +86,7 @@ function decodeString(layout: StringLayout, record: RedisRecord): Decoded {
 
 function waitersOf({ waiters }: StringLayout): Waiters {
   if (waiters === 'nobody') return { kind: 'exact', list: [] };
-  return { kind: 'unknown', reason: waiters?.hidden ?? 'this convention does not record waiters' };
+  return { kind: 'unknown', reason: waiters?.hidden ?? 'this lock format does not record waiters' };
 }
 
 /** By the owner's clock against the server's: a time ahead of the server's says nothing. */

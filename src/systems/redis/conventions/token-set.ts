@@ -55,7 +55,10 @@ export function tokenSet(library: TokenSetLibrary): RedisConvention {
         publish: [],
         push: [],
         warnings: [],
-        hold: { as: 'nothing', reason: 'a member of a sorted set cannot be replaced atomically' },
+        hold: {
+          as: 'nothing',
+          reason: '--hold cannot atomically take over a member of a sorted set',
+        },
       };
     },
   };

@@ -148,7 +148,7 @@ function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly Lo
     notes.push({
       code: 'migration-lock',
       severity: 'warn',
-      text: 'a migration is running, or one was killed and left this row marked as locked; no other migration can start',
+      text: 'a migration is running, or one was killed and left this row marked as locked; check for a running migration before you release it',
     });
   }
   if (!identifiesGrant(table)) {

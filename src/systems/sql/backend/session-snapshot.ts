@@ -98,7 +98,7 @@ function leaseOf(claim: Claim, all?: Claims): Lease {
   return {
     kind: 'session',
     sessionId: ownerOf(claim),
-    timeoutMs: unknown('a session lasts as long as its connection'),
+    timeoutMs: unknown('the session has no timeout: it lasts as long as its connection'),
     ...(all && { shared: otherLocks(claim, all) }),
   };
 }

@@ -70,7 +70,7 @@ export function parseServerStats(body: Readonly<Record<string, unknown>>): Serve
 
 function wordOr(word: string | undefined, source: string): Known<string> {
   return word === undefined
-    ? unknown(`the member does not report it in ${source}`)
+    ? unknown(`the member’s output lacks this value in ${source}`)
     : { kind: 'known', value: word };
 }
 
@@ -85,7 +85,11 @@ export async function readServerView(
     ({ host, port }) => host === used?.host && port === used.port,
   );
   const endpoint = used === undefined ? displayTarget(target) : displayEndpoint(used);
-  if (index === -1) return { endpoint, role: unknown('the responding member is unknown') };
+  if (index === -1)
+    return {
+      endpoint,
+      role: unknown('it is not known which ensemble member this session is connected to'),
+    };
   return { endpoint, role: (await readMember(target, index, timeoutMs)).role };
 }
 

@@ -137,7 +137,9 @@ function nextHolder(seen: LockSnapshot, grant: NodeIdentity | undefined): Known<
 /** Everything else of the session; the lock's own node is not in the list. */
 function fallsWithSession({ lease }: LockSnapshot): Known<readonly Text[]> {
   if (lease.kind !== 'session') return unknown('the znode belongs to no session');
-  return lease.shared ?? unknown('the other nodes of this session were not queried');
+  return (
+    lease.shared ?? unknown('the session’s other znodes were not read; `fencepost show` lists them')
+  );
 }
 
 function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly string[] {

@@ -80,7 +80,7 @@ async function remove(act: Act, version: number, before: string): Promise<Releas
   }
   return {
     outcome: 'released',
-    woken: unknown('ZooKeeper notifies the waiters that watch the node'),
+    woken: unknown('ZooKeeper notifies waiters itself, and does not report how many'),
     reply: `${before}deleted at data version ${version}`,
     fenceRaisedTo: undefined,
   };

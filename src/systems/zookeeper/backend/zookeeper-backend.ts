@@ -26,7 +26,7 @@ export interface ZooKeeperBackend extends Backend {
 const cleaning: Backend['cleaning'] = {
   can: false,
   reason:
-    "ZooKeeper removes a waiter's node when its session ends; a Hadoop breadcrumb must remain for the next holder",
+    "ZooKeeper removes a waiter's node when its session ends; Hadoop's ActiveBreadCrumb node must remain, so that the next holder can fence the old one",
   remedy: 'to release a persistent node, start with `fencepost show`',
 };
 

@@ -67,7 +67,9 @@ function decode(record: ZooKeeperRecord): Decoded {
     },
     fence:
       lock === undefined ? { kind: 'none' } : { kind: 'token', token: lock.czxid, source: 'czxid' },
-    heldForMs: unknown('check the creation time (ctime) of the lock znode'),
+    heldForMs: unknown(
+      'the hold time is not calculated for this lock; the znode’s ctime shows when it was acquired',
+    ),
     helpers: breadcrumb === undefined ? [] : [parseText(`${record.path}/${breadcrumbName}`)],
     notes: notesOf(lock, breadcrumb),
     weakOwner: false,

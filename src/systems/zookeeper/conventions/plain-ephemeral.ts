@@ -28,9 +28,11 @@ export const plainEphemeral: ZooKeeperConvention = {
         record: node.name,
       },
     ]),
-    waiters: { kind: 'unknown', reason: 'this convention does not record waiters' },
+    waiters: { kind: 'unknown', reason: 'this lock format does not record waiters' },
     fence: { kind: 'token', token: node.czxid, source: 'czxid' },
-    heldForMs: unknown('check the creation time (ctime) of the lock znode'),
+    heldForMs: unknown(
+      'the hold time is not calculated for this lock; the znode’s ctime shows when it was acquired',
+    ),
     helpers: [],
     notes: [],
     weakOwner: node.data === '',

@@ -50,7 +50,7 @@ function decode(record: ZooKeeperRecord): Decoded {
     holders: free
       ? { kind: 'known', value: [] }
       : unknown('ShedLock does not store the owner in ZooKeeper', 'check the application log'),
-    waiters: { kind: 'unknown', reason: 'this convention does not record waiters' },
+    waiters: { kind: 'unknown', reason: 'this lock format does not record waiters' },
     fence: { kind: 'none' },
     heldForMs: unknown('the znode stores the expiry time, but not the acquire time'),
     lease: leaseOf(free, untilMs, leftMs),
@@ -70,7 +70,10 @@ function leaseOf(free: boolean, untilMs: number | undefined, leftMs: number | un
   if (free) return { kind: 'unknown', reason: 'the lock is not held' };
   if (untilMs === undefined) return { kind: 'never' };
   if (leftMs === undefined)
-    return { kind: 'unknown', reason: 'the current time was not read with the znode' };
+    return {
+      kind: 'unknown',
+      reason: 'the remaining lease time was not calculated; `fencepost show` reports it',
+    };
   return {
     kind: 'ttl',
     ttlMs: leftMs,

@@ -22,7 +22,8 @@ export async function readSessionTable(
 async function listedBy(target: Target, index: number, timeoutMs: number): Promise<unknown[]> {
   const admin = await queryAdminServer(target, index, 'dump', timeoutMs);
   if (admin.kind !== 'unknown') {
-    return Object.values(admin.value['expiry_time_to_session_ids'] ?? {}).flat();
+    const byExpiry: unknown[] = Object.values(admin.value['expiry_time_to_session_ids'] ?? {});
+    return byExpiry.flat();
   }
   const word = await fourLetterWord(target, index, 'dump', timeoutMs);
   if (word.kind === 'unknown') return [];

@@ -200,9 +200,7 @@ describe('what was lost on the way', () => {
     relay.next('delete', unique, () => Promise.resolve('reply-lost'));
     const result = await release(seen, 1_000);
     expect(result).toMatchObject({ outcome: 'unknown' });
-    expect(result.outcome === 'unknown' && result.reason).toContain(
-      'but this release may not be the cause',
-    );
+    expect(result.outcome === 'unknown' && result.reason).toContain('may not be the cause');
     expect(await owner.read(unique)).toBeUndefined();
     expect(relay.count('delete')).toBe(1);
   });
@@ -338,7 +336,7 @@ describe('who is released', () => {
     expect(seen.notes.filter(({ code }) => code === 'stranded-waiter')).toEqual([]);
     const preview = backend.preview(seen, {});
     expect(valueOf(preview.next)).toMatchObject({ owner: 'w2' });
-    expect(preview.warnings.join(' ')).not.toContain('has no watch, so it will not be notified of');
+    expect(preview.warnings.join(' ')).not.toContain('has no watch');
     expect(preview).toMatchObject({ raisesFence: undefined, wakes: [], alsoFalls: { value: [] } });
     expect(await release(seen)).toMatchObject({ outcome: 'released' });
     const [before, after] = [seen.fence, (await look('/locks/a')).fence];

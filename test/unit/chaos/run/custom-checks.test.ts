@@ -66,7 +66,7 @@ describe("an invariant of the user's own", () => {
       'sql: { name: x, query: some, value: "4" }',
       /^violated: at the end: the query returned "3", not "4"$/,
     ],
-    ['sql: { name: x, query: none, value: 3 }', /^violated: at the end: no row/],
+    ['sql: { name: x, query: none, value: 3 }', /^violated: at the end: the query returned no row/],
     ['sql: { name: x, query: bad, rows: 0 }', /^inconclusive: .*refused the query/],
     ['command: { name: x, run: [sh, -c, "test -n $FENCEPOST_LOCK"] }', /^held/],
     ['command: { name: x, run: [sh, -c, "exit 4"], exit: 4 }', /^held/],

@@ -44,7 +44,7 @@ describe('the first look', () => {
     ]);
     const { changes } = comparePolls(nothingSeen, look);
     expect(changes.map(changeSentence)).toEqual([
-      'no-ttl by A',
+      'no-ttl, held by A',
       'no TTL, held by A: the lock never expires',
       'held by A',
       'lease about to expire: 9.5s left of 30s',

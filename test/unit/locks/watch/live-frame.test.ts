@@ -127,7 +127,7 @@ describe('a frame', () => {
     expect(lines[1]).toContain('most waiters: lock:日本語のとても長い名前 4');
     expect(lines[1]).toContain('most hand-overs: lock:b 1');
     const row = lines.find((line) => line.includes('lock:b') && line.startsWith('>*'));
-    expect(row).toMatch(/held +B +28s +0 +9 +1 +2s handed over from A to B/);
+    expect(row).toMatch(/held +B +28s +0 +9 +1 +2s ago: handed over from A to B/);
     expect(lines.some((line) => line.includes('2 → 4 waiting'))).toBe(true);
   });
 

@@ -331,7 +331,7 @@ function withMove(seen: LockDetail, node: string | undefined): LockDetail {
 
 /** CLUSTER SLOTS leaves out replicas that fail, and nodes without slots. */
 function clusterIdOf({ nodes }: ClusterMap): ServerInfo['clusterId'] {
-  if (nodes.length === 0) return unknown('no node serves a slot');
+  if (nodes.length === 0) return unknown('no Cluster node has any slot assigned');
   const ids = nodes.map(({ id }) => id);
   return known(groupId('nodes', ids));
 }

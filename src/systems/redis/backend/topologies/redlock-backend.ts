@@ -269,7 +269,7 @@ class RedlockBackend implements Backend {
       return (await readCopies(sources, ref)).map(({ view }) => view);
     };
     const none: Known<string> = unknown(
-      'Redis stores no history for this convention: only the current holder is known',
+      'Redis stores no history for this kind of lock: only the current holder is known',
     );
     return { records: presentHolders(views), completeness: () => none };
   }

@@ -197,7 +197,7 @@ describe('half of the truth is no pass', () => {
     const of = zooKeeperFacts({ members: [zkMember(1)] });
     expect(judge('Z02', of)).toMatchObject({
       state: 'unknown',
-      reason: 'the target names 1 of 3 members',
+      reason: 'the target lists 1 of 3 members',
     });
   });
 
