@@ -309,7 +309,7 @@ function needWorker(value: unknown, path: Path, at: At): string | undefined {
   else
     at.problems.push({
       path,
-      message: 'a worker name is required here',
+      message: 'this step requires the name of a worker from `workers`',
       hint: at.names.workers.join(', '),
     });
   return undefined;

@@ -16,7 +16,7 @@ export function withoutExclusion(scenario: Scenario): Scenario {
   if (why !== undefined) {
     throw new UsageError(`scenario ${scenario.name} needs a lock: ${why}`, {
       code: 'protocol-target',
-      hint: 'run it on a --matrix column that uses a lock',
+      hint: 'run it on a lock service, for example with --matrix redis',
       definite: true,
     });
   }

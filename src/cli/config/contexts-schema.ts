@@ -71,7 +71,11 @@ const targetShape = z.string().transform((url, context): Target => {
     const target = parseTarget(url);
     if (target.password === undefined) return target;
     const params = { hint: `specify its source: password: ${placeHint}` };
-    context.addIssue({ code: 'custom', message: 'the URL contains a password', params });
+    context.addIssue({
+      code: 'custom',
+      message: 'the URL contains a password, which cannot be stored in the config file',
+      params,
+    });
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const { message, hint } = error;

@@ -81,7 +81,7 @@ export function blastRadius({ preview }: GuardInput): Guard {
     return {
       ...base,
       state: 'unknown',
-      text: `the effect on other locks is unknown: ${falls.reason}`,
+      text: `it is not known whether this release affects other locks: ${falls.reason}`,
     };
   }
   return falls.value.length === 0

@@ -108,7 +108,7 @@ export const supportedVersions: EtcdCheck = {
   title: 'supported version',
   severity: 'med',
   reads: ['endpoint status of every member'],
-  why: 'versions before 3.5 no longer receive lease and lock fixes; a mixed cluster has only the features of its oldest member',
+  why: 'etcd versions before 3.5 no longer receive lease and lock fixes; a mixed cluster has only the features of its oldest member',
   fix: 'upgrade all members to 3.5 or later, unless your distribution provides patches',
   thresholds: [oldest],
   judge: ({ server }, limits) => {
