@@ -14,7 +14,7 @@ export const checkedFences: Check = {
   severity: 'high',
   reads: ['the profile: fenceSource, checkedBy'],
   why: 'a paused holder can still write unless the resource rejects its stale fencing token',
-  fix: 'send the fencing token with each write, make the resource reject smaller tokens, name it in checkedBy, and verify it with `fencepost test`',
+  fix: 'send the fencing token with each write, make the resource reject smaller tokens, name the resource under checkedBy in the --profile file, and verify with `fencepost test`',
   weights: { efficiency: 'low' },
   judge: judgeDeclaredFences,
 };

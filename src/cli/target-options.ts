@@ -75,7 +75,7 @@ export function addTimeouts(command: Command): Command {
 export function addConventionsOption(command: Command): Command {
   return command.option(
     '--conventions <file>',
-    'file of custom conventions (also: FENCEPOST_CONVENTIONS, ~/.config/fencepost/conventions.yaml)',
+    'file of custom lock formats (also: FENCEPOST_CONVENTIONS, ~/.config/fencepost/conventions.yaml)',
   );
 }
 

@@ -193,7 +193,7 @@ describe('chaos in production', () => {
     const scenario = 'scenarios/paused-holder-resumes.yaml';
     const { stderr, code } = await run('run', scenario, '--dry-run', ...args());
     expect(code).toBe(2);
-    expect(stderr).toContain('chaos is not allowed there');
+    expect(stderr).toContain('does not allow fault injection');
   });
 });
 

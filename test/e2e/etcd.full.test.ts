@@ -178,7 +178,9 @@ describe('release', () => {
   test('a release hands over to the next in line, with the floor in the output and in the log', async () => {
     const [a, b] = await queue();
     const plan = await run('release', name, ...overrides, '--fence-floor', '/fences/build');
-    expect(plan.stdout).toMatch(/Evidence: .*floor \/fences\/build will be \d+ or more/);
+    expect(plan.stdout).toMatch(
+      /Evidence: .*minimum fencing token in \/fences\/build will be \d+ or more/,
+    );
     const done = await run(
       'release',
       name,

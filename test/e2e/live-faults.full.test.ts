@@ -97,7 +97,7 @@ describe('an etcd cluster of the user', () => {
     expect(keyless.stderr).toMatch(/etcdctl put fencepost-chaos-until 20\d\d-/);
     await put('fencepost-chaos-until', '2020-01-01T00:00:00Z');
     const late = await run(marked, steps, ...allowed);
-    expect(late.stderr).toContain('ended at 2020-01-01T00:00:00Z');
+    expect(late.stderr).toContain('expired at 2020-01-01T00:00:00Z');
     await put('fencepost-chaos-until', inAnHour());
     await etcdDo('lease/grant', { TTL: 600 });
     const crowded = await run(marked, steps, ...allowed);

@@ -185,7 +185,7 @@ describe('release', () => {
       'ZooKeeper does not support --hold, because an ephemeral node cannot be transferred',
     ],
     [['--end-session'], 'without the session password'],
-    [['--fence-floor', '/floor'], 'on ZooKeeper, a fence floor'],
+    [['--fence-floor', '/floor'], 'on ZooKeeper, the minimum fencing token'],
   ])('%j is refused for good, although everything else is granted', async (option, reason) => {
     const [a] = await queue();
     const all = [...overrides, '--override=session-may-hold-newer-grant=test', ...option];

@@ -201,7 +201,12 @@ export function answerResult(answer: Answer, nowMs: number): SourceResult {
   const words = `${text} (${when}${link === undefined ? '' : `, ${link}`})`;
   if (satisfied && (who === exampleAnswer.who || text === exampleAnswer.text)) {
     const next = 'replace the example values of who and text';
-    return { source: who, state: 'missing', text: 'the answer is still the example', next };
+    return {
+      source: who,
+      state: 'missing',
+      text: 'the checklist answer still contains the example values',
+      next,
+    };
   }
   if (isPast(expires, nowMs)) {
     const next = 'review the answer and sign it again';

@@ -33,7 +33,10 @@ export function noTakeover({ records, blocked, rowLocked }: Trial, b: Instance):
       note: 'an open transaction locked the lease row, which prevents a takeover',
     };
   if (blocked === databaseLock)
-    return { outcome: 'not-reached', note: 'B was blocked before it took the lock' };
+    return {
+      outcome: 'not-reached',
+      note: 'a database lock blocked instance B before it took the lock under test',
+    };
   if (exchanges.length > 0 && !tried)
     return {
       outcome: 'not-reached',

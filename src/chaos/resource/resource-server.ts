@@ -118,10 +118,13 @@ async function readRows(
 ): Promise<readonly TextRow[]> {
   const answer = await client.call(request, rowsReply);
   if (answer.outcome !== 'ok') {
-    throw new TargetError(`the resource did not answer: ${answer.detail ?? answer.code}`, {
-      code: 'resource-unreachable',
-      definite: true,
-    });
+    throw new TargetError(
+      `the test resource that the lock protects did not answer: ${answer.detail ?? answer.code}`,
+      {
+        code: 'resource-unreachable',
+        definite: true,
+      },
+    );
   }
   if ('rows' in answer.reply) return answer.reply.rows;
   throw new UsageError(`the database refused the query: ${stringToText(answer.reply.error)}`, {

@@ -77,8 +77,16 @@ export class CustomChecks {
       if (wrong !== undefined) return { ...about, verdict: 'violated', note: wrong };
       if (unchecked !== undefined) return { ...about, verdict: 'inconclusive', note: unchecked };
       return runs === 0
-        ? { ...about, verdict: 'not-exercised', note: 'the check did not run after any operation' }
-        : { ...about, verdict: 'held', note: `checked ${runs}x, and passed each time` };
+        ? {
+            ...about,
+            verdict: 'not-exercised',
+            note: 'this custom check did not run during or after the scenario steps',
+          }
+        : {
+            ...about,
+            verdict: 'held',
+            note: `the custom check passed every time (${runs} of ${runs})`,
+          };
     });
   }
 

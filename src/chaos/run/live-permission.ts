@@ -136,7 +136,12 @@ function keyFinding(key: PermissionKey, support: ChaosSupport): LiveFinding {
   }
   const leftMs = leftMsOf(key);
   if (leftMs <= 0) {
-    return { guard, state: 'refused', text: `${permissionKey} ended at ${value}`, remedy };
+    return {
+      guard,
+      state: 'refused',
+      text: `the permission key ${permissionKey} expired at ${value}`,
+      remedy,
+    };
   }
   if (leftMs > longestMs) {
     const text = `${permissionKey} allows faults until ${value}, which exceeds the limit of one day`;
@@ -150,7 +155,11 @@ type Seen = LiveFinding & { readonly guard: LiveGuard };
 function clientsOf({ clients }: Surroundings): Seen {
   const guard = 'other-clients';
   if (clients === undefined) {
-    return { guard, state: 'unknown', text: 'the service does not list its clients' };
+    return {
+      guard,
+      state: 'unknown',
+      text: 'cannot check for other clients: the lock service does not list its clients',
+    };
   }
   const { count, as } = clients;
   if (count === 0) return { guard, state: 'ok', text: `no other ${as}` };
@@ -160,7 +169,11 @@ function clientsOf({ clients }: Surroundings): Seen {
 function recordsOf({ records }: Surroundings): Seen {
   const guard = 'many-records';
   if (records === undefined) {
-    return { guard, state: 'unknown', text: 'the service does not report its number of records' };
+    return {
+      guard,
+      state: 'unknown',
+      text: 'the lock service does not report how many records it stores',
+    };
   }
   const state = records > manyRecords ? 'refused' : 'ok';
   return { guard, state, text: `the service stores ${records} records` };

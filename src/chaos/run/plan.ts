@@ -106,7 +106,7 @@ export function planCell(
 
 function fencedTwice(scenario: string, protocol: string): UsageError {
   return new UsageError(
-    `scenario ${scenario}: "fence: resource" with protocol "${protocol}", which already has a fencing token`,
+    `scenario ${scenario}: "fence: resource" cannot be used with protocol "${protocol}", which already has a fencing token`,
     {
       code: 'fenced-twice',
       hint: 'remove lock.fence, or use a protocol without a fence (protocol: unfenced)',

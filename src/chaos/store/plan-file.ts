@@ -129,7 +129,7 @@ export function requireSamePlan(
   if (played.hash === stored.hash) return stored;
   throw new UsageError(`the plan in "${file}" does not match its hash`, {
     code: 'bad-plan',
-    hint: 'it was edited, or another version of fencepost made it: run its scenarios instead',
+    hint: 'the plan was edited, or written by another version of fencepost; run the original scenarios instead',
     definite: true,
   });
 }

@@ -212,7 +212,12 @@ export function checkContext(
   const path = ['contexts', key];
   if (!contextName.test(key)) {
     const message = `"${key}" is not a valid context name`;
-    problems.push({ path, atKey: true, message, hint: 'letters, digits, ".", "_" and "-"' });
+    problems.push({
+      path,
+      atKey: true,
+      message,
+      hint: 'use only letters, digits, ".", "_" and "-"',
+    });
   }
   const found = checkShape(contextShape, value, path, problems);
   return found === undefined ? undefined : toContext(key, found);

@@ -63,7 +63,10 @@ function ungranted({ operation, seq, fate }: Attempt): Violation | undefined {
   const { grant, invoke, startNs } = operation;
   const what = `${invoke.worker}'s ${invoke.business ?? invoke.action}`;
   if (grant === undefined)
-    return { witness: [seq], note: `${what} was accepted without any grant` };
+    return {
+      witness: [seq],
+      note: `${what} was accepted, but the history shows no lock grant for that operation`,
+    };
   if (startNs < grant.startNs) {
     return {
       witness: [seq, grant.proof.invoke.seq],

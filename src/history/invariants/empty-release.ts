@@ -64,7 +64,7 @@ function secondRun(lock: LockHistory, empty: readonly Operation[]): Findings['vi
     if (before !== undefined && release !== undefined && startNs > release.replyNs) {
       return {
         witness: [before.seq, lastSeq(release), invoke.seq],
-        note: `${worker} did ${effectId} again after its release found no lock of its own to delete`,
+        note: `${worker} repeated operation ${effectId} after its release found no lock of its own to delete`,
       };
     }
     if (fate === 'counted' || fate === 'repeated') done.set(key, { seq: invoke.seq, grant });

@@ -43,7 +43,7 @@ function judge(history: HistoryIndex, lock: LockHistory, bound: number, graceNs:
     worst = Math.max(worst, overtaken);
     if (overtaken <= bound) return;
     const { worker } = wait.operation.invoke;
-    const note = `${worker} was overtaken ${count(overtaken, 'time')} while it waited; the bound is ${bound}`;
+    const note = `${worker} was overtaken ${count(overtaken, 'time')} by workers that requested the lock later; the limit is ${bound}`;
     const disturbed = disturbance(history, wait);
     if (disturbed !== undefined) doubt ??= `possible violation: ${note}, but ${disturbed}`;
     else violation ??= { witness: witnessOf(wait, lock.grants, bound), note };

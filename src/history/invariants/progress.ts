@@ -53,7 +53,7 @@ function stalled(
   witness: readonly number[],
   boundNs: number,
 ): Pick<Findings, 'violation' | 'doubt'> {
-  const note = `nothing succeeded within ${formatNs(boundNs)} of the last fault's end`;
+  const note = `no worker made progress within ${formatNs(boundNs)} after the last fault ended`;
   return over
     ? { violation: { witness, note } }
     : { doubt: 'the history ends before the time limit, with no successful operation' };

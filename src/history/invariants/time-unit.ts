@@ -56,7 +56,7 @@ export function withTimeUnit(
 ): CheckResult {
   if (problem?.epochUnit === undefined) return result;
   if (orderOnly.has(result.invariant) || result.verdict === 'not-exercised') return result;
-  const note = `atNs appears to be in ${problem.epochUnit}, so lease expiry cannot be determined`;
+  const note = `the history's atNs timestamps appear to be in ${problem.epochUnit}, not nanoseconds, so lease expiry cannot be determined`;
   return { ...result, verdict: 'inconclusive', witness: [], note };
 }
 

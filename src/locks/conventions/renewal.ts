@@ -25,7 +25,9 @@ export function overdueAfterMs(
   { ttlMs, grantedMs }: { readonly ttlMs: number; readonly grantedMs: number | undefined },
 ): Known<number> {
   if (schedule === undefined || (confidence !== 'high' && !forced)) {
-    return unknown('the client’s renewal schedule is unknown, and some renew just before expiry');
+    return unknown(
+      'the client’s renewal schedule is unknown, and some clients renew just before expiry',
+    );
   }
   const { afterFraction, maxLeaseMs = Infinity } = schedule;
   const leaseMs = grantedMs ?? ttlMs;

@@ -259,7 +259,7 @@ function gone(
     hint:
       replicaOf === undefined
         ? `nothing was deleted; ${located ?? next}`
-        : `nothing was deleted; this is a replica, and its primary ${replicaOf.primary} may have it`,
+        : `nothing was deleted; this is a replica, and the lock might exist on its primary ${replicaOf.primary}`,
     definite: true,
   });
 }

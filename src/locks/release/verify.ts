@@ -104,8 +104,14 @@ function withoutMajority(before: LockDetail, now: LockDetail): Verification | un
   if (released === undefined || (now.state !== 'partial' && now.state !== 'split'))
     return undefined;
   return holds(now, released)
-    ? { outcome: 'unknown', note: `no owner has a majority, but copies of ${released} remain` }
-    : { outcome: 'others-hold', note: 'no owner has a majority; copies of other owners remain' };
+    ? {
+        outcome: 'unknown',
+        note: `no owner has a majority, but ${released} still holds the lock on some servers`,
+      }
+    : {
+        outcome: 'others-hold',
+        note: 'no owner has a majority; lock keys that belong to other owners remain',
+      };
 }
 
 function judgeHolders(

@@ -45,7 +45,7 @@ const maxFollowedRecords = 32;
 export function lockInUse(name: string): GuardRefused {
   return new GuardRefused(`the lock ${name} is in use by another client`, {
     code: 'lock-in-use',
-    hint: 'Stop the other client or use --lab. If this is not the lock, set lock.name in the application file.',
+    hint: 'Stop the other client or use --lab. If fencepost detected the wrong lock, set lock.name in the application file.',
   });
 }
 

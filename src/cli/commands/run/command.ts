@@ -65,7 +65,7 @@ function addRunOptions(command: Command): void {
     .option('--lab', 'start temporary servers for the run')
     .option(
       '--matrix <list>',
-      'run on each of these: redis, redlock, etcd, zookeeper, protocol ids, or all',
+      'run the scenarios on each of: redis, redlock, etcd, zookeeper, protocol ids, or all',
     )
     .option('--plan <file>', 'repeat the run described by a plan.json file')
     .option('--list', 'list the scenarios and their requirements (default: the built-in ones)')

@@ -145,7 +145,7 @@ export async function chooseDeployment(
   await loadFeature(chaos, `run scenarios on ${title}`);
   const context = await rulingContext(chosen, options, io);
   if (context?.production === true && !context.chaosAllowed) {
-    const message = `context "${context.name}" (${displayTarget(target)}) is production, and chaos is not allowed there`;
+    const message = `context "${context.name}" (${displayTarget(target)}) is production and does not allow fault injection`;
     throw usage(
       'chaos-not-allowed',
       message,

@@ -34,7 +34,7 @@ export const registerShow: RegisterCommand = (program, io, setExit) => {
     .option('--holder <owner>', 'select one holder by owner token if the lock has several')
     .option(
       '--observe <duration>',
-      'how long to observe the lease: auto, off, or a duration',
+      'how long to watch for lease renewals: auto, off, or a duration',
       observeValue,
       'auto',
     );

@@ -102,7 +102,11 @@ function addTestOptions(command: Command): void {
         .choices(appFaultChoices)
         .argParser(faultsValue),
     )
-    .option('--allow <fault>', 'allow a fault to act on the servers of --context', wordsValue)
+    .option(
+      '--allow <fault>',
+      'allow this fault to be injected into the servers selected by --context',
+      wordsValue,
+    )
     .option(
       '--override <guard=reason>',
       'override a failed safety check of the target, with a reason',
@@ -110,13 +114,13 @@ function addTestOptions(command: Command): void {
     )
     .option(
       '--max-points <n>',
-      'maximum number of injection points (program requests) per fault',
+      'inject each fault at no more than this many program requests',
       countValue,
       40,
     )
     .option(
       '--max-pairs <n>',
-      'per fault, maximum number of trials that hold two instances, each at one request',
+      'maximum trials per fault that delay a request from each of two application instances',
       countValue,
       100,
     )

@@ -44,7 +44,7 @@ export function sameGrant({ detail, request }: GuardInput): Guard {
     return {
       ...base,
       state: 'refused',
-      text: 'the record identifies no holder to check before the release',
+      text: 'the lock record identifies no holder, so the release cannot check that the holder is unchanged',
     };
   }
   if (request.expect === undefined) {
@@ -113,8 +113,8 @@ export function singleHold({ detail }: GuardInput): Guard {
     ? {
         ...base,
         state: 'refused',
-        text: `the holder acquired it ${holds} times: all holds are released`,
-        remedy: 'make sure that no outer section still relies on it',
+        text: `the holder acquired it ${holds} times (reentrant lock): a release ends all of these holds`,
+        remedy: 'make sure that the holder is no longer running code that needs the lock',
       }
     : { ...base, state: 'ok', text: onceWords(all.length - holders.length) };
 }

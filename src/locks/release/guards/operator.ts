@@ -49,7 +49,7 @@ export function resourceReported({ detail, preview, request }: GuardInput): Guar
     return {
       ...base,
       state: 'refused',
-      text: `${why}: --notify has no minimum valid token to send`,
+      text: `${why}: --notify cannot tell the protected resource which tokens to reject`,
       remedy: 'remove --notify',
     };
   }
@@ -75,7 +75,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
     return {
       ...base,
       state: 'refused',
-      text: `a fence floor at ${key} is under the lock’s own path, so clients would treat it as a waiter`,
+      text: `${key}, the key for the minimum fencing token, is under the lock’s own path, so clients would treat it as a waiter`,
       remedy: 'choose a key that belongs to the resource',
     };
   }
@@ -85,7 +85,8 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
       ...base,
       state: 'refused',
       text: `this target does not support writing a minimum fencing token to ${key}`,
-      remedy: 'remove --fence-floor or the context’s fenceKeys, and update the resource yourself',
+      remedy:
+        'remove --fence-floor or the context’s fenceKeys, and raise the minimum token in the protected resource yourself',
     };
   }
   if (!floor.can) {
@@ -95,7 +96,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
   return {
     ...base,
     state: 'ok',
-    text: `floor ${floor.record} will be ${floor.atLeast.toString()} or more; the resource must reject smaller fencing tokens`,
+    text: `the minimum fencing token in ${floor.record} will be ${floor.atLeast.toString()} or more; the resource must reject smaller tokens`,
   };
 }
 
@@ -213,7 +214,7 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
         text: 'the lock name must be confirmed, but there is no terminal for a prompt',
         remedy,
       }
-    : { ...base, state: 'warn', text: 'executing without a terminal needs --confirm', remedy };
+    : { ...base, state: 'warn', text: 'without a terminal, --execute requires --confirm', remedy };
 }
 
 /** G20. */

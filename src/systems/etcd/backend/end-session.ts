@@ -44,7 +44,7 @@ export async function endSession(
   const { released } = of;
   const watching = await watchAfter(connection, of);
   if (watching === undefined) {
-    const text = 'not revoked: this account cannot watch the other keys of the lease';
+    const text = 'the lease was not revoked: this account cannot watch its other keys';
     return { ...released, session: { ended: known(false), text } };
   }
   const { watch, gap } = watching;

@@ -45,7 +45,7 @@ function misplaced({ name, key }: StoredGrant, record: Text): NoFloor | undefine
   const own = record === name || record === key || record.startsWith(`${name}/`);
   if (!own && queue === undefined) return undefined;
   return no(
-    `a fence floor at ${record} is under the lock ${own ? name : (queue ?? '')}, so clients would treat it as a waiter`,
+    `${record}, the key for the minimum fencing token, is under the lock ${own ? name : (queue ?? '')}, so clients would treat it as a waiter`,
     'choose a key that belongs to the resource',
   );
 }

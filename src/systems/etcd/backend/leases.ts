@@ -130,7 +130,8 @@ export function toLease(
 ): Lease {
   if (lease === 0n) return { kind: 'never' };
   const state = states.get(lease);
-  if (state === undefined) return { kind: 'unknown', reason: 'not queried by ls' };
+  if (state === undefined)
+    return { kind: 'unknown', reason: '`fencepost ls` did not query this lease' };
   if (state.kind === 'unknown') return state;
   if (state.kind === 'gone') {
     return { kind: 'unknown', reason: `lease ${leaseHex(lease)} ended while the lock was read` };

@@ -165,7 +165,7 @@ async function replace(
   if (held) {
     return {
       outcome: 'released',
-      woken: unknown('waiters are not notified, because you hold the lock'),
+      woken: unknown('waiters are not notified, because --hold took over the lock'),
       reply: `held under lease ${leaseHex(lease)}${'revision' in result ? ` since revision ${result.revision}` : ', seen after the reply was lost'}${floorWords(step)}`,
       fenceRaisedTo: step.floor?.raisedTo,
     };

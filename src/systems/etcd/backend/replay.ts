@@ -55,7 +55,7 @@ export class Replay {
     for (const key of keys) this.#keys.set(key.key, key);
     const now = this.#first();
     if (before !== undefined && (now === undefined || !isSameHold(before, now))) {
-      const reason = `it ended before revision ${revision}, and that part of the history was compacted`;
+      const reason = `the hold ended before revision ${revision}, and that part of the history was compacted`;
       this.#past.push(this.#toHold(before, { how: 'unknown', reason }));
     }
     this.#holder = now;

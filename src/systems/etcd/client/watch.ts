@@ -89,7 +89,11 @@ class OpenWatch implements Watch {
       this.#fail(connection.translate(error));
     });
     stream.on('end', () => {
-      this.#fail(new TargetError(`${connection.display} ended the watch`, { code: 'target-lost' }));
+      this.#fail(
+        new TargetError(`${connection.display} closed the etcd watch stream`, {
+          code: 'target-lost',
+        }),
+      );
     });
     const create: IWatchCreateRequest = {
       ...rangeFields(request),

@@ -143,7 +143,7 @@ function leaseOf(record: RedisSibling | undefined): Lease {
 /** Of the others only a writer that waits leaves a mark. */
 function waitersOf(writer: Writer | undefined): Decoded['waiters'] {
   if (writer?.waiting !== true)
-    return { kind: 'unknown', reason: 'waiters poll and are not recorded' };
+    return { kind: 'unknown', reason: 'waiters poll, so Redis has no list of them' };
   return {
     kind: 'exact',
     list: [
@@ -153,7 +153,7 @@ function waitersOf(writer: Writer | undefined): Decoded['waiters'] {
         mode: 'write',
         place: handlePlace(writer.handle),
         lease: leaseOf(writer.record),
-        note: 'other waiters poll and are not recorded',
+        note: 'only this waiting writer is stored in Redis; other waiting clients poll and cannot be listed',
       },
     ],
   };

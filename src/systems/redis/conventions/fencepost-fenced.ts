@@ -84,7 +84,7 @@ function decode(record: RedisRecord): Decoded {
     holders: holdersOf(record, owner),
     waiters: {
       kind: 'unknown',
-      reason: 'waiters poll and are not recorded',
+      reason: 'waiters poll, so Redis has no list of them',
     },
     fence: fenceOf(fence ?? counter),
     heldForMs: held ? heldFor(record) : unknown('the lock is not held'),

@@ -97,7 +97,7 @@ function heldFor(layout: StringLayout, { value, serverTimeMs }: RedisRecord): Kn
   if (now === undefined) return unknown('the server’s clock was not read');
   return now >= since
     ? known(now - since)
-    : unknown('the time in the value is ahead of the server’s clock');
+    : unknown('the acquisition time stored in the lock value is ahead of the server’s clock');
 }
 
 /** Whether the key expires at this time, allowing five seconds for clock skew. */

@@ -113,7 +113,7 @@ function decode(library: TokenSetLibrary, record: RedisRecord): Decoded {
     state: holders.length === 0 ? withoutHolders : endless ? 'no-ttl' : 'held',
     mode: modeOf(library, record),
     holders: knownHolders(scored),
-    waiters: { kind: 'unknown', reason: 'waiters poll and are not recorded' },
+    waiters: { kind: 'unknown', reason: 'waiters poll, so Redis has no list of them' },
     fence: { kind: 'none' },
     heldForMs: heldForUnknown,
     helpers: [],

@@ -102,7 +102,7 @@ export const replication: Check<SqlFacts> = {
   severity: 'high',
   reads: ['the replication settings and connections'],
   why: 'a failover to an asynchronous replica can lose a grant, so a second owner acquires the lease',
-  fix: 'use synchronous replication, or check the fence in the same database as the lease',
+  fix: 'use synchronous replication, or check the fencing token in the same database as the lease',
   judge: ({ server }) =>
     judgeBy([reading('replication', server.replication, String)], ([mode = '']) =>
       mode === 'none'

@@ -75,7 +75,7 @@ export const boundedLeases: Check<SqlFacts> = {
   severity: 'high',
   reads: ['the held rows of each lease table'],
   thresholds: [maxTtl],
-  why: 'a row without a near expiry stays held after its owner dies',
+  why: 'if the expiry time is missing or far in the future, the lock stays held after its owner dies',
   fix: 'set the expiry in the statement that acquires the row, and renew it during long work',
   judge: ({ server }, limits) =>
     judgeTables(
@@ -113,8 +113,8 @@ export const databaseTime: Check<SqlFacts> = {
         const declared =
           clock === undefined
             ? unknown(
-                `the rows of ${name} do not show whose clock wrote them`,
-                'check the application, and declare clock: in a conventions file',
+                `the rows of ${name} do not show whether their timestamps come from the database clock or a client clock`,
+                'check which clock the application uses, and set `clock` in a conventions file',
               )
             : known(clock === 'client' ? `${name} uses the clocks of its clients` : undefined);
         return [

@@ -91,6 +91,6 @@ async function* tablePages(
   if (hasDuplicates)
     addGap(tally, {
       reason: `several rows of ${table.name} have the same name`,
-      remedy: 'use the columns of its primary key as the name',
+      remedy: 'in the conventions file, use the primary key columns as the lock name',
     });
 }

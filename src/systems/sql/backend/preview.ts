@@ -12,7 +12,7 @@ import type { LeaseTable } from './tables.ts';
 
 export const noHold: Ability = {
   can: false,
-  reason: '--hold is not supported in a database',
+  reason: '--hold is not supported for locks in a SQL database',
   remedy: 'remove --hold',
 };
 
@@ -95,7 +95,7 @@ function sessionPreview(
         ? { can: true }
         : {
             can: false,
-            reason: "only ending its holder's session releases this lock",
+            reason: "this lock can be released only by ending its holder's session",
             remedy: 'add --end-session',
           },
   };

@@ -155,7 +155,7 @@ function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly Lo
     const text =
       (owner ?? renewalColumn(table)) === undefined
         ? 'the row has no owner or time, so a release cannot be bound to one grant'
-        : 'the row has no fence or grant time, so a new grant of the same owner looks like a renewal';
+        : 'the row has no fencing token or acquire time, so a new acquisition by the same owner looks like a renewal';
     notes.push({ code: 'weak-owner', severity: 'warn', text });
   }
   if (acquired !== undefined && hasKnownZone(table, acquired) && acquiredMs > clockToleranceMs) {

@@ -40,8 +40,8 @@ export async function mayWrite(
   );
   return unreported
     ? unknown(
-        'an ACL identifies clients by their address or another scheme',
-        'check getAcl of the lock parents',
+        'cannot tell whether an ACL applies to this account: the ACL identifies clients by their address or another scheme',
+        'run getAcl in zkCli on the parent znodes of the locks',
       )
     : known(false);
 }

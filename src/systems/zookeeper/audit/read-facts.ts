@@ -130,7 +130,7 @@ async function readVoters(
   return typeof current === 'object' && current !== null
     ? known(Object.keys(current).map((id) => `server.${id}`))
     : unknown(
-        '/zookeeper/config cannot be read from here',
+        '/zookeeper/config cannot be read through this connection',
         'audit without a chroot in the target, or enable the AdminServer',
       );
 }

@@ -70,7 +70,7 @@ export function parseServerStats(body: Readonly<Record<string, unknown>>): Serve
 
 function wordOr(word: string | undefined, source: string): Known<string> {
   return word === undefined
-    ? unknown(`the member’s output lacks this value in ${source}`)
+    ? unknown(`the member’s ${source} output does not include this value`)
     : { kind: 'known', value: word };
 }
 

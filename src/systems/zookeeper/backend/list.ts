@@ -45,7 +45,10 @@ export interface ListContext {
 /** Further unreadable paths are only counted. */
 const maxNamedPaths = 10;
 const noData = Buffer.alloc(0);
-const noConnections = unknown('not queried by ls', 'run `fencepost show NAME` to query it');
+const noConnections = unknown(
+  '`fencepost ls` does not query client connections',
+  'run `fencepost show NAME` to query it',
+);
 
 /** Locks below the pattern's fixed part. The tally is updated as nodes are read. */
 export async function* listLocks(

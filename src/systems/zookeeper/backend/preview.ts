@@ -30,8 +30,8 @@ export const noEndSession = {
 /** The delete is a single request, so no other node can be written in the same step. */
 export const noFloor = {
   can: false,
-  reason: 'on ZooKeeper, a fence floor cannot be raised atomically with the release',
-  remedy: 'remove --fence-floor, and update the resource yourself',
+  reason: 'on ZooKeeper, the minimum fencing token cannot be raised atomically with the release',
+  remedy: 'remove --fence-floor, and raise the minimum token in the protected resource yourself',
 } as const satisfies FloorPreview;
 
 /** Why a release is out of the question, or undefined. */

@@ -112,7 +112,7 @@ function counted(
   const text =
     packets > 0
       ? note(packets, elapsedMs)
-      : `no packet from its session in ${formatDuration(elapsedMs)}`;
+      : `the holder's session sent no packets in ${formatDuration(elapsedMs)}`;
   const sample = ended(outcome, elapsedMs, observations, text);
   return { ...sample, neededMs, renewals: known(packets) };
 }

@@ -222,7 +222,7 @@ function backendNotes(
     notes.push({
       code: 'hidden-children',
       severity: 'warn',
-      text: `${input.hiddenChildren} contenders cannot be identified, because an ACL hides their data`,
+      text: `${input.hiddenChildren} holders or waiters cannot be identified, because an ACL hides their data`,
     });
   }
   if (decoded.state === 'free') {

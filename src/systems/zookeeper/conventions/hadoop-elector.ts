@@ -63,7 +63,7 @@ function decode(record: ZooKeeperRecord): Decoded {
     ),
     waiters: {
       kind: 'unknown',
-      reason: 'standbys only watch the lock znode and create no nodes to list',
+      reason: 'Hadoop standbys cannot be listed: they watch the lock znode and create no znodes',
     },
     fence:
       lock === undefined ? { kind: 'none' } : { kind: 'token', token: lock.czxid, source: 'czxid' },

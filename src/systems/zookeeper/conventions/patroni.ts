@@ -20,7 +20,10 @@ export const patroniZooKeeper: ZooKeeperConvention = {
   matches,
   decode: (record) => ({
     ...plainEphemeral.decode(record),
-    waiters: { kind: 'unknown', reason: 'Patroni members watch the znode and are not recorded' },
+    waiters: {
+      kind: 'unknown',
+      reason: 'waiting Patroni members only watch the znode, so there is no queue to read',
+    },
   }),
 };
 

@@ -44,7 +44,7 @@ test('work that is done again because its release matched nothing is a violation
     .write('A', [2200, 2210], 2n, 'accepted', { invoke: { owner: 'A-second' } });
   const result = resultOf(history, name);
   expect(result.verdict).toBe('violated');
-  expect(result.note).toContain('A did close-o-1 again');
+  expect(result.note).toContain('A repeated operation close-o-1');
 });
 
 test('is not put to the test where every release found its record', () => {

@@ -221,7 +221,7 @@ describe('fairness', () => {
     expect(resultOf(overtaken(), 'fairness')).toMatchObject({
       verdict: 'violated',
       witness: [2, 5, 6],
-      note: 'B was overtaken 2 times while it waited; the bound is 0',
+      note: 'B was overtaken 2 times by workers that requested the lock later; the limit is 0',
     });
     const bounded = resultOf(overtaken(), 'fairness', { options: { bound: 2 } });
     expect(bounded).toMatchObject({ verdict: 'held', exercised: 1 });

@@ -201,7 +201,7 @@ describe('guards', () => {
     const guards = judgeGuards(guardInput(floorAt('fences/eod')));
     expect(guards.filter(blocks)).toEqual([]);
     const told = guards.find((guard) => guard.name === 'fence');
-    expect(told?.text).toContain('floor fences/eod will be 8 or more');
+    expect(told?.text).toContain('the minimum fencing token in fences/eod will be 8 or more');
   });
 
   test('a lock without a fence is warned of, and may be released', () => {

@@ -80,7 +80,7 @@ function notificationOnly(
   if (woken.value > 0) return result;
   if (seen.server.slot !== undefined) {
     if (listeners.kind === 'unknown') {
-      const reason = `nothing was removed, and no waiter is known to have been notified: ${listeners.reason}`;
+      const reason = `nothing was removed, and it is unknown whether any waiter was notified: ${listeners.reason}`;
       return { outcome: 'unknown', reason, reply, fenceRaisedTo };
     }
     if (listeners.value > 0) return { ...result, woken: listeners };

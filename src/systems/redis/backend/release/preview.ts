@@ -154,7 +154,7 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
     can: false,
     reason:
       fenceKey === undefined
-        ? 'this convention has no fencing tokens, so a fence floor cannot be set'
+        ? 'this convention has no fencing tokens, so a minimum fencing token cannot be set'
         : `the release already increments the lock's counter, ${fenceKey}, atomically`,
     remedy: 'remove --fence-floor',
   };

@@ -30,7 +30,7 @@ async function readReplication(
     signal,
   );
   if (status.some(([, value]) => value === 'ON')) return known('synchronous');
-  if (!seesSessions) return unknown('the connections of replicas are hidden', 'grant PROCESS');
+  if (!seesSessions) return unknown('this account cannot see replica connections', 'grant PROCESS');
   const [replicas] = await connection.readRow(
     "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'",
     signal,
