@@ -109,9 +109,8 @@ const holdsInLease: Check = {
     if (all.length > 0 && all.every(({ heldForMs }) => heldForMs.kind === 'unknown')) {
       return {
         state: 'unknown',
-        reason: 'no lock stores its acquisition time',
-        remedy:
-          'store the acquisition time in the value, or record it with `fencepost watch --record`',
+        reason: 'none of the sampled locks stores its acquisition time',
+        remedy: 'measure hold times with `fencepost watch --record`',
         evidence: [],
       };
     }

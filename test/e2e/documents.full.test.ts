@@ -129,5 +129,5 @@ async function play(
 
 /** `lab down` also tidies up after killed runs of the whole machine: other tests kill theirs. */
 function isOfOthers(line: string): boolean {
-  return /^fencepost: removed .*, whose run is gone$/.test(line);
+  return /^fencepost: removed .*, whose run has ended$/.test(line);
 }

@@ -158,7 +158,7 @@ describe('release', () => {
       ),
     );
     expect(stdout).toContain('worker-b acquires it next (2 waiting)');
-    expect(stdout).toMatch(/warning +the holder is not notified: lease [0-9a-f]+ lives on/);
+    expect(stdout).toMatch(/warning +the holder is not notified: lease [0-9a-f]+ remains valid/);
     const held = await run('release', name, ...unwatched, '--hold', '10m');
     expect(held.stdout).toContain(`Would replace ${a.key}`);
     expect(held.stdout).toContain('--hold keeps the waiters blocked (2 waiting)');

@@ -118,7 +118,7 @@ describe('fencepost run in a CI job', () => {
     const none = await run(scenarios, '--filter', 'split-*');
     expect([none.code, none.stdout]).toEqual([2, '']);
     expect(none.stderr).toContain('no scenario\'s name matches --filter "split-*"');
-    expect(none.stderr).toContain('given are paused-holder-resumes');
+    expect(none.stderr).toContain('available scenarios: paused-holder-resumes');
     const empty = join(folder, 'empty');
     mkdirSync(empty);
     const nothing = await run(empty);

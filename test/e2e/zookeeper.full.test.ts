@@ -167,7 +167,7 @@ describe('release', () => {
     );
     expect(stdout).toContain('worker-b acquires it next (1 waiting)');
     expect(stdout).toMatch(/REFUSED +owner-connection +connected from 127\.0\.0\.1:/);
-    expect(stdout).toMatch(/warning +the holder is not notified: its session lives on/);
+    expect(stdout).toMatch(/warning +the holder is not notified: its session remains open/);
     expect(await first.read(a)).toBeDefined();
   });
 

@@ -199,7 +199,7 @@ function problemsOf(
     .map(({ invariant }): AppProblem => ({
       code: 'shortened-lease-only',
       message: `${invariant} was violated only when fencepost ended the lease early`,
-      hint: 'The program might track the lease expiry itself. Run the test with --natural-expiry.',
+      hint: 'This can be a false alarm if the program correctly stops at its own lease deadline. To find out, run the test with --natural-expiry.',
     }));
   const problems = [
     ...earlier,

@@ -81,7 +81,7 @@ function portOf(child: ChildProcessWithoutNullStreams, url: string | undefined):
     const fail = (what: string): void => {
       child.kill('SIGKILL');
       const where = url === undefined ? 'the embedded database' : redactUrl(url);
-      const message = `the resource on ${where} ${what}: ${stringToText(words.trim())}`;
+      const message = `the scenario's test resource, which stores its data in ${where}, ${what}: ${stringToText(words.trim())}`;
       reject(new TargetError(message, { code: 'resource-unreachable', definite: true }));
     };
     const timer = setTimeout(() => {

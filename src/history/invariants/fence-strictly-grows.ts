@@ -127,7 +127,7 @@ function changedByRenewal(grants: readonly Grant[]): Violation | undefined {
     if (changed === undefined) continue;
     return {
       witness: [lastSeq(grant.proof), lastSeq(changed)],
-      note: `a renewal of ${grantName(grant)} returned token ${changed.complete?.fence ?? ''}`,
+      note: `a renewal must keep its fencing token, but that of ${grantName(grant)} returned token ${changed.complete?.fence ?? ''}`,
     };
   }
   return undefined;

@@ -35,7 +35,7 @@ describe.each(['redis', 'etcd', 'zookeeper'] as const)('the marker of a run on %
     ).rejects.toMatchObject({
       code: 'target-in-use',
       message: expect.stringMatching(
-        /^run 20260101-120000-aaaa on .*, pid \d+, .* is on /,
+        /^run 20260101-120000-aaaa on .*, pid \d+, .* is active on /,
       ) as string,
     });
     await first.release();
@@ -84,7 +84,7 @@ describe('a run on a target', () => {
       { XDG_STATE_HOME: folder },
     );
     await marker.release();
-    expect(ran.stderr).toMatch(/run 20260101-120000-dddd on .* is on redis:/);
+    expect(ran.stderr).toMatch(/run 20260101-120000-dddd on .* is active on redis:/);
     expect(ran.code).toBe(4);
     expect(ran.stdout).toBe('');
   });

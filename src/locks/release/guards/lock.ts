@@ -105,7 +105,7 @@ export function singleHold({ detail }: GuardInput): Guard {
     return {
       ...base,
       state: 'refused',
-      text: `${holders.length} holders share it (${detail.mode})`,
+      text: `${holders.length} holders share this lock (${detail.mode})`,
       remedy: 'check which holder the release would remove',
     };
   }

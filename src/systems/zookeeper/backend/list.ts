@@ -175,6 +175,7 @@ export async function snapshotOf(
     recognized,
     connections: noConnections,
     server: context.server,
+    countsWaiters: query.withWaiterSessions !== true,
     hiddenChildren: hidden,
     focus: undefined,
   });

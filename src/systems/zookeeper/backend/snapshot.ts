@@ -33,6 +33,8 @@ export interface SnapshotInput {
   readonly connections: Connections;
   readonly server: ServerView;
   readonly hiddenChildren: number;
+  /** The caller only counts the waiters, so their sessions are not looked up. */
+  readonly countsWaiters?: boolean;
   /** The contender a person requested by its full path; undefined: the (first) holder. */
   readonly focus: Text | undefined;
 }
@@ -126,7 +128,7 @@ function keepReason(holder: Holder, place: Holder['place']): Holder['place'] {
 }
 
 function withWaiterSessions(decoded: Decoded, input: SnapshotInput): LockSnapshot['waiters'] {
-  if (decoded.waiters.kind !== 'exact') return decoded.waiters;
+  if (decoded.waiters.kind !== 'exact' || input.countsWaiters === true) return decoded.waiters;
   const sessions = new Map<bigint, Pick<Waiter, 'lease' | 'place'>>();
   return {
     kind: 'exact',
