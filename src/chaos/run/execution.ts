@@ -199,7 +199,9 @@ async function readWitnesses(
     notes.push(`the lock service could not be read at the end: ${messageOf(error)}`);
   }
   if (environment.watch.failure !== undefined) {
-    notes.push(`the observer could not read the lock: ${messageOf(environment.watch.failure)}`);
+    notes.push(
+      `fencepost's monitoring connection could not read the lock: ${messageOf(environment.watch.failure)}`,
+    );
   }
   try {
     ledger = await environment.recordLedger();

@@ -55,7 +55,7 @@ function begunTooLate(operation: Operation, grant: Grant): Findings['violation']
   const renewal = grant.renewals.at(-1);
   return {
     witness: [lastSeq(renewal ?? grant.proof), invoke.seq],
-    note: `${invoke.worker} began ${what} ${formatNs(startNs - grant.validUntilNs)} after the lease expiry that it calculated`,
+    note: `${invoke.worker} began ${what} ${formatNs(startNs - grant.validUntilNs)} after its own lease deadline`,
   };
 }
 

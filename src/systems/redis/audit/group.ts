@@ -77,8 +77,8 @@ function joined(nodes: readonly OnNode[]): Judgement {
   if (first === undefined)
     return {
       state: 'unknown',
-      reason: 'no server was queried',
-      remedy: 'specify one server',
+      reason: 'the target has no data server to check',
+      remedy: 'audit one server directly: --target redis://HOST:PORT',
       evidence,
     };
   const { judgement } = first;

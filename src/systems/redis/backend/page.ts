@@ -86,7 +86,9 @@ export function joined(pages: readonly Page[]): Page {
     cursor: '0',
     scanned: 0,
     hidden: pages.reduce((sum, { hidden }) => sum + hidden, 0),
-    serverTimeMs: pages[0]?.serverTimeMs ?? unknown('no Cluster node was queried'),
+    serverTimeMs:
+      pages[0]?.serverTimeMs ??
+      unknown('the server time is not available, because no key was read'),
     records: pages.flatMap(({ records }) => records),
   };
 }

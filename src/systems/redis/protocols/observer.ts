@@ -88,10 +88,13 @@ export async function read(
 ): Promise<RedisValue> {
   const reply = await request;
   if (reply.outcome === 'ok') return reply.value;
-  throw new TargetError(`the observer could not read ${what}: ${reply.detail ?? reply.code}`, {
-    code: 'observation-failed',
-    definite: true,
-  });
+  throw new TargetError(
+    `fencepost's monitoring connection could not read ${what}: ${reply.detail ?? reply.code}`,
+    {
+      code: 'observation-failed',
+      definite: true,
+    },
+  );
 }
 
 /** Epoch ms by the server's TIME. */

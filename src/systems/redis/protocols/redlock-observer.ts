@@ -149,7 +149,7 @@ function partialText(holders: ReadonlyMap<OwnerToken, readonly number[]>, server
 
 function unreadable(what: string, readable: number, servers: number): TargetError {
   return new TargetError(
-    `the observer could not read ${what}: ${readable} of ${servers} servers answer`,
+    `fencepost's monitoring connection could not read ${what}: ${readable} of ${servers} servers answer`,
     { code: 'observation-failed', definite: true },
   );
 }

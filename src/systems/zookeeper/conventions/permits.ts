@@ -72,7 +72,8 @@ function waitersAt(
   if (record.gate === undefined) {
     return {
       kind: 'unknown',
-      reason: "the znode that queues the semaphore's waiters was not read",
+      reason:
+        "the semaphore's queue znode was skipped or is unreadable; run `fencepost show` with an account that can read it",
     };
   }
   const queue = orderContenders(record.gate, (name) => layout.gateContender(name));

@@ -20,7 +20,7 @@ test.each([
   ],
   [
     '  a: { target: "redis://u:secret@h" }',
-    /^c.yaml:3:\d+: the URL contains a password \(.*password: \{ env/,
+    /^c.yaml:3:\d+: the URL contains a password, .*password: \{ env/,
   ],
   ['  a: { target: "http://h" }', /^c.yaml:3:\d+: /],
   ['  a: {}', /^c.yaml:3:\d+: "target" is missing/],

@@ -317,7 +317,7 @@ describe('work after a known loss', () => {
     const overdue = handedOver().write('A', [1050, 1051], 1n, 'accepted');
     expect(resultOf(overdue, 'no-work-after-known-loss')).toMatchObject({
       verdict: 'violated',
-      note: 'A began close-order 50 ms after the lease expiry that it calculated',
+      note: 'A began close-order 50 ms after its own lease deadline',
     });
   });
 

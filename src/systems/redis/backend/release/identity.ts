@@ -150,7 +150,7 @@ export function readIdentity(
       system: 'redis',
       ...revive(own),
       siblings: new Map<Text, RedisSibling>(siblings.map((one) => [one.key, revive(one)])),
-      serverTimeMs: unknown('the time of the snapshot was not saved'),
+      serverTimeMs: unknown('the server time at which this lock was inspected is not available'),
     },
   };
 }
