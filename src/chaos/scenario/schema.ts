@@ -235,7 +235,7 @@ function checkExpectations(
     const path: Path = ['controls', index, 'expect'];
     check(expect, path);
     if (!Object.values(expect).includes('violated')) {
-      const message = `control "${mutate}" must expect at least one violation`;
+      const message = `control "${mutate}" removes a protection, so its \`expect\` must list an invariant as violated`;
       problems.push({ path, message });
     }
   }

@@ -231,7 +231,7 @@ export class WorkerProcess implements WorkerHandle {
       try {
         for (const line of lines.push(chunk)) take(line, true);
       } catch (cause) {
-        this.#problem('an unterminated line', cause);
+        this.#problem('an output line is too long, or does not end with a newline', cause);
       }
     });
     stream.on('end', () => {

@@ -33,7 +33,7 @@ export function overdueAfterMs(
   const leaseMs = grantedMs ?? ttlMs;
   if (leaseMs > maxLeaseMs) {
     return unknown(
-      `a lease longer than ${formatDuration(maxLeaseMs)} might have been set by the application, and the lock library does not renew such leases`,
+      `a lease longer than ${formatDuration(maxLeaseMs)} might be a fixed one, which is never renewed, so a missing renewal proves nothing`,
     );
   }
   const overdueTtlMs = (leaseMs * (1 - afterFraction)) / 2;

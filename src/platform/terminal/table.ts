@@ -24,7 +24,7 @@ const gap = '  ';
 /** Where nothing is cut, a longer cell pushes its own row out of place, and not every other one. */
 const widestPadded = 120;
 
-/** Widths are those of the pages seen; a longer cell further down pushes its own line only. */
+/** Widths are those of the first page; a longer cell further down pushes its own line only. */
 export class ColumnLayout<Row> {
   #columns: readonly Column<Row>[];
   #dropped: readonly string[] = [];
@@ -37,7 +37,7 @@ export class ColumnLayout<Row> {
     this.#fitTo = fitTo;
     this.#widths = columns.map(({ title }) => displayWidth(title));
     this.#drop(firstPage);
-    this.widenFor(firstPage);
+    this.#widenFor(firstPage);
   }
 
   /** Titles of the columns that had to be left out. */
@@ -45,12 +45,7 @@ export class ColumnLayout<Row> {
     return this.#dropped;
   }
 
-  /**
-   * Makes room for another page. No column gets narrower, unless the line would no longer fit.
-   * @returns whether a column has another width than before
-   */
-  widenFor(page: readonly Row[]): boolean {
-    const before = this.#widths;
+  #widenFor(page: readonly Row[]): void {
     const widest = this.#fitTo === undefined ? widestPadded : Infinity;
     this.#widths = this.#columns.map((column, at) =>
       page.reduce(
@@ -59,7 +54,6 @@ export class ColumnLayout<Row> {
       ),
     );
     if (this.#fitTo !== undefined) this.#shrink(this.#fitTo);
-    return this.#widths.some((width, at) => width !== before[at]);
   }
 
   heading(): string {

@@ -25,5 +25,5 @@ export function holderKept({ detail }: GuardInput): Guard {
   const base = { name: 'holder-kept', level: 'info', state: 'ok' } as const;
   return (valueOf(detail.holders) ?? []).length === 0
     ? { ...base, text: 'the lock is free' }
-    : { ...base, text: 'the holder keeps the lock' };
+    : { ...base, text: 'clean does not remove the current holder' };
 }

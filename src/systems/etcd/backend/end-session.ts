@@ -44,7 +44,8 @@ export async function endSession(
   const { released } = of;
   const watching = await watchAfter(connection, of);
   if (watching === undefined) {
-    const text = 'the lease was not revoked: this account cannot watch its other keys';
+    const text =
+      'the lease was not revoked, because this account cannot see which other keys that would delete';
     return { ...released, session: { ended: known(false), text } };
   }
   const { watch, gap } = watching;

@@ -150,7 +150,10 @@ export class EtcdConnection {
   async #connected(signal: AbortSignal): Promise<Member> {
     if (signal.aborted) throw new Interrupted();
     if (this.#closed) {
-      throw new TargetError(`${this.display} was closed`, { code: 'closed', definite: true });
+      throw new TargetError(`fencepost has already closed its connection to ${this.display}`, {
+        code: 'closed',
+        definite: true,
+      });
     }
     if (this.#current !== undefined) return this.#current;
     this.#connecting ??= this.#choose().finally(() => {

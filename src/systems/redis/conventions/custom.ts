@@ -216,6 +216,6 @@ function holdOf({ type, owner, id }: CustomRedis): RedisRelease['hold'] {
     ? { as: 'string' }
     : {
         as: 'nothing',
-        reason: `the convention ${id} defines how to read an owner value, but not how to write one`,
+        reason: `--hold must write a new owner value, and the convention ${id} defines only how to read one`,
       };
 }

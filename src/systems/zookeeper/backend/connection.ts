@@ -35,10 +35,13 @@ export class Connection {
   /** @throws {TargetError} unreachable, no quorum, or closed */
   async served(): Promise<Served> {
     if (this.#closed) {
-      throw new TargetError(`${displayTarget(this.#target)} was closed`, {
-        code: 'closed',
-        definite: true,
-      });
+      throw new TargetError(
+        `fencepost has already closed its connection to ${displayTarget(this.#target)}`,
+        {
+          code: 'closed',
+          definite: true,
+        },
+      );
     }
     if (this.#live?.lost !== undefined) this.#opening = undefined;
     this.#opening ??= this.#open();

@@ -316,9 +316,12 @@ export class LeaseSession {
 }
 
 function leftAlone(target: Target): TargetError {
-  return new TargetError(`the client of ${displayTarget(target)} is closed`, {
-    code: 'client-closed',
-  });
+  return new TargetError(
+    `a request was not sent, because fencepost had already closed its connection to ${displayTarget(target)}`,
+    {
+      code: 'client-closed',
+    },
+  );
 }
 
 /** Failures of the service are reported by the next request; anything else is our own bug. */

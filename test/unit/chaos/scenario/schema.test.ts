@@ -170,7 +170,7 @@ describe('a scenario file is refused with file, line and column', () => {
     {
       what: 'a control that expects no violation',
       text: `${small}controls:\n  - mutate: resource-accepts-any\n    expect: { fence-strictly-grows: held }\n`,
-      says: 's.yaml:17:13: control "resource-accepts-any" must expect at least one violation',
+      says: 's.yaml:17:13: control "resource-accepts-any" removes a protection, so its `expect` must list an invariant as violated',
     },
     {
       what: 'an expectation of an invariant that is not checked',

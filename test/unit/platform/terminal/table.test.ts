@@ -76,14 +76,6 @@ describe('endless tables', () => {
     expect(layout.line(row)).toBe('a-much-lon…  renewed');
   });
 
-  test('a later page makes its columns wider, never narrower', () => {
-    const layout = new ColumnLayout(columns, [{ name: 'orders:42', note: 'x' }]);
-    layout.widenFor([{ name: 'a-much-longer-name', note: 'x' }]);
-    expect(layout.line({ name: 'a', note: 'b' })).toBe('a                   b');
-    layout.widenFor([{ name: 'a', note: 'x' }]);
-    expect(layout.line({ name: 'a', note: 'b' })).toBe('a                   b');
-  });
-
   test('a title is never cut: the columns behind it stay in their places', () => {
     const titled: Column<Row> = { title: 'LONG NAME', cell: ({ name }) => name, shrinkTo: 6 };
     const row = { name: 'a-much-longer-name', note: 'renewed' };

@@ -290,7 +290,9 @@ async function afterError(
     if (ours) {
       return {
         outcome: 'released',
-        woken: unknown('the reply was lost'),
+        woken: unknown(
+          'the lock was released, but the reply with the number of notified waiters was lost',
+        ),
         reply: `${error.message}; the lock's history has the forced release`,
         fenceRaisedTo: undefined,
       };
