@@ -35,8 +35,7 @@ const projects: readonly ProjectOptions[] = [
   },
   { name: 'race', include: [race] },
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
-  // These mostly wait for leases and elections.
-  { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000, maxWorkers: 4 },
+  { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000 },
   { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 1 },
   { name: 'soak', include: [soak], testTimeout: 1_800_000, maxWorkers: 1 },
 ];

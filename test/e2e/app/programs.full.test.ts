@@ -26,7 +26,8 @@ describe('lock bugs', () => {
 
 describe('pause points', () => {
   it('drops timed reads, keeps timed writes, and lets a renewed lease expire', async () => {
-    const listed = await expectExit(0, mailer('timers'), '--list');
+    // The extra requests receive most of the slowdown, so the slow baseline has many more polls.
+    const listed = await expectExit(0, mailer('timers flag deadline'), '--list');
     expect(listed.background).toEqual(['lock GET feature:flags']);
     expect(listed.points.map(({ request }) => request)).toContain('SET heartbeat');
     const report = await expectExit(
