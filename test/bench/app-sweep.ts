@@ -1,4 +1,4 @@
-/** A whole `fencepost test` of a correct job, beside the length of its lease. */
+/** Benchmarks a full `fencepost test` of a correct job against its lease duration. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { compare, type Bench } from './bench.ts';
 import { fencepost, measure } from './child.ts';
 
 const file = fileURLToPath(new URL('../../../test/fixtures/apps/ledger.yaml', import.meta.url));
-/** As in that file. */
+/** Must match ledger.yaml. */
 const leaseMs = 30_000;
 
 export const appSweep: Bench = {

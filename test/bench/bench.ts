@@ -1,10 +1,10 @@
 /**
- * What a benchmark is: subjects and the peer they are measured against, run by turns on the same
- * machine, so that what else the machine does touches all alike. Only ratios mean anything.
+ * Benchmark harness. Subjects and their peer run alternately on one machine, so background load
+ * affects them equally. Only the ratios are meaningful.
  */
 
 export interface Sizes {
-  /** Strings on Redis; two hashes come with every hundred. */
+  /** Number of Redis strings. Two hashes are added per hundred. */
   readonly redisKeys: number;
   readonly etcdKeys: number;
   readonly leaseRows: number;
@@ -12,7 +12,7 @@ export interface Sizes {
   readonly zookeeperLocks: number;
   /** Waiters of one lock. */
   readonly zookeeperWaiters: number;
-  /** Operations of the judged history: an invocation and a completion each. */
+  /** Operations in the checked history. Each has an invocation and a completion. */
   readonly operations: number;
   /** Requests through a proxy, one after another. */
   readonly requests: number;
@@ -20,24 +20,24 @@ export interface Sizes {
 
 export interface BenchOptions {
   readonly sizes: Sizes;
-  /** How often everything is measured. */
+  /** Number of times to repeat each measurement. */
   readonly runs: number;
-  /** Says what is going on. */
+  /** Reports progress. */
   readonly tell: (text: string) => void;
 }
 
-/** One measurement: of one run of a program, or one quantile of many requests. */
+/** One measurement: a program run, or a quantile of many requests. */
 export interface Sample {
   readonly ms: number;
   /** Processor time of the program alone; steadier than `ms` on a busy machine. */
   readonly cpuMs?: number | undefined;
-  /** Peak resident memory in MiB; undefined where it was not looked at. */
+  /** Peak resident memory in MiB, if measured. */
   readonly peakMib?: number | undefined;
 }
 
 export interface Contestant {
   readonly name: string;
-  /** What design documents ask for, to be printed beside the result. */
+  /** Design goal, printed next to the result. */
   readonly goal?: Goal;
   measure(): Promise<Sample>;
 }
@@ -46,7 +46,7 @@ export interface Goal {
   readonly ratio?: number;
   readonly peakMib?: number;
   readonly ms?: number;
-  /** More than the peer takes. */
+  /** Overhead relative to the peer. */
   readonly addedMs?: number;
 }
 
@@ -57,13 +57,13 @@ export interface Row {
   readonly peer: string;
   readonly ms: number;
   readonly peerMs: number;
-  /** Median of what it takes longer than the peer, one of each run. */
+  /** Median per-run overhead relative to the peer. */
   readonly addedMs: number;
-  /** Median of the ratios, one of each run. */
+  /** Median of the per-run ratios. */
   readonly ratio: number;
   readonly lowestRatio: number;
   readonly highestRatio: number;
-  /** Median processor time, where it was looked at. */
+  /** Median CPU time, if measured. */
   readonly cpuMs: number | undefined;
   /** Median of the ratios of processor time to the peer's. */
   readonly cpuRatio: number | undefined;
@@ -79,7 +79,7 @@ export interface Bench {
   run(options: BenchOptions): Promise<readonly Row[]>;
 }
 
-/** Measures peer and subjects by turns, `runs` times. */
+/** Measures the peer and the subjects alternately, `runs` times. */
 export async function compare(
   bench: string,
   peer: Contestant,
@@ -127,7 +127,7 @@ function toRow(
   };
 }
 
-/** The middle value; of an even number of values the lower one of the two in the middle. */
+/** Returns the median, or the lower middle value if the count is even. */
 export function median(values: readonly number[]): number {
   return quantile(values, 0.5);
 }

@@ -1,6 +1,6 @@
 /**
- * How long `check` takes over a history, beside JSON.parse of its lines; and how that grows, beside
- * a history of a tenth of the operations. "parse" is the part of the time before judging begins.
+ * Benchmarks `check` against JSON.parse of the same lines, and against a history a tenth the size
+ * to show scaling. "parse" is the time spent before checking starts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

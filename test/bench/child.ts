@@ -1,7 +1,4 @@
-/**
- * Runs a program to its end and measures it from outside: wall and processor time, peak memory, lines
- * printed.
- */
+/** Runs a program and measures its wall time, CPU time, peak memory and output lines. */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -11,20 +8,20 @@ export interface ProgramRun {
   readonly file: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** A run that prints fewer lines did not do its work. */
+  /** A run that prints fewer lines fails. */
   readonly minLines?: number;
 }
 
-/** How often we look, in ms: what happens in the very last moment is missed. */
+/** Resource usage after the last poll is missed. */
 const pollIntervalMs = 25;
 
-/** The built command line with these arguments. */
+/** Describes a run of the built CLI. */
 export function fencepost(args: readonly string[], minLines?: number): ProgramRun {
   const file = fileURLToPath(new URL('../../../bin/fencepost.js', import.meta.url));
   return node([file, ...args], minLines);
 }
 
-/** One of the bare programs in floors/. */
+/** Describes a run of a minimal program in floors/. */
 export function floor(name: string, args: readonly string[], minLines?: number): ProgramRun {
   const file = fileURLToPath(new URL(`./floors/${name}.js`, import.meta.url));
   return node([file, ...args], minLines);
@@ -72,23 +69,23 @@ export async function measure(run: ProgramRun): Promise<Sample> {
   return { ms, ...seen };
 }
 
-/** What a process has used so far; undefined without /proc, and of a process that ended. */
+/** Returns the process's resource usage, or undefined if it has exited or /proc is missing. */
 function inspect(pid: number): Pick<Sample, 'cpuMs' | 'peakMib'> | undefined {
   let status: string, stat: string;
   try {
     status = readFileSync(`/proc/${pid}/status`, 'utf8');
     stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   } catch {
-    // No /proc here, or the process is gone: what was seen last stays.
+    // /proc is missing or the process has exited. The caller keeps the last sample.
     return undefined;
   }
   const kib = /^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1];
   if (kib === undefined) return undefined;
-  // Fields 14 and 15 (utime, stime), counted from behind the command's closing parenthesis.
+  // Fields 14 and 15 (utime, stime), indexed from after the command's closing parenthesis.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const ticks = Number(fields[11]) + Number(fields[12]);
   return { cpuMs: (ticks * 1000) / ticksPerSecond, peakMib: Number(kib) / 1024 };
 }
 
-/** Of the kernel's accounting; the same on every Linux that Node runs on. */
+/** Kernel accounting rate. It is the same on every Linux that Node supports. */
 const ticksPerSecond = 100;

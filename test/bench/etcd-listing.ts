@@ -1,4 +1,4 @@
-/** `ls` over etcd with many contenders, beside etcdctl reading the names of the same keys. */
+/** Benchmarks `ls` on etcd with many contenders against etcdctl listing the same keys. */
 import { dirname, join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { compare, type Bench } from './bench.ts';
@@ -8,7 +8,7 @@ import { findEtcd } from '../../src/systems/etcd/lab/program.ts';
 
 /** Sessions that hold and wait for many locks each. */
 const leases = 1000;
-/** Puts in one transaction; etcd takes 128. */
+/** Puts per transaction. etcd allows 128. */
 const batch = 100;
 
 export const etcdListing: Bench = {
@@ -36,7 +36,7 @@ export const etcdListing: Bench = {
     }),
 };
 
-/** Two contenders for each lock, in the layout of Go's concurrency package. */
+/** Writes two contenders per lock, in the convention of Go's concurrency package. */
 async function fill(port: number, locks: number): Promise<void> {
   const client = new Etcd3({ hosts: `127.0.0.1:${port}` });
   try {

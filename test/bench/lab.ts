@@ -1,8 +1,8 @@
-/** Throwaway servers for the length of one benchmark. */
+/** Temporary servers for one benchmark. */
 import type { Lab } from '../../src/lab/lab.ts';
 import { startTestLab } from '../helpers/lab.ts';
 
-/** Runs `work` on a fresh server and stops it, whatever happens. */
+/** Runs `work` on a new server and always stops the server afterward. */
 export async function withLab<T>(
   system: string,
   work: (lab: Lab, port: number) => Promise<T>,

@@ -1,6 +1,6 @@
 /**
- * `npm run bench`: measures how fast fencepost is, always beside a peer or a floor measured in the
- * same run. Not a test: nothing here passes or fails.
+ * `npm run bench`: measures fencepost against a peer or lower bound from the same run. Results do
+ * not pass or fail.
  */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

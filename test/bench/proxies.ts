@@ -1,6 +1,6 @@
 /**
- * What a worker's proxy adds to each request to its lock service: the same question asked one after the
- * other, directly and through the proxy, by the client of the protocol.
+ * Measures the latency that a worker's proxy adds. The protocol's client repeats one request
+ * sequentially, both directly and through the proxy.
  */
 import { openServiceProxies } from '../../src/chaos/workers/open-proxy.ts';
 import { stringToText } from '../../src/domain/text.ts';
@@ -12,7 +12,7 @@ import { parseTarget, openProtocol } from '../../src/systems/registry.ts';
 const systems: readonly string[] = ['redis', 'zookeeper', 'etcd'];
 const shares = [0.5, 0.99];
 const warmUp = 500;
-/** Of proxies that split a plain byte stream, for 99 of 100 requests. The relay of etcd has no goal. */
+/** p99 goal for proxies that frame a plain byte stream. The etcd relay has no goal. */
 const framedGoal = { addedMs: 1 };
 
 export const proxies: Bench = {

@@ -16,7 +16,7 @@ export async function fill(
     if (!socket.write(batch)) await once(socket, 'drain');
     batch = '';
   }
-  // The only reply: everything before it is done.
+  // PONG confirms that all earlier commands have completed.
   socket.end(batch + command('CLIENT', 'REPLY', 'ON') + command('PING'));
   for await (const reply of socket) if (String(reply).includes('PONG')) break;
 }
@@ -25,7 +25,7 @@ export function command(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
-/** Eight hex digits that look random and repeat in every run (Knuth's multiplicative hash). */
+/** Returns eight deterministic pseudorandom hex digits (Knuth's multiplicative hash). */
 export function hex(n: number): string {
   return (Math.imul(n + 1, 2654435761) >>> 0).toString(16).padStart(8, '0');
 }

@@ -1,4 +1,4 @@
-/** `ls` over a Redis full of locks, beside a bare reader of the same keys. */
+/** Benchmarks `ls` on a Redis full of locks against a minimal reader of the same keys. */
 import { compare, type Bench } from './bench.ts';
 import { fencepost, floor, measure } from './child.ts';
 import { withLab } from './lab.ts';

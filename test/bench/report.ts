@@ -1,4 +1,4 @@
-/** Results as a table for people and as JSON for machines. */
+/** Formats results as a table or JSON. */
 import { cpus, release, totalmem, type } from 'node:os';
 import type { BenchOptions, Goal, Row } from './bench.ts';
 
@@ -17,7 +17,7 @@ const columns = [
   'GOAL',
 ];
 
-/** Columns padded with spaces; ratios are medians, the spread goes from the lowest to the highest. */
+/** Formats a space-padded table. Ratios are medians, and the spread is their range. */
 export function toTable(rows: readonly Row[]): string {
   const cells = [columns, ...rows.map(cellsOf)];
   const widths = columns.map((_, at) => Math.max(...cells.map((row) => row[at]?.length ?? 0)));
@@ -60,7 +60,7 @@ function duration(ms: number): string {
   return size >= 10 ? `${ms.toFixed(0)} ms` : `${ms.toFixed(2)} ms`;
 }
 
-/** Everything needed to read the figures later: the machine, the sizes, each row. */
+/** Serializes the rows with the machine details and data sizes. */
 export function toJson(rows: readonly Row[], { sizes, runs }: BenchOptions): string {
   const [cpu] = cpus();
   const machine = {

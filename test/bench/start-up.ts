@@ -1,10 +1,10 @@
-/** The shortest real command, beside the shortest script that uses the same client library. */
+/** Benchmarks the shortest real command against a minimal script with the same client library. */
 import { compare, type Bench } from './bench.ts';
 import { fencepost, floor, measure } from './child.ts';
 import { withLab } from './lab.ts';
 import { command, fill, hex } from './redis-fill.ts';
 
-/** One run takes a tenth of a second: many are needed for a steady median. */
+/** A run takes about 100 ms, so a stable median requires many. */
 const repeat = 7;
 
 export const startUp: Bench = {

@@ -1,6 +1,6 @@
 /**
- * Writes the history that the judge is measured on: workers take turns on a hundred fenced locks, with
- * refused attempts, renewals and accepted writes. As JSON Lines, piece by piece.
+ * Streams a JSON Lines history for the `check` benchmark. Workers take turns on 100 fenced locks,
+ * with rejected attempts, renewals and accepted writes.
  */
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
@@ -19,7 +19,7 @@ const stepNs = 1000n;
 
 type Step = readonly [Action, 'holder' | 'contender', Partial<InvokeEvent>, Partial<CompleteEvent>];
 
-/** Everything that happens under one grant; five operations. */
+/** Returns the five operations of one grant. */
 function turnOf(fence: bigint, subject: string): readonly Step[] {
   return [
     ['acquire', 'holder', { leaseMs: 30_000 }, { fence, grantedTtlMs: 30_000 }],
@@ -35,7 +35,7 @@ function turnOf(fence: bigint, subject: string): readonly Step[] {
   ];
 }
 
-/** Writes `operations` operations (to the next whole turn) to `file`. */
+/** Writes `operations` operations to `file`, rounded up to a whole turn. */
 export async function writeBenchHistory(file: string, operations: number): Promise<void> {
   const stream = createWriteStream(file);
   stream.write(

@@ -7,7 +7,7 @@ import { fencepost, floor, measure } from './child.ts';
 import { withLab } from './lab.ts';
 
 const contenders = 3;
-/** Locks written side by side. */
+/** Number of concurrent writers. */
 const writers = 100;
 
 export const zooKeeperListing: Bench = {
@@ -87,7 +87,7 @@ async function fillQueue(client: zooKeeper.Client, waiters: number): Promise<voi
   await Promise.all(Array.from({ length: writers }, write));
 }
 
-/** Queues as Curator's mutex makes them. */
+/** Creates queues in the convention of Curator's mutex. */
 async function fill(port: number, locks: number): Promise<zooKeeper.Client> {
   const client = zooKeeper.createClient(`127.0.0.1:${port}`, { sessionTimeout: 60_000 });
   client.connect();

@@ -1,4 +1,4 @@
-/** The least that judging a history can cost: every line of a file through JSON.parse, all kept. */
+/** Lower bound for checking a history: runs JSON.parse on every line and keeps the results. */
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 

@@ -1,4 +1,4 @@
-/** Parses a history as `fencepost check` does, and judges nothing: the difference is the judging. */
+/** Parses a history like `fencepost check` but runs no checks, to isolate their cost. */
 import { createReadStream } from 'node:fs';
 import { HistoryParser } from '../../../src/history/format/parse-history.ts';
 

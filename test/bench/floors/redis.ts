@@ -1,13 +1,12 @@
 /**
- * A bare reader: name, type, TTL and value of every key over one socket, pipelined, the next page
- * asked for together with the keys of this one; prints the names. No error is handled.
- * Argument: the port.
+ * Minimal reader without error handling. Pipelines the type, TTL and value of every key over one
+ * socket, together with the next SCAN, and prints the names. Argument: the port.
  */
 import { connect } from 'node:net';
 
 type Reply = string | number | Error | readonly Reply[];
 
-/** Replies in the order of their requests; each is given to the reader of its request. */
+/** Reply callbacks in request order. */
 const readers: ((reply: Reply) => void)[] = [];
 let nextReader = 0;
 let out = '';
@@ -57,7 +56,7 @@ function takePage(reply: Reply): void {
   lastPage = cursor === '0';
 }
 
-/** One reply that begins at `at`, or undefined while it is not there as a whole. */
+/** Parses the reply at offset `at`. Returns undefined if it is incomplete. */
 function parse(bytes: Buffer, at: number): { reply: Reply; next: number } | undefined {
   const end = bytes.indexOf('\r\n', at);
   if (end < 0) return undefined;

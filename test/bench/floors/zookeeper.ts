@@ -1,6 +1,6 @@
 /**
- * A bare walk: the children of every node, 64 requests in flight; prints the names. No error is
- * handled. Argument: the port.
+ * Minimal tree walk without error handling. Prints the children of every node, with 64 requests in
+ * flight. Argument: the port.
  */
 import zooKeeper from 'node-zookeeper-client';
 

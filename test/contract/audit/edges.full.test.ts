@@ -1,4 +1,4 @@
-/** Checks whose other state no server of these packages has by itself: moved, declared, or made so. */
+/** Audit check states that lab servers reach only with overrides, a profile or extra setup. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ const usual: AuditLimits = { leaseMs: 10_000 };
 
 type Moved = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
-/** Limits in which these thresholds of these checks are others. */
+/** Returns limits with the given thresholds overridden. */
 function moved(values: Moved): AuditLimits {
   const overrides = Object.entries(values).flatMap(([id, own]) =>
     (findCheck(id).thresholds ?? []).map((one) => [one, own[one.name] ?? one.value] as const),
@@ -43,8 +43,8 @@ async function states(ids: readonly string[], url: string, limits = usual): Prom
   return statesOf(judgementsOf(await auditOf(opening, ids.map(findCheck), limits)), ids);
 }
 
-describe('a threshold that was moved', () => {
-  test('decides what version is kept up, how many elections and how slow a disk are too much', async () => {
+describe('threshold overrides', () => {
+  test('set the limits for version, election rate and disk latency', async () => {
     const generous: Moved = {
       R21: { oldest: versionNumber('5.0') },
       E03: { maxChangesPerHour: 1000 },
@@ -55,7 +55,7 @@ describe('a threshold that was moved', () => {
       R21: { oldest: versionNumber('99.0') },
       E03: { maxChangesPerHour: 0.001 },
       E04: { maxFsync: 0.001, maxCommit: 0.001 },
-      // The lab is idle: less than nothing is behind.
+      // The idle lab has no lag, so only a negative limit fails.
       E13: { maxBehind: -1 },
       E14: { oldest: versionNumber('99.0') },
     };
@@ -70,10 +70,10 @@ describe('a threshold that was moved', () => {
   });
 });
 
-describe('what the profile declares', () => {
+describe('profile declarations', () => {
   const undeclared: LockGroup = { ...soundGroup, checkedBy: undefined };
 
-  test('of the fence of real locks decides X01 and E16', async () => {
+  test('about fencing determine X01 and E16 for real locks', async () => {
     const raw = rawRedis(redis.target);
     await raw.set('a:lock', '8f14e45fceea167a5a36dedd4bea2543', 'PX', 60_000);
     raw.disconnect();
@@ -97,7 +97,7 @@ describe('what the profile declares', () => {
   });
 });
 
-test('members of two clusters under one name are seen to be apart', async () => {
+test('detects members of two clusters in one target', async () => {
   const second = rawEtcd(other.target);
   await grantLease(second, 60);
   second.close();
@@ -107,14 +107,14 @@ test('members of two clusters under one name are seen to be apart', async () => 
   expect(await states(apart, mixed)).toEqual(all('fail', apart));
 });
 
-describe('an account that an application has', () => {
+describe('an application account', () => {
   const rights = async (user: string) => {
     const opening = openRedis(redis.target);
     const found = await auditOf(opening, [findCheck('R23')], usual, stringToText(user));
     return judgementsOf(found).get('R23');
   };
 
-  test('must be able to release what it takes, may do no harm, and has no business with others', async () => {
+  test('must be able to release the locks it can acquire, and must lack dangerous commands', async () => {
     const raw = rawRedis(redis.target);
     await raw.flushall();
     const user = (name: string, ...rules: readonly string[]) =>
@@ -152,7 +152,7 @@ describe('TLS and users', () => {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-audit-tls-'));
   const file = (name: string): string => join(folder, name);
   const ca = makeAuthority('ca');
-  // Before the lab's own hook: its server reads the files when it starts.
+  // Must run before the lab's hook, because the server reads the files at startup.
   beforeAll(() => {
     for (const { name, cert, key } of [ca, makeCertificate('server', ca, 'localhost')]) {
       writeFileSync(file(`${name}.pem`), cert);
@@ -167,7 +167,7 @@ describe('TLS and users', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('together are no open access, and TLS alone is', async () => {
+  test('pass E11 together, but TLS alone fails', async () => {
     const url = `${lab.target}?ca=${file('ca.pem')}`;
     expect(await states(['E11'], url)).toEqual({ E11: 'fail' });
     const [{ host, port }] = parseTarget(lab.target).endpoints as [Endpoint];

@@ -1,6 +1,6 @@
 /**
- * Which test file makes real servers pass and fail which check. Each file proves its row by its own
- * last test, and test/unit/audit/fixtures.test.ts that no check is left out.
+ * Lists the checks that each test file makes pass and fail on real servers. The last test in each
+ * file verifies its row. test/unit/audit/fixtures.test.ts verifies that every check is listed.
  */
 const redis =
   'R01 R02 R03 R04 R05 R06 R07 R08 R09 R10 R11 R12 R13 R14 R15 R16 R17 R18 R19 R20 R22 X02 X03';
@@ -23,7 +23,7 @@ export const fixtures = {
     fail: 'Z01 Z02 Z03 Z04 Z05 Z06 Z07 Z08 Z09 Z10 Z11 Z12 Z13 Z14 Z15 Z16',
   },
   'sql/audit': { pass: sql, fail: sql },
-  /** What only a moved threshold, a profile, users or two clusters under one name shows. */
+  /** States that require a threshold override, a profile, users, or two clusters in one target. */
   'audit-edges': {
     pass: 'E03 E04 E11 E14 E16 R21 R23 X01',
     fail: 'E02 E03 E04 E10 E11 E13 E14 E16 R21 R23 X01',

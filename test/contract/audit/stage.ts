@@ -1,4 +1,4 @@
-/** An audit of a real server, and what its judgements say. */
+/** Helpers to audit a real server and inspect the results. */
 import { expect, test } from 'vitest';
 import type { RegisteredCheck } from '../../../src/audit/registry.ts';
 import { auditTarget } from '../../../src/audit/run-audit.ts';
@@ -12,10 +12,10 @@ import { auditSuite } from '../../../src/systems/registry.ts';
 export type AuditLimits = Parameters<typeof auditTarget>[2]['limits'];
 export type Judgements = ReadonlyMap<string, Judgement>;
 
-/** What this test file has seen of real servers: `R01 pass`. */
+/** Check states observed in this test file, such as `R01 pass`. */
 const seen = new Set<string>();
 
-/** Every failure counts, and no unknown is allowed. The adapter is closed. */
+/** Runs an audit that allows no failed or unknown check, then closes the adapter. */
 export async function auditOf(
   opening: Promise<Backend>,
   checks: readonly RegisteredCheck[],
@@ -53,15 +53,15 @@ export const statesOf = (
 ): Readonly<Record<string, Judgement['state'] | undefined>> =>
   Object.fromEntries(ids.map((id) => [id, found.get(id)?.state]));
 
-/** What `statesOf` gives when all are the same. */
+/** Returns the expected `statesOf` result when all checks have the same state. */
 export const all = (
   state: Judgement['state'],
   ids: readonly string[],
 ): Readonly<Record<string, Judgement['state']>> => Object.fromEntries(ids.map((id) => [id, state]));
 
-/** Last in a file of fixtures: what the table claims of it has been seen. Nothing to run alone. */
+/** Verifies the file's row in `fixtures`. Call it last: it depends on the preceding tests. */
 export function testClaims(file: FixtureFile): void {
-  test('every state that audit-fixtures.ts claims of this file was seen', () => {
+  test('observed every state that fixtures.ts lists for this file', () => {
     const { pass, fail } = fixtures[file];
     const claimed = [
       ...pass.split(' ').map((id) => `${id} pass`),

@@ -9,7 +9,7 @@ import { useLab } from '../../helpers/servers.ts';
 import { runClassic } from './run-classic.ts';
 import { catalog } from '../../helpers/chaos.ts';
 
-describe('a pause that does not do what it says', () => {
+describe('a pause injector', () => {
   const server = useLab({ system: 'redis' });
   let folder: string;
   beforeAll(() => {
@@ -24,14 +24,14 @@ describe('a pause that does not do what it says', () => {
       name === 'pause' ? pause : catalog.findFault(name),
     );
 
-  test('by not stopping anything is caught before the next step', async () => {
+  test('that stops nothing is detected before the next step', async () => {
     const cell = await runWith(createPause(() => Promise.resolve(true)));
     expect(cell.outcome).toBe('inconclusive');
     expect(cell.problems.join('\n')).toContain('0 of 1 process in state T');
     expect(cell.main?.steps.find(({ id }) => id === 'wait-absent')?.status).toBe('not-reached');
   });
 
-  test('by resuming at once is caught, although every invariant held', async () => {
+  test('that resumes early makes the run inconclusive', async () => {
     const pause = createPause(async (worker, name) => {
       const sent = await worker.signal(name);
       if (name === 'SIGSTOP') setTimeout(() => void worker.signal('SIGCONT'), 200);
@@ -42,7 +42,7 @@ describe('a pause that does not do what it says', () => {
     expect(cell.problems.join('\n')).toContain('fault pause (A-pause) is not proven');
   });
 
-  test('by resuming in the middle for a moment is caught by the heartbeats', async () => {
+  test('that resumes briefly is detected by the heartbeats', async () => {
     const pause = createPause(async (worker, name) => {
       const sent = await worker.signal(name);
       if (name === 'SIGSTOP') {
@@ -59,7 +59,7 @@ describe('a pause that does not do what it says', () => {
     );
   });
 
-  test('by never resuming is caught, and the stopped worker is gone afterwards', async () => {
+  test('that never resumes is detected, and the stopped worker is killed', async () => {
     let pid: number | undefined;
     const pause = createPause((worker, name) => {
       pid = worker.group.pid;
@@ -71,9 +71,9 @@ describe('a pause that does not do what it says', () => {
     expect(() => process.kill(pid ?? 0, 0)).toThrow('ESRCH');
   });
 
-  test('is not what the shipped one is: the same run passes with it', async () => {
+  test('that works correctly is proven in the same scenario', async () => {
     const cell = await runWith(createPause((worker, name) => worker.signal(name)));
-    // Without controls it still cannot be called a pass.
+    // A run without controls still cannot pass.
     expect(cell.problems).toEqual([
       'no control run failed as expected, so the run does not show that a violation would be detected',
     ]);

@@ -1,4 +1,4 @@
 import { describeLossMutants } from './loss-mutants.ts';
 
-// Those of a Cluster are in test/soak.
+// The Cluster mutants are in test/soak.
 describeLossMutants('redis');

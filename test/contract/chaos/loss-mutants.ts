@@ -1,4 +1,4 @@
-/** Losses whose injector does not do what it says: the evidence must notice, in a whole run. */
+/** Loss faults with broken injectors. The evidence of a full run must expose each one. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ interface Mutant {
   readonly fault: Fault;
   readonly scenario: string;
   readonly kind: TargetKind;
-  /** What the run says of it. */
+  /** The problem that the run must report. */
   readonly told: RegExp;
 }
 
@@ -99,7 +99,7 @@ const mutants: readonly Mutant[] = [
   },
 ];
 
-/** Registers a test for each mutant of such servers. */
+/** Registers a test for each mutant of this target kind. */
 export function describeLossMutants(kind: TargetKind): void {
   let folder: string;
   beforeAll(() => {

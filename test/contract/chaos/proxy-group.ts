@@ -1,7 +1,7 @@
-/** All proxies of one worker to the servers of a lock as if they were one, for tests that cut it off. */
+/** Controls all of a worker's lock server proxies as one. */
 import type { WorkerProxy } from '../../../src/proxy/proxy.ts';
 
-/** What tests use of a worker's proxies. */
+/** The proxy methods that tests use. */
 export type ProxyGroup = Pick<
   WorkerProxy,
   'arm' | 'cut' | 'delay' | 'heal' | 'upstreamAddresses' | 'evidence'
@@ -9,10 +9,12 @@ export type ProxyGroup = Pick<
   readonly framesToServer: () => number;
 };
 
-/** `one-server`: the others only send a client to it. */
+/** With `one-server`, the other servers only redirect clients. */
 export type AnsweredBy = 'every-server' | 'one-server';
 
-/** A rule hits when it has hit on each server that answers; the bytes are those of all of these. */
+/**
+ * Groups proxies. A rule hits once it has hit on every answering server. Byte counts are summed.
+ */
 export function groupOf(
   proxies: readonly WorkerProxy[],
   answeredBy: AnsweredBy = 'every-server',

@@ -20,7 +20,7 @@ afterAll(() => {
 const goneRound =
   /^worker A bypassed its proxies: 127\.0\.0\.1:\d+ sees its connection from 127\.0\.0\.1:\d+, which is not a proxy address$/;
 
-/** Opens a connection to `port` named as those of worker A, which `seed` sees. */
+/** Connects directly to `port` under worker A's client name, which is read from `seed`. */
 async function goRound(seed: number, port: number) {
   const clientName = await until('worker A is connected', async () => {
     const list = await queryRedis(seed, [['CLIENT', 'LIST']]);
@@ -54,9 +54,9 @@ describe.each([
     expect(found[0]).toContain(`: 127.0.0.1:${port} sees`);
   });
 
-  // Its nodes are both: named by the target, and announced.
+  // Only Cluster nodes are both listed in the target and announced by the servers.
   if (system !== 'redis-cluster') return;
-  test('may name servers otherwise than they announce themselves', async () => {
+  test('accepts server names that differ from the announced addresses', async () => {
     const cell = await runClassic(lab.target.replaceAll('127.0.0.1', 'localhost'), folder);
     expect(cell.problems.filter((problem) => problem.includes('proxies'))).toEqual([]);
   });

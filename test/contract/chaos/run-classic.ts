@@ -1,4 +1,4 @@
-/** Runs a shipped scenario in this process, without its controls, with faults of the caller's. */
+/** Runs a built-in scenario in-process, without controls, using the caller's faults. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { Driver } from '../../../src/chaos/drivers/driver.ts';
@@ -16,7 +16,10 @@ import { catalog } from '../../helpers/chaos.ts';
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
 type FindFault = (name: string) => Fault | undefined;
 
-/** The classic on servers that are there. @param faults by name, as a run looks them up */
+/**
+ * Runs paused-holder-resumes on existing servers.
+ * @param faults looks up a fault by name
+ */
 export function runClassic(
   target: string,
   folder: string,

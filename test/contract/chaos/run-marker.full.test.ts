@@ -14,7 +14,7 @@ import { catalog } from '../../helpers/chaos.ts';
 
 const journal = { will: () => 1, done: () => undefined };
 
-/** A marker as a run leaves it that was killed. */
+/** Leaves a marker behind, as a killed run would. */
 async function left(target: Target, owner: OwnerToken): Promise<void> {
   const protocol = await openProtocol('unfenced', target.kind);
   const context = { target, requestTimeoutMs: 2000, clientName: 'test', mutation: undefined };
@@ -24,11 +24,11 @@ async function left(target: Target, owner: OwnerToken): Promise<void> {
   await client.close();
 }
 
-describe.each(['redis', 'etcd', 'zookeeper'] as const)('the marker of a run on %s', (system) => {
+describe.each(['redis', 'etcd', 'zookeeper'] as const)('the run marker on %s', (system) => {
   const lab = useLab({ system });
   const target = () => parseTarget(lab.target);
 
-  test('keeps a second run out by name, and lets the next one in, also when it left it behind', async () => {
+  test('blocks other runs and names its owner until it is released or removed', async () => {
     const first = await markTarget(catalog, target(), '20260101-120000-aaaa', journal);
     await expect(
       markTarget(catalog, target(), '20260101-120000-bbbb', journal),
@@ -71,7 +71,7 @@ describe('a run on a target', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('that another run is on ends at once, and touches nothing', async () => {
+  test('that is in use by another run exits with code 4', async () => {
     const marker = await markTarget(
       catalog,
       parseTarget(lab.target),
@@ -89,7 +89,7 @@ describe('a run on a target', () => {
     expect(ran.stdout).toBe('');
   });
 
-  test('that cannot be reached is not marked, which the run will say', async () => {
+  test('that is unreachable warns that concurrent runs cannot be detected', async () => {
     const marker = await markTarget(catalog, parseTarget('redis://127.0.0.1:1'), 'r', journal);
     expect(marker.doubt).toContain('another run on this target would not be noticed');
     await marker.release();

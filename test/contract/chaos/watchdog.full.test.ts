@@ -1,4 +1,4 @@
-/** What becomes of a run that is stopped (SIGSTOP) instead of ended, by watchdog and by heal. */
+/** How the watchdog and heal handle a run that is stopped by SIGSTOP. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** A process that only waits, as the run or as its worker. */
+/** Starts an idle process that stands in for the run or its worker. */
 async function started(): Promise<{ readonly pid: number; readonly startTime: string }> {
   const child = spawn('sleep', ['1000'], { detached: true, stdio: 'ignore' });
   children.push(child);
@@ -38,7 +38,7 @@ const isGone = async ({ pid }: { readonly pid: number }): Promise<boolean> => {
   return facts === undefined || facts.state === 'Z';
 };
 
-/** The journal of a run that `owner` carries out, which has stopped its worker. */
+/** Writes a journal for the run of `owner`, with a pending undo that kills the worker. */
 async function journalOf(owner: object, worker: { readonly pid: number }): Promise<string> {
   const journal = await UndoJournal.open(env(), 'run', folder);
   journal.will('worker A', { type: 'kill-group', group: { startTime: '', ...worker } });
@@ -48,8 +48,8 @@ async function journalOf(owner: object, worker: { readonly pid: number }): Promi
   return journal.file;
 }
 
-describe('a run that is stopped', () => {
-  test('is ended by its watchdog, which undoes what it left on', async () => {
+describe('a stopped run', () => {
+  test('is killed by its watchdog, which performs the pending undos', async () => {
     const [owner, worker] = [await started(), await started()];
     process.kill(worker.pid, 'SIGSTOP');
     const file = await journalOf(owner, worker);
@@ -60,7 +60,7 @@ describe('a run that is stopped', () => {
     await until('nothing is left to undo', () => readJournal(file) === undefined);
   });
 
-  test('is left alone by its watchdog when it goes on in time', async () => {
+  test('is not killed by its watchdog if it resumes in time', async () => {
     const [owner, worker] = [await started(), await started()];
     const file = await journalOf(owner, worker);
     const watchdog = startWatchdog(file, secretsFrom({}));
@@ -78,7 +78,7 @@ describe('a run that is stopped', () => {
     }
   });
 
-  test('is ended by heal, and until then no other run starts', async () => {
+  test('blocks other runs until heal kills it', async () => {
     const [owner, worker] = [await started(), await started()];
     await journalOf(owner, worker);
     expect(await heal(catalog, env(), secretsFrom({}))).toEqual([]);

@@ -110,7 +110,7 @@ describe('the default worker', () => {
     await observer.close();
   });
 
-  test('paused while parked, it wakes after a takeover and its write is refused as stale', async () => {
+  test('has its write rejected as stale after a pause and a takeover', async () => {
     const [a, b] = [await play('A'), await play('B')];
     expect(await a.worker.send(acquire('owner-a'))).toMatchObject({ outcome: 'ok', fence: '1' });
     const write = close('before-send');
@@ -149,7 +149,7 @@ describe('the default worker', () => {
     expect(a.worker.problems()).toEqual([]);
   });
 
-  test('renews by its own timer, reports each renewal, and tells when it lost the lock', async () => {
+  test('renews automatically, and reports each renewal and the loss of the lock', async () => {
     const renewEveryMs = 150;
     const a = await play('A', { renewEveryMs });
     await a.worker.send(acquire('owner-a'));
@@ -162,7 +162,7 @@ describe('the default worker', () => {
     await until('it tells', () => a.heard.some((message) => message.type === 'lost'));
   });
 
-  test('a lost reply of the resource is unknown to it, and in the ledger as accepted', async () => {
+  test('reports unknown for a lost resource reply, while the ledger shows the write as accepted', async () => {
     const a = await play('A');
     await a.worker.send(acquire('owner-a'));
     const armed = a.resource.arm({ what: 'reply', action: 'write', nth: 1 });
@@ -172,7 +172,7 @@ describe('the default worker', () => {
     expect(await resource.ledger()).toMatchObject([
       { accepted: true, requestId: `${first.id}/close-order` },
     ]);
-    // The retry is an operation of its own; the operation id makes it one effect.
+    // The retry is a separate request, deduplicated by its operation ID.
     expect(await a.worker.send(close())).toMatchObject({
       outcome: 'ok',
       code: 'duplicate',
@@ -192,7 +192,7 @@ describe('the default worker', () => {
     expect(await a.worker.send(confirm)).toMatchObject({ outcome: 'ok', fence: '2' });
   });
 
-  test('says when it parked, stamps inside the caller’s clock, and sends nothing before go', async () => {
+  test("reports when it parks, shares the caller's clock, and completes after go", async () => {
     const a = await play('A');
     const clock = await a.worker.checkClock(2000);
     expect(clock.shared).toBe(true);
@@ -221,7 +221,7 @@ describe('the default worker', () => {
     expect(await resource.query(open)).toEqual([{ n: '0' }]);
   });
 
-  test('told to check itself, it sends nothing past its deadline', async () => {
+  test('with selfCheck, sends no write after its deadline', async () => {
     const a = await play('A');
     await a.worker.send(acquire('owner-a'));
     await until('its lease ends', async () => (await observer.state(lock)).kind === 'absent');
@@ -232,7 +232,7 @@ describe('the default worker', () => {
     expect(await resource.ledger()).toEqual([]);
   });
 
-  test('killed in the middle of an operation, that operation is unknown', async () => {
+  test('an operation is unknown if the worker is killed during it', async () => {
     const a = await play('A');
     await a.worker.send(acquire('owner-a'));
     const write = close('before-send');
@@ -245,7 +245,7 @@ describe('the default worker', () => {
     expect(await a.worker.signal('SIGCONT')).toBe(false);
   });
 
-  test('closing ends a stopped worker without resuming it, and its lock stays', async () => {
+  test("close kills a stopped worker's process group", async () => {
     const a = await play('A');
     await a.worker.send(acquire('owner-a'));
     await a.worker.signal('SIGSTOP');
@@ -253,7 +253,7 @@ describe('the default worker', () => {
     expect(await openProcessReader().readGroup(a.worker.group.pid)).toEqual([]);
   });
 
-  test('a mutation it cannot run as, and a server it cannot reach, end it with the reason', async () => {
+  test('exits with a reason if the mutation is unknown or the server is unreachable', async () => {
     await expect(play('A', { mutation: 'no-such-variant' })).rejects.toMatchObject({
       code: 'worker-not-ready',
       hint: expect.stringContaining('no variant "no-such-variant"') as string,
@@ -264,7 +264,7 @@ describe('the default worker', () => {
   });
 });
 
-describe('a worker that is not ours', () => {
+describe('a custom worker', () => {
   const pool = createWorkerPool();
   afterAll(() => pool.close());
   const init = {
@@ -286,7 +286,7 @@ describe('a worker that is not ours', () => {
   const ready = `{"type":"ready","version":1,"workerId":"X","pid":1,"honours":[]}`;
   const shell = (script: string) => ({ argv: ['sh', '-c', script] as const });
 
-  test('that prints something else on stdout is caught, and its operation is unknown', async () => {
+  test('that prints non-protocol output is reported, and its operation is unknown', async () => {
     const script = `echo '${ready}'; read init; read op; echo 'debug: hello'; cat >/dev/null`;
     const worker = await pool.start(init, shell(script), readyTimeoutMs);
     const op = { type: 'op', id: '1', action: 'release' } as const;
@@ -294,7 +294,7 @@ describe('a worker that is not ours', () => {
     expect(worker.problems()[0]?.message).toContain('debug: hello');
   });
 
-  test('that ends before it is ready is reported with its last words', async () => {
+  test('that exits before it is ready is reported with its stderr', async () => {
     const script = `printf 'cannot \\033[31mconnect\\n' >&2; exit 3`;
     await expect(pool.start(init, shell(script), readyTimeoutMs)).rejects.toMatchObject({
       code: 'worker-not-ready',
@@ -302,7 +302,7 @@ describe('a worker that is not ours', () => {
     });
   });
 
-  test('that leaves a helper behind takes it along when it ends', async () => {
+  test('has its child processes killed when it exits', async () => {
     const script = `sleep 60 & echo '${ready}'; cat >/dev/null`;
     const worker = await pool.start(init, shell(script), readyTimeoutMs);
     await worker.close(5000);
@@ -312,7 +312,7 @@ describe('a worker that is not ours', () => {
     );
   });
 
-  test('whose program does not exist is refused with its name', async () => {
+  test('whose program does not exist fails with worker-not-started', async () => {
     await expect(pool.start(init, { argv: ['/no/such/worker'] }, 1000)).rejects.toMatchObject({
       code: 'worker-not-started',
     });

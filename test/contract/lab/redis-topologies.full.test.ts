@@ -1,4 +1,4 @@
-/** Redis labs beyond one server, in clear, over TLS, and with a password: every one serves as a whole. */
+/** Multi-server Redis labs, both in plaintext and over TLS with a password. */
 import { describe, expect, test } from 'vitest';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';

@@ -19,7 +19,7 @@ import { startTestLab } from '../../helpers/lab.ts';
 /** Writes and reads one value on a server, so that tests see whether data survived. */
 interface Store {
   write(port: number): Promise<void>;
-  /** Whether the value is there. */
+  /** Reports whether the value exists. */
   holds(port: number): Promise<boolean>;
 }
 
@@ -46,7 +46,7 @@ const stores: Readonly<Record<'redis' | 'etcd' | 'zookeeper', Store>> = {
     write: (port) =>
       withZooKeeper(port, (client, done) => {
         client.create('/kept', (error) => {
-          // It may be there from the test before.
+          // An earlier test may have created the node.
           const isThere = error instanceof ZooKeeper.Exception && error.getName() === 'NODE_EXISTS';
           done(isThere ? undefined : error, undefined);
         });
@@ -60,7 +60,7 @@ const stores: Readonly<Record<'redis' | 'etcd' | 'zookeeper', Store>> = {
   },
 };
 
-/** One call on a session of its own. The client waits for ever on a dead server: ask that first. */
+/** Runs one call in a new session. Probes first, because the client hangs on a dead server. */
 async function withZooKeeper<T>(
   port: number,
   call: (client: ZooKeeper.Client, done: (error: unknown, value: T) => void) => void,
@@ -103,7 +103,7 @@ describe.each([
     return server;
   };
 
-  test('serves on every member that its target URL names', () => {
+  test('lists every member in its target URL', () => {
     const { target, servers } = handle.lab;
     expect(servers).toHaveLength(members);
     expect(target).toMatch(/^(redis|etcd|zk):\/\//);
@@ -115,7 +115,7 @@ describe.each([
     ).toEqual(servers.map(({ port }) => `127.0.0.1:${port}`));
   });
 
-  test('a killed server is gone, and comes back on its port with its data', async () => {
+  test('a killed server refuses connections, then restarts with the same port and data', async () => {
     const before = last();
     await store.write(before.port);
     await handle.lab.kill(before.name);
@@ -125,7 +125,7 @@ describe.each([
     expect(await store.holds(before.port)).toBe(true);
   });
 
-  test('a server killed from outside is started again too', async () => {
+  test('an externally killed server can be restarted', async () => {
     await store.write(last().port);
     process.kill(last().pid, 'SIGKILL');
     await until('the kill is noticed', () =>
@@ -138,14 +138,14 @@ describe.each([
     expect(await store.holds(last().port)).toBe(true);
   });
 
-  test('a server started empty has lost its own data, and a cluster gives it the others’', async () => {
+  test('a server restarted empty recovers its data only in a cluster', async () => {
     await store.write(last().port);
     await handle.lab.kill(last().name);
     await handle.lab.start(last().name, { empty: true });
     expect(await store.holds(last().port)).toBe(members > 1);
   });
 
-  test('starting a server that runs, or one that does not exist, is refused', async () => {
+  test('rejects starting a running server or killing an unknown one', async () => {
     await expect(handle.lab.start(last().name)).rejects.toThrow(/is already running/);
     await expect(handle.lab.kill('nobody')).rejects.toThrow('this lab has no server "nobody"');
   });
@@ -162,8 +162,8 @@ describe.each([
   });
 });
 
-describe('options of a lab', () => {
-  test('reach the server', async () => {
+describe('lab options', () => {
+  test('are passed to the server', async () => {
     const lab = await startTestLab(
       labSpec({ system: 'redis', options: { 'maxmemory-policy': 'allkeys-lru' } }),
     );
@@ -178,7 +178,7 @@ describe('options of a lab', () => {
     }
   });
 
-  test('4lw=off leaves ZooKeeper with the words that it has by default', async () => {
+  test("4lw=off keeps ZooKeeper's default four-letter-word allowlist", async () => {
     const lab = await startTestLab(labSpec({ system: 'zookeeper', options: { '4lw': 'off' } }));
     try {
       const port = lab.servers[0]?.port ?? 0;
@@ -188,7 +188,7 @@ describe('options of a lab', () => {
     }
   });
 
-  test('one that the server does not know is told with its log, and nothing is left', async () => {
+  test('an unknown option is reported with the server log and leaves no lab record', async () => {
     const before = listRecords(process.env).length;
     const start = startTestLab(labSpec({ system: 'redis', options: { 'no-such-option': '1' } }));
     await expect(start).rejects.toThrow(
@@ -201,7 +201,7 @@ describe('options of a lab', () => {
     expect(left, `${before} records before`).toEqual([]);
   });
 
-  test('an abort while starting leaves nothing', async () => {
+  test('an abort during startup leaves no lab record', async () => {
     const options = { 'maxmemory-samples': '7' };
     const start = startTestLab(labSpec({ system: 'redis', options }), {
       signal: AbortSignal.abort(),
@@ -213,7 +213,7 @@ describe('options of a lab', () => {
   });
 });
 
-test('the log of a server is a file of its own', async () => {
+test('a server logs to its own file', async () => {
   const lab = await startTestLab(labSpec({ system: 'redis' }));
   try {
     const log = await readFile(lab.servers[0]?.logFile ?? '', 'utf8');

@@ -1,4 +1,4 @@
-/** No fault is without its contract test on a backend that has it: read from the titles of all tests. */
+/** Uses test titles to verify that each fault has a contract test on every supported backend. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -15,7 +15,7 @@ const vitest = fileURLToPath(
 );
 const titles = z.array(z.object({ name: z.string() }));
 
-/** `FAULT on BACKEND` of every test there is. */
+/** Returns the `FAULT on BACKEND` prefixes of the test titles. */
 async function tested(): Promise<ReadonlySet<string>> {
   const which = ['test/contract/chaos/faults/', 'test/soak/fault', 'test/soak/worker-faults'];
   const args = [vitest, 'list', '--config', 'test/vitest.config.ts', ...which, '--json'];
@@ -25,7 +25,7 @@ async function tested(): Promise<ReadonlySet<string>> {
   return new Set(found.flatMap(({ name }) => /^[\w-]+ on [\w-]+/.exec(name)?.[0] ?? []));
 }
 
-/** Whether a scenario can have it there, with some options that it takes. */
+/** Reports whether the fault is available on the backend with some valid options. */
 async function isHad(name: string, kind: TargetKind): Promise<boolean> {
   const fault = catalog.findFault(name);
   const protocols = [await openProtocol('fenced', kind), await openProtocol('unfenced', kind)];
@@ -45,7 +45,7 @@ async function isHad(name: string, kind: TargetKind): Promise<boolean> {
   );
 }
 
-test('every fault has its contract tested on every backend that has it', async () => {
+test('every fault has a contract test on every backend that supports it', async () => {
   const had: string[] = [];
   for (const name of catalog.faultNames) {
     for (const kind of catalog.kinds.filter((one) => one !== 'sql'))

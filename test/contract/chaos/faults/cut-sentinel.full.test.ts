@@ -1,4 +1,4 @@
-/** A client of Sentinel that gets no answer asks other servers: the one it left shows no more. */
+/** A Sentinel client that gets no reply switches servers, so the old one sees no more traffic. */
 import { expect, test } from 'vitest';
 import { cut } from '../../../../src/chaos/faults/cut.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';

@@ -1,4 +1,4 @@
-/** What the fault contract acts on: one worker behind its proxies, an observer, a real journal. */
+/** Fixture for the fault contract: one proxied worker, an observer and a real journal. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ export interface FaultStage {
   readonly actor: Actor;
   readonly context: FaultContext;
   readonly journal: UndoJournal;
-  /** A log in which `fault` is the only one, under its name. */
+  /** Returns a log that resolves every fault name to `fault`. */
   log(fault: Fault): FaultLog;
   step(fault: Fault): Step & { kind: 'fault' };
   close(): Promise<void>;
@@ -45,12 +45,12 @@ export async function openFaultStage(
   const observer = await protocol.observe({ target, requestTimeoutMs: 2000, clientName: 'obs' });
   const nowhere = { host: '127.0.0.1', port: 9 };
   const asking = { target, requestTimeoutMs: 2000, clientName: 'stage' };
-  // Servers that clients are sent to: a worker must not go round its proxies.
+  // Include redirect targets so that the worker cannot bypass its proxies.
   const servers = await protocol.servers?.(asking);
   const proxies = await startWorkerProxies('A', target, protocol, nowhere, originNs, { servers });
   const pool = createWorkerPool();
   const clientName = `${prefix}-A`;
-  // Servers take their time, and no lease is to run out meanwhile.
+  // Server faults are slow, and the lease must outlast them.
   const leaseMs = deployment === undefined ? 4000 : 30_000;
   const renewEveryMs = 300;
   const init = {
@@ -141,12 +141,12 @@ export async function openFaultStage(
   };
 }
 
-/** What did not come out as it should. */
+/** Returns the evidence that does not hold. */
 export function unproven(evidence: readonly Evidence[]): readonly string[] {
   return evidence.filter(({ holds }) => !holds).map(({ source, fact }) => `${source}: ${fact}`);
 }
 
-/** Begins and ends a fault, with something in between, and gives all its evidence. */
+/** Begins a fault, runs `between`, ends the fault and returns all its evidence. */
 export async function played(
   fault: Fault,
   context: FaultContext,

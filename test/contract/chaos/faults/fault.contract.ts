@@ -1,7 +1,7 @@
 /**
- * The contract of every lasting fault of a worker, on a real server: proof that it began and that it
- * ended, undone once however often it is asked, nothing done without the journal, an end when its
- * lifetime is over. And of its injector's mutants: each is caught by the evidence.
+ * Contract for lasting worker faults, on a real server. The start and end are proven, undo is
+ * idempotent, injection requires a journal entry, and the fault ends when its lifetime expires. The
+ * evidence must expose every injector mutant.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -14,21 +14,21 @@ import { openFaultStage, played, unproven, type FaultStage } from './fault-stage
 
 export interface FaultFacts {
   readonly fault: Fault;
-  /** What sets this apart from other tests of the same fault. */
+  /** Distinguishes suites for the same fault. */
   readonly variant?: string;
   readonly options?: FaultContext['options'];
-  /** The fault with a broken injector, by what is wrong with it. */
+  /** Variants of the fault with a broken injector, keyed by defect. */
   readonly mutants: Readonly<Record<string, Fault>>;
-  /** How long these last; default: long enough for several renewals and probes. */
+  /** Duration of each mutant. The default covers several renewals and probes. */
   readonly mutantsLastMs?: number;
 }
 
 /** Long enough for several renewals and probes. */
 const lastsMs = 700;
-/** So long also after a mutant has given up half-way. */
+/** Still covers several renewals and probes after a mutant stops halfway. */
 const longerMs = 1100;
 
-/** Titles begin with `FAULT on BACKEND`: by them coverage.full.test.ts sees that none is missing. */
+/** Titles must begin with `FAULT on BACKEND`, which coverage.full.test.ts searches for. */
 export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: FaultFacts): void {
   const { fault, variant = '', options = {}, mutants, mutantsLastMs = longerMs } = facts;
   describe(`${fault.name} on ${lab.system} ${variant}`.trimEnd(), () => {
@@ -53,7 +53,7 @@ export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: Fau
       await until('its heart beats', () => seq() > before + 1);
     };
 
-    test('is proven from outside, and over once it is undone, also when undone twice', async () => {
+    test('is independently proven and ends on undo, which is idempotent', async () => {
       const journaled: string[] = [];
       const willDo = (what: string) => Promise.resolve(void journaled.push(what));
       const active = await fault.begin({ ...stage.context, willDo });
@@ -68,20 +68,20 @@ export function describeFault(lab: LabHandle, protocol: LockProtocol, facts: Fau
       expect(await isReached()).toBe(true);
     });
 
-    test('does nothing when its undo cannot be written down first', async () => {
+    test('does nothing if the undo cannot be journaled', async () => {
       const willDo = () => Promise.reject(new Error('the disk is full'));
       await expect(fault.begin({ ...stage.context, willDo })).rejects.toThrow('the disk is full');
       await beats();
       expect(await isReached()).toBe(true);
     });
 
-    test('ends by itself when its lifetime is over, which is not a proof', async () => {
+    test('ends unproven when its lifetime expires', async () => {
       const log = stage.log(fault);
       await log.begin(stage.step(fault), stage.actor, 300);
       await until('it has ended', () => log.reports()[0]?.endedAtMs !== undefined);
       const [report] = log.reports();
       expect(report?.proven).toBe(false);
-      // A machine that is late may leave more unproven in so short a time.
+      // On a slow machine, other evidence may also be missing after such a short lifetime.
       const missing = report?.evidence.filter(({ holds }) => !holds) ?? [];
       expect(missing.map(({ source }) => source)).toContain('runner');
       expect(log.failures).toEqual([]);

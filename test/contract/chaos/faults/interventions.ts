@@ -1,4 +1,4 @@
-/** The contract of faults that act on the server: proven by it, and done to the worker's hold alone. */
+/** Contract for server-side faults that affect only the worker's grant. The server proves them. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   createIntervention,
@@ -11,7 +11,7 @@ import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
 const lies: Intervention = () =>
   Promise.resolve({ fact: 'done, it says', proves: 'nothing', holds: true });
 
-/** @param other another way in which that hold could end, which must not pass for this one */
+/** @param other a different way to end the grant, which must not count as proof of `kind` */
 export function describeIntervention(
   lab: LabHandle,
   protocol: LockProtocol,
@@ -30,7 +30,7 @@ export function describeIntervention(
     };
     const state = () => stage.context.observer.state(stage.context.lock);
 
-    test('ends the hold at once, which the server proves, and there is nothing to undo', async () => {
+    test('ends the grant immediately, is proven by the server, and needs no undo', async () => {
       await acquire();
       const active = await createIntervention(kind).begin(stage.context);
       expect(unproven(active.evidence)).toEqual([]);
@@ -41,7 +41,7 @@ export function describeIntervention(
       await expect(log.end('A-fault')).rejects.toThrow('has ended already');
     });
 
-    test('does nothing where the worker holds nothing, or the journal cannot be written', async () => {
+    test('does nothing if the worker holds no lock or the journal cannot be written', async () => {
       const fault = createIntervention(kind);
       await expect(fault.begin(stage.context)).rejects.toThrow('does not hold the lock');
       await acquire();
@@ -50,7 +50,7 @@ export function describeIntervention(
       expect(await state()).toMatchObject({ kind: 'held', owner: stage.actor.owner });
     });
 
-    test('is not proven when it does nothing and says that it did', async () => {
+    test('is not proven when it falsely reports success', async () => {
       await acquire();
       const { evidence } = await createIntervention(kind, lies).begin(stage.context);
       expect(unproven(evidence)).toHaveLength(1);

@@ -1,4 +1,4 @@
-/** The contract of closing a worker's connections: the servers did it, and its lock lives on. */
+/** Contract for kill-connections: the servers close the connections, and the lock survives. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   createKillConnections,
@@ -18,7 +18,7 @@ export function describeKillConnections(lab: LabHandle, protocol: LockProtocol):
     });
     afterEach(() => stage.close());
 
-    test('closes those of the worker, as the server says, and its lock lives on', async () => {
+    test("closes the worker's connections on the server and preserves its lock", async () => {
       const active = await killConnections.begin(stage.context);
       expect(unproven(active.evidence)).toEqual([]);
       expect(active.evidence.length).toBeGreaterThan(0);
@@ -27,7 +27,7 @@ export function describeKillConnections(lab: LabHandle, protocol: LockProtocol):
       expect(await confirmed.result).toMatchObject({ outcome: 'ok' });
     });
 
-    test('does nothing when its undo cannot be written down first', async () => {
+    test('does nothing if the undo cannot be journaled', async () => {
       const open = () =>
         stage.context.worker.proxies.service.flatMap((one) => one.upstreamAddresses());
       const before = open();

@@ -1,4 +1,4 @@
-/** Servers of a user as faults see them: ended and started by the user's commands, each end undone. */
+/** Faults on live servers, which user commands stop and start. Every stop is undone. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,7 +38,7 @@ function meansOf(allowed: readonly string[]): LiveMeans {
   return { allowed, context: 'staging', servers: context?.servers ?? [] };
 }
 
-/** A journal that tells what is open. */
+/** Returns a fake journal that exposes its pending entries. */
 function openJournal() {
   const pending = new Map<number, Undo>();
   let next = 0;
@@ -52,11 +52,11 @@ function openJournal() {
   };
 }
 
-test('a primary dies, another gets its address by the command of the user, and it comes back', async () => {
+test('user commands kill a primary, move its address to another server and restart it', async () => {
   const target = parseTarget(own().target);
   const journal = openJournal();
   const driver = liveDriver(catalog, target, meansOf(['crash-primary']));
-  // A replica has the history of its primary once it has its data.
+  // A replica shares its primary's replication history only after it has synced.
   const { servers } = await until('they are one service', () =>
     driver.open('redis', 1, signal, journal).catch(() => undefined),
   );
@@ -75,7 +75,7 @@ test('a primary dies, another gets its address by the command of the user, and i
   }
 });
 
-test('what was ended and not started again is in the journal, and restored', async () => {
+test('a killed server stays in the journal until it is restored', async () => {
   const journal = openJournal();
   const driver = liveDriver(catalog, parseTarget(own().target), meansOf(['crash-primary']));
   const { servers } = await driver.open('redis', 1, signal, journal);
@@ -91,7 +91,7 @@ test('what was ended and not started again is in the journal, and restored', asy
   );
 });
 
-test('a server that dies only after its command ended is waited for, also on Ctrl-C', async () => {
+test('waits for a server that exits after its kill command returns, even on Ctrl-C', async () => {
   const journal = openJournal();
   const means = meansOf(['crash-primary']);
   const late = means.servers.map((server) => {
@@ -119,7 +119,7 @@ test('a server that dies only after its command ended is waited for, also on Ctr
   expect(journal.pending.size).toBe(0);
 });
 
-test('heal starts a server only after the command that ends it, which outlived its run', async () => {
+test('heal waits for a kill command that outlived its run before starting the server', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-heal-'));
   const [server] = meansOf([]).servers;
   if (server === undefined) throw new Error('there are two');
@@ -138,7 +138,7 @@ test('heal starts a server only after the command that ends it, which outlived i
   rmSync(folder, { recursive: true });
 });
 
-test('no primary dies that would lose its data, and none that a sentinel watches is held up', async () => {
+test('refuses to crash a primary that would lose data, or to disrupt one that Sentinel monitors', async () => {
   const data = own().servers.filter(({ commanded }) => commanded);
   const onDisk = async (yes: 'yes' | 'no'): Promise<void> => {
     for (const { port } of data) await queryRedis(port, [['CONFIG', 'SET', 'appendonly', yes]]);
@@ -169,7 +169,7 @@ test('no primary dies that would lose its data, and none that a sentinel watches
   }
 });
 
-test('a command for a server that is none of the target is refused before anything is done', async () => {
+test('rejects a command for a server outside the target before acting', async () => {
   const means = meansOf(['crash-primary']);
   const [first] = means.servers;
   if (first === undefined) throw new Error('there are two');
@@ -179,7 +179,7 @@ test('a command for a server that is none of the target is refused before anythi
   await expect(opened).rejects.toMatchObject({ code: 'unknown-server' });
 });
 
-test('writes are held up on a lone Redis without any command of the user', async () => {
+test('pauses writes on a standalone Redis without user commands', async () => {
   const driver = liveDriver(catalog, parseTarget(own().target), {
     ...meansOf(['pause-writes']),
     servers: [],

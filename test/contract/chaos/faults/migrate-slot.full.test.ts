@@ -16,7 +16,7 @@ describe('migrate-slot on redis-cluster', () => {
   const acquire = () =>
     stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined).result;
 
-  test('is proven from outside, and over once it is undone, also when undone twice', async () => {
+  test('is independently proven and ends on undo, which is idempotent', async () => {
     const active = await migrateSlot.begin(stage.context);
     expect(unproven(active.evidence)).toEqual([]);
     expect(await acquire()).toMatchObject({ outcome: 'ok' });
@@ -27,12 +27,12 @@ describe('migrate-slot on redis-cluster', () => {
     expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
   });
 
-  test('that nobody noticed is no proof', async () => {
+  test('is not proven if no request was affected', async () => {
     const active = await migrateSlot.begin(stage.context);
     expect(unproven(await active.end())).toHaveLength(1);
   });
 
-  test('does nothing when its undo cannot be written down first', async () => {
+  test('does nothing if the undo cannot be journaled', async () => {
     const willDo = () => Promise.reject(new Error('the disk is full'));
     await expect(migrateSlot.begin({ ...stage.context, willDo })).rejects.toThrow('disk is full');
     expect(await acquire()).toMatchObject({ outcome: 'ok' });

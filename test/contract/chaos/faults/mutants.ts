@@ -1,4 +1,4 @@
-/** Faults with broken injectors: what each does wrong is its name. */
+/** Faults with broken injectors, keyed by defect. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { createClockJump, type ClockSetter } from '../../../../src/chaos/faults/clock-jump.ts';
 import { createCut, type Cutter } from '../../../../src/chaos/faults/cut.ts';
@@ -13,7 +13,7 @@ import type { FaultFacts } from './fault.contract.ts';
 const halfMs = 400;
 const nothing = (): void => undefined;
 
-/** They prove nothing: waiting longer would not help. */
+/** Short timeouts, because mutants are never proven. */
 const impatient = { beginMs: 700, healMs: 1500 };
 const badStarve = (broken: Partial<Starver>): Fault => createStarve(broken, impatient.beginMs);
 const badClock = (broken: ClockSetter): Fault => createClockJump(broken, impatient.beginMs);
@@ -50,7 +50,7 @@ export const poolMutants: FaultFacts['mutants'] = {
     if (exhausted) worker.exhaustPool(true);
   }),
   'stops the process instead': createExhaustPool((worker, exhausted) => {
-    // Once it has answered: a stopped worker says nothing.
+    // Let the worker reply first. It cannot reply once stopped.
     setTimeout(() => void worker.signal(exhausted ? 'SIGSTOP' : 'SIGCONT'), 50);
   }),
 };
@@ -69,7 +69,7 @@ export const herdMutants: FaultFacts['mutants'] = {
   }, impatient.beginMs),
 };
 
-/** They are over before the worker gives such a connection up itself. */
+/** These mutants end before the worker abandons the half-open connection. */
 export const halfOpenMutants: FaultFacts['mutants'] = {
   'does nothing': createHalfOpen({ halve: nothing }),
   'tells the worker at once': createHalfOpen({

@@ -28,7 +28,7 @@ import { describeServerFault } from './server-faults.ts';
 import { queryRedis } from '../../../../src/systems/redis/lab/query.ts';
 
 const lab = useLab({ system: 'redis' });
-/** The last mutant of a fault leaves its server full. */
+/** A separate lab, because the last fill-memory mutant leaves the server full. */
 const filled = useLab({ system: 'redis' });
 const impatientMs = 500;
 const durable = useLab({ system: 'redis', options: { appendonly: 'yes', appendfsync: 'always' } });
@@ -72,7 +72,7 @@ describeServerFault(cluster, redisFenced, {
       kill: ({ replicas }) => order(replicas[0], 'CLUSTER', 'FAILOVER'),
       bringBack: nothing,
     }),
-    // The last: it leaves the Cluster without a server.
+    // Must be last: it leaves one Cluster node down.
     'never brings it back': createCrashPrimary({ bringBack: nothing }, 10_000),
   },
 });

@@ -1,4 +1,4 @@
-/** The contract of losing a Redis primary: a grant that no replica has is gone with it. */
+/** Contract for losing a Redis primary: an unreplicated grant is lost with it. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { labServers } from '../../../../src/chaos/drivers/lab.ts';
 import type { MovedAddress } from '../../../../src/chaos/drivers/moved-address.ts';
@@ -9,7 +9,7 @@ import type { LabHandle } from '../../../helpers/servers.ts';
 import { openFaultStage, unproven, type FaultStage } from './fault-stage.ts';
 import { describeServerFault } from './server-faults.ts';
 
-/** @param lab with replicas; it has lost its primary afterwards */
+/** @param lab a lab with replicas. The tests destroy its primary. */
 export function describeLostPrimary(lab: LabHandle): void {
   describeServerFault(lab, redisFenced, { fault: holdReplication, mutants: {} });
 
@@ -26,7 +26,7 @@ export function describeLostPrimary(lab: LabHandle): void {
     const acquire = () =>
       stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined).result;
 
-    test('does nothing when its undo cannot be written down first', async () => {
+    test('does nothing if the undo cannot be journaled', async () => {
       expect(await acquire()).toMatchObject({ outcome: 'ok' });
       const willDo = () => Promise.reject(new Error('the disk is full'));
       await expect(losePrimary.begin({ ...stage.context, willDo })).rejects.toThrow('disk is full');
@@ -34,7 +34,7 @@ export function describeLostPrimary(lab: LabHandle): void {
       expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
     });
 
-    test('is proven from outside, and there is nothing to undo', async () => {
+    test('is independently proven and needs no undo', async () => {
       const held = await holdReplication.begin(stage.context);
       expect(await acquire()).toMatchObject({ outcome: 'ok' });
       const lost = await losePrimary.begin(stage.context);

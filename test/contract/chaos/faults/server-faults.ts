@@ -1,4 +1,4 @@
-/** The contract of faults that act on throwaway servers: proven from outside, and all back afterwards. */
+/** Contract for faults on lab servers: each is independently proven, and the servers recover. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { labServers } from '../../../../src/chaos/drivers/lab.ts';
 import type { Fault, FaultContext } from '../../../../src/chaos/faults/fault.ts';
@@ -11,11 +11,11 @@ import { openFaultStage, played, unproven, type FaultStage } from './fault-stage
 export interface ServerFaultFacts {
   readonly fault: Fault;
   readonly options?: FaultContext['options'];
-  /** What a scenario must do first, before the lock is taken. */
+  /** A prerequisite fault, run before the lock is acquired. */
   readonly before?: Fault;
-  /** Items of evidence, at least; default 2: the fault and what it did to the lock. */
+  /** Minimum number of evidence items. Defaults to 2: the fault and its effect on the lock. */
   readonly minEvidence?: number;
-  /** The fault with a broken injector, by what is wrong with it. */
+  /** Variants of the fault with a broken injector, keyed by defect. */
   readonly mutants: Readonly<Record<string, Fault>>;
 }
 
@@ -37,7 +37,7 @@ export function describeServerFault(
     beforeEach(open);
     afterEach(() => stage.close());
 
-    test('is proven from outside, undone as often as asked, and the servers serve again', async () => {
+    test('is independently proven, has an idempotent undo, and lets the servers recover', async () => {
       const journaled: string[] = [];
       const willDo = (what: string) => Promise.resolve(void journaled.push(what));
       const active = await fault.begin({ ...stage.context, willDo });
@@ -51,14 +51,14 @@ export function describeServerFault(
       await open();
     });
 
-    test('does nothing when its undo cannot be written down first', async () => {
+    test('does nothing if the undo cannot be journaled', async () => {
       const willDo = () => Promise.reject(new Error('the disk is full'));
       await expect(fault.begin({ ...stage.context, willDo })).rejects.toThrow('the disk is full');
       const { observer, lock } = stage.context;
       expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
     });
 
-    test('is not had on servers of others without their leave, and says so before the run', () => {
+    test('is reported as unavailable on live servers without permission', () => {
       const { kind } = stage.context.target;
       const live = { allowed: [], context: undefined, servers: [] };
       const why = whyUnavailable(

@@ -1,4 +1,4 @@
-/** The contract of losing one exchange: exactly one, proven by proxy, server and worker. */
+/** Contract for dropping exactly one request or reply, proven by proxy, server and worker. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Fault, FaultContext } from '../../../../src/chaos/faults/fault.ts';
 import { createLoseReply } from '../../../../src/chaos/faults/lose-reply.ts';
@@ -24,7 +24,7 @@ const mutants: Readonly<Record<string, Partial<Dropper>>> = {
   'never stops': {
     arm(proxy, rule) {
       const first = proxy.arm(rule);
-      // One after the other, for ever.
+      // Rearm after every hit.
       const again = (): void => {
         void proxy.arm(rule).hit.then((hit) => {
           if (hit !== undefined) again();
@@ -64,7 +64,7 @@ export function describeSwallows(
     };
 
     test.each(['acquire', 'release'] as const)(
-      'is exactly one %s, which only the server knows the end of',
+      'affects exactly one %s, whose outcome is unknown to the worker',
       async (of) => {
         if (of === 'release') expect(await operate('acquire')).toMatchObject({ outcome: 'ok' });
         const active = await begin(create[what](), of);
@@ -81,7 +81,7 @@ export function describeSwallows(
       },
     );
 
-    test('does nothing when its undo cannot be written down first, or when nothing came by', async () => {
+    test('does nothing if the undo cannot be journaled or no request matches', async () => {
       const full = () => Promise.reject(new Error('the disk is full'));
       await expect(begin(create[what](), 'acquire', full)).rejects.toThrow('the disk is full');
       const active = await begin(create[what](), 'acquire');

@@ -1,4 +1,4 @@
-/** The faults of a worker, on every backend that has them. */
+/** Worker fault suites, shared by all backends. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { clockJump } from '../../../../src/chaos/faults/clock-jump.ts';
 import { crash } from '../../../../src/chaos/faults/crash.ts';
@@ -25,7 +25,7 @@ import {
 import { describeSwallows } from './swallows.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
-/** @param withMutants whether those that are the same on every backend have their mutants tried, too */
+/** @param withMutants also test the backend-independent mutants */
 export function describeWorkerFaults(
   lab: LabHandle,
   protocol: LockProtocol,
@@ -33,12 +33,12 @@ export function describeWorkerFaults(
 ): void {
   const of = <T extends object>(mutants: T): T | Record<string, never> =>
     withMutants ? mutants : {};
-  // Its mutants are in whole runs: test/contract/chaos/injector-mutants.full.test.ts.
+  // Pause mutants are tested in test/contract/chaos/injector-mutants.full.test.ts.
   describeFault(lab, protocol, { fault: pause, mutants: {} });
   describeCrash(lab, protocol);
   describeFault(lab, protocol, { fault: starve, mutants: of(starveMutants) });
   if (lab.system === 'zookeeper') {
-    test('a pool cannot be used up where a session has its own connection', () => {
+    test('exhaust-pool is unavailable when a session has a dedicated connection', () => {
       const place = {
         support: catalog.supportOf('zookeeper'),
         protocol,
@@ -61,7 +61,7 @@ export function describeWorkerFaults(
     describeFault(lab, protocol, { fault: clockJump, variant: way, options, mutants });
   }
   for (const way of ['to-server', 'to-worker', 'both'] as const) {
-    // The injector of one way is that of both. Proxies to etcd speak HTTP/2, all others are alike.
+    // One-way and two-way cuts share an injector. Only the etcd proxy differs: it uses HTTP/2.
     const cutting = lab.system === 'etcd' ? oneWayMutants : of(oneWayMutants);
     const mutants = way === 'both' ? {} : cutting;
     describeFault(lab, protocol, { fault: cut, variant: way, options: { way }, mutants });
@@ -71,11 +71,11 @@ export function describeWorkerFaults(
     const mutants = way === 'to-server' ? of(delayMutants) : {};
     describeFault(lab, protocol, { fault: delay, variant: way, options, mutants });
   }
-  // An operation on a Redlock is a request to each server: there is no one reply to lose.
+  // A Redlock operation sends a request to every server, so there is no single reply to drop.
   if (lab.system !== 'redlock') describeSwallows(lab, protocol, withMutants);
 }
 
-/** Over at once, and nothing undoes it: there is no journal to write and no lifetime. */
+/** A crash is instant and irreversible, so it has no journal entry or lifetime. */
 function describeCrash(lab: LabHandle, protocol: LockProtocol): void {
   describe(`crash on ${lab.system}`, () => {
     let stage: FaultStage;
@@ -94,7 +94,7 @@ function describeCrash(lab: LabHandle, protocol: LockProtocol): void {
       }
     });
 
-    test('is proven from outside, once, and leaves the hold to its lease', async () => {
+    test('is independently proven, cannot be repeated, and leaves the lock held', async () => {
       const taken = stage.actor.send('acquire', { action: 'acquire', waitMs: 0 }, undefined);
       expect(await taken.result).toMatchObject({ outcome: 'ok' });
       const { observer, lock } = stage.context;

@@ -1,4 +1,4 @@
-/** The mutation part of the protocol contract: every broken variant really is broken. */
+/** Protocol contract for mutations: every broken variant must show its defect. */
 import { expect, test } from 'vitest';
 import {
   mutationRoles,
@@ -17,7 +17,7 @@ import {
 } from './protocol-stage.ts';
 import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 
-/** For each role: the broken variant does the damage it is named for. */
+/** For each role, asserts that the variant has the named defect. */
 const damages: Readonly<
   Record<MutationRole, (stage: Stage, facts: ProtocolFacts) => Promise<void>>
 > = {
@@ -85,7 +85,7 @@ const damages: Readonly<
       between.push(await stage.observer().state(lock));
     });
     await take(a, lock, stage.owner('a'));
-    // For ever, had it crashed there.
+    // A crash between the requests would leave a lock that never expires.
     expect(between).toMatchObject([{ kind: 'held', ttlMs: undefined }]);
     expect(ttlOf(await stage.observer().state(lock))).toBeLessThanOrEqual(longLeaseMs);
   },
@@ -102,7 +102,7 @@ const damages: Readonly<
       const old = await take(a, lock, token, leaseMs);
       const release = await a.client.release(lock, old);
       const [grant] = between;
-      // The check itself came too late.
+      // The lease expired before the check.
       if (grant === undefined) return false;
       expect(release).toMatchObject({ outcome: 'ok' });
       expect(await stage.observer().state(lock)).toEqual({ kind: 'absent' });
@@ -113,10 +113,10 @@ const damages: Readonly<
   },
 };
 
-/** Registers one test a role; call inside the describe of a protocol. */
+/** Registers one test per role. Call it inside the protocol's `describe`. */
 export function describeMutations(facts: ProtocolFacts, stage: Stage): void {
   test.each(mutationRoles)(
-    'variant %s does its damage, or is prevented for a reason',
+    'variant %s shows its defect, or the protocol states why it cannot occur',
     async (role) => {
       const protocol = await openProtocol(facts.id, parseTarget(facts.lab.target).kind);
       const declared = protocol.mutations[role];

@@ -1,4 +1,4 @@
-/** What the parts of the protocol contract share: declared differences, contenders, small readers. */
+/** Shared types and helpers for the protocol contract. */
 import type {
   LockClient,
   LockObserver,
@@ -23,19 +23,19 @@ export interface ProtocolFacts {
   /** How the observer sees the end of a hold whose client fell silent. */
   readonly silenceIsSeenAs: 'expired' | 'session-ended';
   /**
-   * What a client does about an acquire without an answer. Default `nothing`; `clean-up`: it takes
-   * back at once whatever the acquire may have left.
+   * Client behavior after an unanswered acquire. Defaults to `nothing`. With `clean-up`, the client
+   * immediately removes anything the acquire may have written.
    */
   readonly afterNoAnswer?: 'nothing' | 'clean-up';
-  /** Which of the servers that a client reaches has the lock. Default `every-server`. */
+  /** Which servers store the lock. Defaults to `every-server`. */
   readonly answeredBy?: AnsweredBy;
-  /** Longest time from the last sign of life to the record's end, in ms. */
+  /** Maximum time from the client's last activity until the record expires, in ms. */
   readonly endsWithinMs: number;
 }
 
 export interface Contender {
   readonly client: LockClient;
-  /** To every server of the lock. */
+  /** Proxies to all of the lock's servers. */
   readonly proxy: ProxyGroup;
 }
 
@@ -43,7 +43,7 @@ export interface Contender {
 export const longLeaseMs = 30_000;
 export const requestTimeoutMs = 1000;
 
-/** The grant of an acquire that must succeed. */
+/** Acquires the lock and returns the grant, or throws. */
 export async function take(
   { client }: Pick<Contender, 'client'>,
   lock: string,
@@ -57,8 +57,8 @@ export async function take(
 }
 
 /**
- * Plays with the shortest lease worth testing. A play that a busy machine kept until its lease was
- * over has shown nothing: it says so by `false`, and is played again with a lease twice as long.
+ * Runs `play` with the shortest useful lease. If the lease expires too early on a busy machine,
+ * `play` returns false and is retried with twice the lease.
  */
 export async function withFittingLease(
   { leaseMs: shortestMs }: Pick<ProtocolFacts, 'leaseMs'>,
@@ -71,7 +71,7 @@ export async function withFittingLease(
   throw new Error(`even a lease of ${longestMs} ms was over too early`);
 }
 
-/** What one test may use. */
+/** Per-test fixtures. */
 export interface Stage {
   readonly contender: (
     mutation?: MutationRole,
@@ -83,7 +83,7 @@ export interface Stage {
   readonly lock: () => string;
 }
 
-/** Left on the server in ms: 0 when absent, Infinity without a TTL. */
+/** Returns the remaining TTL in ms: 0 if the lock is absent, Infinity if it never expires. */
 export function ttlOf(state: ObservedState): number {
   return state.kind === 'held' ? (state.ttlMs ?? Infinity) : 0;
 }

@@ -1,7 +1,7 @@
 /**
- * What every lock protocol must do on a real server, seen from the outside by its observer, and
- * through a worker's proxy where replies get lost. Differences between protocols are declared in
- * `ProtocolFacts`, never skipped in silence.
+ * Contract for every lock protocol on a real server. An observer checks the server state, and a
+ * worker's proxy drops messages. Protocols declare their differences in `ProtocolFacts` instead of
+ * skipping tests.
  */
 import { randomBytes } from 'node:crypto';
 import { beforeEach, afterEach, describe, expect, test } from 'vitest';
@@ -87,7 +87,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       await observer.close();
     });
 
-    test('a free lock is granted, and the service shows that very grant', async () => {
+    test('a free lock is granted, and the server shows the same grant', async () => {
       const a = await contender();
       expect(await observer.state(lock)).toEqual({ kind: 'absent' });
       const beforeNs = process.hrtime.bigint();
@@ -104,7 +104,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       expect(leftNs).toBeLessThan(BigInt(grant.grantedTtlMs + requestTimeoutMs) * 1_000_000n);
     });
 
-    test('an owner token of any bytes comes back as it was given', async () => {
+    test('an owner token with special characters round-trips', async () => {
       const a = await contender();
       const token = stringToText('line\nbreak \\ and é');
       await take(a, lock, token);
@@ -119,7 +119,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       expect(protocol.definiteCodes).toContain('busy');
     });
 
-    test('who waits gets the lock after its release, with a larger fence', async () => {
+    test('a waiter acquires the released lock with a larger fencing token', async () => {
       const [a, b] = [await contender(), await contender()];
       const first = await take(a, lock, owner('a'));
       const waiting = take(b, lock, owner('b'), longLeaseMs, 10_000);
@@ -129,7 +129,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       if (protocol.fenced) expect(second.fence ?? 0n).toBeGreaterThan(first.fence ?? 0n);
     });
 
-    test('who waits in vain is told busy after its time, and holds nothing later', async () => {
+    test('a waiter that times out gets busy and does not acquire the lock later', async () => {
       const [a, b] = [await contender(), await contender()];
       const grant = await take(a, lock, owner('a'));
       const request = { lock, owner: owner('b'), leaseMs: longLeaseMs, waitMs: 300 };
@@ -151,7 +151,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       }
     });
 
-    test('confirm is ok for the holder and not-owner for everybody else', async () => {
+    test('confirm returns ok for the holder and not-owner for other clients', async () => {
       const [a, b] = [await contender(), await contender()];
       const grant = await take(a, lock, owner('a'));
       const request = { lock, owner: grant.owner, leaseMs: longLeaseMs, waitMs: 0 };
@@ -166,7 +166,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       });
     });
 
-    test('a release frees the lock, is seen as such, and works once', async () => {
+    test('a release frees the lock, is observed, and succeeds only once', async () => {
       const a = await contender();
       const grant = await take(a, lock, owner('a'));
       await observer.state(lock);
@@ -177,20 +177,20 @@ export function describeProtocol(facts: ProtocolFacts): void {
       expect(again).toMatchObject({ outcome: 'fail', code: 'not-owner' });
     });
 
-    test('a holder that falls silent loses the lock, and the observer says why', async () => {
+    test('a silent holder loses the lock, and the observer reports the cause', async () => {
       const a = await contender();
       await withFittingLease(facts, async (leaseMs) => {
         const grant = await take(a, lock, owner('a'), leaseMs);
         await silentUntilGone(a, grant.owner);
         const end = await observer.end(lock, grant.owner);
-        // Too few looks at it fell into the lease.
+        // The observer polled too few times during the lease.
         if (end.cause === 'unknown') return false;
         expect(end).toMatchObject({ cause: facts.silenceIsSeenAs });
         return true;
       });
     });
 
-    test('a renewal keeps a lease from running out', async () => {
+    test('renewal prevents a lease from expiring', async () => {
       const a = await contender();
       await withFittingLease(facts, async (leaseMs) => {
         const grant = await take(a, lock, owner('a'), leaseMs);
@@ -230,7 +230,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       expect(await observer.state(lock)).toEqual({ kind: 'absent' });
     });
 
-    test("an expired owner can neither release nor lengthen its successor's lock", async () => {
+    test("an expired owner can neither release nor extend its successor's lock", async () => {
       const [a, b] = [await contender(), await contender()];
       const old = await take(a, lock, owner('a'), facts.leaseMs);
       await silentUntilGone(a, old.owner);
@@ -244,7 +244,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       expect(ttlOf(after)).toBeLessThanOrEqual(ttlOf(before));
     });
 
-    test('fences grow along the grants, by release and by expiry, as the service lists them', async () => {
+    test("fencing tokens increase across releases and expiries, in the server's grant order", async () => {
       const [a, b] = [await contender(), await contender()];
       const taken: Grant[] = [];
       for (const name of ['a1', 'a2']) {
@@ -287,7 +287,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       expect(await a.client.confirm(request)).toMatchObject({ outcome: 'ok' });
     });
 
-    test('a lost acquire request is unknown to the client, and the server has nothing', async () => {
+    test('a lost acquire request has an unknown outcome and creates no lock', async () => {
       const a = await contender();
       const lost = a.proxy.arm({ what: 'request', action: 'acquire', nth: 1 });
       const request = { lock, owner: owner('a'), leaseMs: longLeaseMs, waitMs: 0 };
@@ -326,7 +326,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       expect(a.proxy.upstreamAddresses()).not.toHaveLength(0);
     });
 
-    test('clean-up removes what lies under its prefix and nothing else', async () => {
+    test('cleanup removes only the records under its prefix', async () => {
       const a = await contender();
       await take(a, lock, owner('a'));
       const kept = await take(a, `fp-keep-${prefix}/lock`, owner('k'));
@@ -336,7 +336,7 @@ export function describeProtocol(facts: ProtocolFacts): void {
       await observer.cleanUp(`fp-keep-${prefix}`);
     });
 
-    test('closing twice is the same as closing once', async () => {
+    test('close is idempotent', async () => {
       const a = await contender();
       await a.client.close();
       await a.client.close();

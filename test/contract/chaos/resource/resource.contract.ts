@@ -1,4 +1,4 @@
-/** What every business resource must do, whatever database it stands on. */
+/** Contract for the business resource on every database. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import type {
 
 let requests = 0;
 
-/** One request of `owner`; the subject and operation default to one order. */
+/** Builds a write request from `owner`. By default, it closes order o-1. */
 export function order(owner: string, fence: bigint | null, more: Partial<WriteRequest> = {}) {
   requests += 1;
   return {
@@ -70,7 +70,7 @@ export function describeResource(name: string, url: string | undefined): void {
       ]);
     });
 
-    test('a stock of its own database keeps its own books, and what was done twice counts once', async () => {
+    test('stock can use a separate database, where a repeated operation applies once', async () => {
       const { write, server } = await start('greater-or-equal', true);
       const stock = { action: 'release-stock', subject: 'sku-1', operationId: 'back/o-1' } as const;
       await write(order('A', 1n));
@@ -85,7 +85,7 @@ export function describeResource(name: string, url: string | undefined): void {
       expect(await server.query('SELECT id FROM stock')).toEqual([]);
     });
 
-    test('an equal token of another owner is refused and called a fence fault', async () => {
+    test('an equal token from another owner is rejected as fence-fault', async () => {
       const { write } = await start('greater-or-equal');
       await write(order('A', 3n));
       const other = order('B', 3n, { operationId: 'other' });
@@ -100,7 +100,7 @@ export function describeResource(name: string, url: string | undefined): void {
       expect(again).toMatchObject({ accepted: true, replayed: false });
     });
 
-    test('tokens drawn for a lock grow without a repetition, also drawn at once, and each lock has its own', async () => {
+    test('tokens are issued per lock, increase, and stay unique under concurrency', async () => {
       const { client } = await start('greater');
       const draw = async (subject: string) => {
         requests += 1;
@@ -123,7 +123,7 @@ export function describeResource(name: string, url: string | undefined): void {
     });
 
     test.each(['greater', 'greater-or-equal'] as const)(
-      'under %s a repeated operation of the same grant is answered as the first time and applied once',
+      'under %s an operation repeated by one grant returns the first result and applies once',
       async (accept) => {
         const { write, server } = await start(accept);
         const stock = { action: 'release-stock', subject: 'sku-1', operationId: 'r1' } as const;
@@ -140,7 +140,7 @@ export function describeResource(name: string, url: string | undefined): void {
       await write(order('A', 3n, stock));
       expect(await write(order('B', 4n, stock))).toMatchObject({ accepted: true, replayed: true });
       expect(await server.query('SELECT available FROM stock')).toEqual([{ available: '101' }]);
-      // The newer grant's token counts, so the older one is out.
+      // The replay recorded the newer token, so the older one is stale.
       const late = order('A', 3n, { ...stock, operationId: 'r2' });
       expect(await write(late)).toMatchObject({ accepted: false, code: 'stale-token' });
     });
@@ -177,7 +177,7 @@ export function describeResource(name: string, url: string | undefined): void {
       expect(await server.query('SELECT status FROM orders')).toEqual([{ status: 'paid' }]);
     });
 
-    test('an effect begun and never completed is not begun again by the next grant', async () => {
+    test('the next grant cannot restart an incomplete effect', async () => {
       const { write } = await start('greater-or-equal');
       const mail = { action: 'begin-effect', subject: 'mail', operationId: 'm1' } as const;
       await write(order('A', 1n, mail));
@@ -197,7 +197,7 @@ export function describeResource(name: string, url: string | undefined): void {
       expect(row).toEqual({ attempt: '2', fence: '2', checkpoint: null });
     });
 
-    test('concurrent writes of many owners to one subject leave one order of growing tokens', async () => {
+    test('concurrent writes to one subject are accepted in increasing token order', async () => {
       const { server } = await start('greater');
       const clients = Array.from({ length: 6 }, () => new ResourceClient(server.endpoint, 5000));
       const writes = clients.flatMap((client, which) =>
@@ -217,7 +217,7 @@ export function describeResource(name: string, url: string | undefined): void {
       expect(accepted.at(-1)).toBe(61n);
     });
 
-    test('a client that stops in the middle of a request holds up nobody', async () => {
+    test('a client that stalls mid-request does not block others', async () => {
       const { write, server } = await start('greater-or-equal');
       const { connect } = await import('node:net');
       const stuck = connect(server.endpoint.port, server.endpoint.host);
@@ -232,13 +232,14 @@ export function describeResource(name: string, url: string | undefined): void {
       for (const sql of ['DELETE FROM orders', 'SELECT 1 AS x; DELETE FROM orders']) {
         await expect(server.query(sql)).rejects.toMatchObject({ code: 'bad-query' });
       }
-      // Closing our parenthesis gets a statement of its own past the parser of libsql, never a write.
+      // Closing the wrapper's parenthesis gets a statement past libsql's parser, but it cannot
+      // write.
       const sly = 'SELECT 1 AS x) AS q; COMMIT; DELETE FROM orders; SELECT * FROM (SELECT 1 AS x';
       await server.query(sly).catch(() => undefined);
       expect(await server.query('SELECT id FROM orders')).toEqual([{ id: 'o-1' }]);
     });
 
-    test('a broken request is answered, not executed', async () => {
+    test('an invalid request is rejected with bad-request', async () => {
       const { client } = await start('greater');
       const broken = { ...order('A', 1n), subject: '' };
       expect(await client.write(broken)).toMatchObject({
@@ -246,7 +247,7 @@ export function describeResource(name: string, url: string | undefined): void {
       });
     });
 
-    test('the process ends, and its schema with it, when its parent closes the pipe', async () => {
+    test('the process exits when the server is stopped', async () => {
       const { server } = await start('greater');
       const gone: ResourceServer = server;
       await gone.stop();

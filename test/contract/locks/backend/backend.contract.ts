@@ -1,8 +1,7 @@
 /**
- * The suite that every inspection adapter passes against a real server. An adapter plugs in with
- * one call of `describeBackend`: how to open it, a raw client that takes, renews and steals locks
- * without it, and the facts in which backends differ. A difference is never a skipped test: each
- * value of a fact has its own assertion.
+ * Contract for every inspection adapter on a real server. An adapter passes `describeBackend` a way
+ * to open it, an independent raw client that acquires, renews and steals locks, and its
+ * `BackendFacts`. Differences never skip a test: each value of a fact has its own assertion.
  */
 import { afterAll, beforeAll, describe } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';

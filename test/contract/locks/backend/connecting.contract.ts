@@ -1,4 +1,4 @@
-/** What is told of the server, and of one that cannot be reached. */
+/** Contract for server probes and connection failures. */
 import { getEventListeners, setMaxListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -11,10 +11,9 @@ import { collect, everyLock, forever, type World } from './subject.ts';
 /** A backend that keeps retrying, or waits without a deadline, exceeds this test timeout. */
 const timeout = 10_000;
 
-/** Registers this part. */
 export function describeConnecting(world: World): void {
   describe('the target', () => {
-    test('a probe tells version, role and that this side takes writes', async () => {
+    test('a probe reports the version, writability, health and clock offset', async () => {
       const probe = await world.backend.probe(forever);
       expect(valueOf(probe.version)).toMatch(/\d+\.\d+/);
       expect(probe.writable).toEqual({ can: true });
@@ -22,7 +21,7 @@ export function describeConnecting(world: World): void {
       expect(Math.abs(valueOf(probe.clockOffsetMs) ?? 0)).toBeLessThan(5_000);
     });
 
-    test('a port where nobody listens is reported as unreachable', { timeout }, async () => {
+    test('a closed port is reported as unreachable', { timeout }, async () => {
       await unreachable(await world.subject.openAt(deadPort));
     });
 
@@ -39,9 +38,9 @@ export function describeConnecting(world: World): void {
       },
     );
 
-    test('requests that have ended listen to the signal no more', async () => {
+    test('completed requests remove their abort listeners', async () => {
       const { signal } = new AbortController();
-      // As the command line does: many requests are under way at once.
+      // Allow many concurrent requests, as the CLI does.
       setMaxListeners(0, signal);
       const { ref } = await world.seeder.take(world.fresh(), 'w1', 60_000);
       await world.backend.probe(signal);
@@ -53,7 +52,7 @@ export function describeConnecting(world: World): void {
       await until('nobody listens', () => getEventListeners(signal, 'abort').length === 0);
     });
 
-    test('closing twice is harmless, and a closed adapter answers no more', async () => {
+    test('close is idempotent, and a closed adapter rejects requests', async () => {
       const closing = await world.subject.open();
       await closing.probe(forever);
       await closing.close();

@@ -1,4 +1,4 @@
-/** How locks are followed over time: by what the server tells, or by looking again. */
+/** Contract for following locks by server notifications or polling. */
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import type { Text } from '../../../../src/domain/text.ts';
@@ -14,10 +14,9 @@ const followedPrefix = 'followed-lock';
 /** Longer than the test timeout: no lock expires while a slow poll is due. */
 const leaseMs = 180_000;
 
-/** Registers this part. */
 export function describeFollowing(world: World): void {
   describe('following', () => {
-    test('a lock that comes, changes hands and goes is told, each in its turn', async () => {
+    test('reports the acquisition, handover and release of a lock in order', async () => {
       await following(world, async ({ told }) => {
         const name = world.fresh(followedPrefix);
         const first = await world.seeder.take(name, 'owner-1', leaseMs);
@@ -30,7 +29,7 @@ export function describeFollowing(world: World): void {
       });
     });
 
-    test('a lock that was there before is seen, and its renewal is told where leases have one', async () => {
+    test('reports an existing lock, and its renewal if the lease has a TTL', async () => {
       const name = world.fresh(followedPrefix);
       const grant = await world.seeder.take(name, 'owner-1', leaseMs);
       await following(world, async ({ told, changes }) => {
@@ -39,7 +38,7 @@ export function describeFollowing(world: World): void {
           await world.seeder.renew(grant);
         } else {
           const started = Date.now();
-          // The lease must have run down by more than the grain of the server's count.
+          // The TTL must drop by more than the server's TTL resolution.
           await until('a second has passed', () => Date.now() - started > 1_500);
           await world.seeder.renew(grant);
           expect(await told(name, 'renewed')).toMatchObject({ kind: 'renewed' });
@@ -49,7 +48,7 @@ export function describeFollowing(world: World): void {
       await world.seeder.end(grant);
     });
 
-    test('time in which the target was away is told, with the sum of what happened', async () => {
+    test('reports an outage as a gap, with the net change', async () => {
       const name = world.fresh(followedPrefix);
       const first = await world.seeder.take(name, 'owner-1', leaseMs);
       const ways: Gate[] = [];
@@ -76,7 +75,7 @@ export function describeFollowing(world: World): void {
           },
           { onTrouble: (reason) => troubles.push(reason) },
         );
-        // A busy machine may lose it a second time: each loss has its return.
+        // A busy machine may disconnect again. Each outage must have a matching recovery.
         expect(troubles.slice(0, 2)).toEqual([expect.any(String), undefined]);
         expect(troubles.length % 2).toBe(0);
       } finally {
@@ -85,7 +84,7 @@ export function describeFollowing(world: World): void {
       }
     });
 
-    test('no more locks than the limit are followed, and that is said', async () => {
+    test('enforces and reports the limit on followed locks', async () => {
       const grants = [];
       for (const word of ['limit-lock', 'limit-lock', 'limit-lock']) {
         grants.push(await world.seeder.take(world.fresh(word), 'owner-1', leaseMs));
@@ -106,14 +105,14 @@ export function describeFollowing(world: World): void {
 }
 
 interface Followed {
-  /** The first change of this kind that was told of the lock, as soon as there is one. */
+  /** Waits for the first reported change of this kind to the lock. */
   readonly told: (name: Text, kind: LockChange['kind']) => Promise<LockChange>;
   readonly changes: (name: Text) => readonly LockChange[];
   readonly gaps: () => readonly unknown[];
   readonly locks: () => number;
 }
 
-/** Follows for as long as `use` takes. */
+/** Follows locks until `use` completes. */
 async function following(
   { subject, backend }: Pick<World, 'subject' | 'backend'>,
   use: (followed: Followed) => Promise<void>,

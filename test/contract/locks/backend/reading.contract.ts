@@ -13,10 +13,9 @@ import {
   type World,
 } from './subject.ts';
 
-/** Registers this part. */
 export function describeReading(world: World): void {
   describe('listing', () => {
-    test('a held lock is listed with its holder, its lease and a token to release it by', async () => {
+    test('a held lock is listed with its holder, lease and release token', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-4711', 60_000);
       const row = (await world.listed()).find((one) => one.ref.name === grant.ref.name);
       expect(row?.state).toBe('held');
@@ -33,7 +32,7 @@ export function describeReading(world: World): void {
       expect(rows.map((row) => row.ref.name)).toEqual([wanted.ref.name]);
     });
 
-    test('a record that is no lock is counted, and shown only when everything is asked for', async () => {
+    test('a non-lock record is counted, and listed only with all', async () => {
       const other = world.fresh('plain-thing');
       await world.seeder.other(other);
       const listing = world.backend.list(
@@ -58,9 +57,9 @@ export function describeReading(world: World): void {
       expect((await world.listed()).length).toBeGreaterThan(1);
     });
 
-    test('a reader that stops early may close the adapter: no error is left behind', async () => {
+    test('closing the adapter after a partial listing causes no unhandled rejection', async () => {
       const grants: SeededGrant[] = [];
-      // More than any adapter reads at once, so that some are being read when it closes.
+      // Exceed every adapter's read concurrency, so that reads are in flight at close.
       for (let n = 0; n < 80; n += 1) {
         grants.push(await world.seeder.take(world.fresh(), `owner-${n}`, 60_000));
       }
@@ -69,11 +68,11 @@ export function describeReading(world: World): void {
       expect(await rows.next()).toMatchObject({ done: false });
       await rows.return?.();
       await backend.close();
-      // One that nobody took would end the program, and fails the run of the tests.
+      // An unhandled rejection would crash the CLI, and fails the test run.
       await Promise.all(grants.map((grant) => world.seeder.end(grant)));
     });
 
-    test('an interruption ends a listing at once, with no row after it', async () => {
+    test('a listing with an aborted signal throws interrupted', async () => {
       const abort = new AbortController();
       abort.abort('SIGINT');
       await expect(
@@ -85,14 +84,14 @@ export function describeReading(world: World): void {
   });
 
   describe('inspecting', () => {
-    test('a lock that is not there is gone, not a lock without expiry', async () => {
+    test('a missing lock is not reported as a lock without expiry', async () => {
       expect(await world.backend.inspect({ name: world.fresh() }, forever)).toBeUndefined();
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       await world.seeder.end(grant);
       await expectFree(world, grant.ref);
     });
 
-    test('a renewal keeps the token of a grant, and another grant has another', async () => {
+    test('the release token survives a renewal and changes with the grant', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const first = (await world.look(grant.ref)).identity?.expect;
       await world.seeder.renew(grant);
@@ -103,7 +102,7 @@ export function describeReading(world: World): void {
       expect((await world.look(next.ref)).identity?.expect).not.toBe(first);
     });
 
-    test('evidence and server come with the answer', async () => {
+    test('the result includes the evidence and the server', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const detail = await world.look(grant.ref);
       expect(detail.evidence.length).toBeGreaterThan(0);
@@ -111,7 +110,7 @@ export function describeReading(world: World): void {
       expect(detail.recognition.confidence).not.toBe('low');
     });
 
-    test('hostile bytes in names and owners arrive escaped and name the same lock again', async () => {
+    test('hostile bytes in names and owners are escaped, and the escaped name finds the lock', async () => {
       const hostile =
         world.facts.names === 'any-bytes'
           ? [...Buffer.from('lock\n\u001b[31m'), 0xff, 0xfe, 0x5c]

@@ -1,11 +1,10 @@
-/** How exactly one grant is released, and nothing else ever. */
+/** Contract for releasing exactly one grant. */
 import { describe, expect, test } from 'vitest';
 import { valueOf } from '../../../../src/domain/known.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { changeWords } from '../../../../src/locks/release/plan.ts';
 import { expectFree, forever, type World } from './subject.ts';
 
-/** Registers this part. */
 export function describeReleasing(world: World): void {
   describe('releasing', () => {
     const how = { timeoutMs: 5_000 };
@@ -19,7 +18,7 @@ export function describeReleasing(world: World): void {
       expect(await world.seeder.isThere(grant)).toBe(true);
     });
 
-    test('the grant that was seen is released', async () => {
+    test('the inspected grant is released', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const result = await world.backend.release(await world.look(grant.ref), how, forever);
       expect(result.outcome).toBe('released');
@@ -27,7 +26,7 @@ export function describeReleasing(world: World): void {
       await expectFree(world, grant.ref);
     });
 
-    test('a renewed grant is still the grant that was seen', async () => {
+    test('a grant that was renewed after inspection is released', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const seen = await world.look(grant.ref);
       await world.seeder.renew(grant);
@@ -39,13 +38,13 @@ export function describeReleasing(world: World): void {
       const seen = await world.look(grant.ref);
       const next = await world.seeder.steal(grant, 'owner-2', 60_000);
       const result = await world.backend.release(seen, how, forever);
-      // Where each grant has a record of its own, the one seen is simply gone.
+      // If each grant has its own record, the inspected record no longer exists.
       expect(['changed-hands', 'already-gone']).toContain(result.outcome);
       if (result.outcome === 'changed-hands') expect(result.now).not.toBe('');
       expect(await world.seeder.isThere(next)).toBe(true);
     });
 
-    test('a change of hands is told by the old and the new owner, each with its fence', async () => {
+    test('a handover is described with both owners and their fencing tokens', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const before = await world.look(grant.ref);
       const next = await world.seeder.steal(grant, 'owner-2', 60_000);
@@ -62,14 +61,14 @@ export function describeReleasing(world: World): void {
       expect((await world.backend.release(seen, how, forever)).outcome).toBe('already-gone');
     });
 
-    test('releasing twice by one snapshot deletes once', async () => {
+    test('releasing the same snapshot twice deletes once', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const seen = await world.look(grant.ref);
       expect((await world.backend.release(seen, how, forever)).outcome).toBe('released');
       expect((await world.backend.release(seen, how, forever)).outcome).toBe('already-gone');
     });
 
-    test('a hold puts the operator in the place of the owner, or is refused before it is tried', async () => {
+    test('a hold replaces the owner with the operator, or is refused if unsupported', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const seen = await world.look(grant.ref);
       const hold = { owner: parseText('operator-77'), ttlMs: 30_000 };
@@ -101,7 +100,7 @@ export function describeReleasing(world: World): void {
       expect(await world.seeder.isThere(grant)).toBe(true);
     });
 
-    test('an account that may only read is refused, and the lock stays', async () => {
+    test('a read-only account cannot release the lock', async () => {
       if (world.facts.readOnlyAccount === 'none-exists') {
         expect('openReadOnly' in world.subject).toBe(false);
         return;

@@ -1,7 +1,4 @@
-/**
- * What an adapter gives to the contract suite, and what the suite's parts share: the subject, its
- * facts, the raw client, and small ways of asking.
- */
+/** Shared types and helpers for the backend contract. */
 import { setMaxListeners } from 'node:events';
 import { expect } from 'vitest';
 import { defaultLockPatterns } from '../../../../src/domain/glob.ts';
@@ -9,50 +6,52 @@ import type { Backend, LockQuery } from '../../../../src/locks/backend.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../../src/domain/lock/lock.ts';
 import type { Text } from '../../../../src/domain/text.ts';
 
-/** The closed list of what may differ. */
+/** All permitted differences between backends. */
 export interface BackendFacts {
-  /** What a lock's name may hold. */
+  /** Characters allowed in a lock name. */
   readonly names: 'any-bytes' | 'printable-text';
-  /** `owner-value`: the holder is named by what it wrote; `record`: by its key or node. */
+  /** Identifies the holder by its stored value (`owner-value`) or its key or node (`record`). */
   readonly holderIs: 'owner-value' | 'record';
-  /** `ttl`: a lease that is renewed and counted; `session`: the record lives with a connection. */
+  /** `ttl`: a renewable lease that counts down. `session`: the record is tied to a session. */
   readonly lease: 'ttl' | 'session';
-  /** What is left of a lock that nobody holds: nothing, or a record that says so. */
+  /** Whether a free lock has no record (`gone`) or a record marked as free. */
   readonly whenFree: 'gone' | 'free';
   /** Set if the records that are not listed are free locks, and not other data. */
   readonly otherRecords?: 'free';
-  /** Whether the operator's record can take the lock's place in one step. */
+  /** Whether an operator hold can replace the lock atomically. */
   readonly hold: 'replaces' | 'refused';
-  /** What `history` gives for the lock that `Seeder.take` makes. */
+  /** What `history` returns for a lock from `Seeder.take`. */
   readonly history: 'present-holder' | 'past-grants';
   /** Whether every grant has a fencing token from the server itself. */
   readonly fence: 'every-grant' | 'none';
-  /** How an account without the right to write is turned away. */
+  /** Whether read-only accounts exist. If so, their releases must be refused. */
   readonly readOnlyAccount: 'refused' | 'none-exists';
 }
 
 /** One grant made by the raw client. */
 export interface SeededGrant {
   readonly ref: LockRef;
-  /** As `Holder.owner` (or `Holder.record`) should show it. */
+  /** Expected value of `Holder.owner` or `Holder.record`. */
   readonly owner: Text;
 }
 
-/** Takes and ends locks by a raw client, as an application would: never through the adapter. */
+/**
+ * Acquires and releases locks with a raw client, as an application would, bypassing the adapter.
+ */
 export interface Seeder {
   /** The lock's name as a user types it, e.g. a path under a prefix. */
   name(word: string): Text;
   /** Takes a free lock. `leaseMs` is rounded up where the server's leases are coarser. */
   take(name: Text, owner: string, leaseMs: number): Promise<SeededGrant>;
-  /** Renews it once, to its full lease; of a session-bound lock, the session is heard of once. */
+  /** Renews the grant to its full lease. For a session-bound lock, touches the session once. */
   renew(grant: SeededGrant): Promise<void>;
-  /** Ends the grant, whoever holds it, and takes the lock for another owner. */
+  /** Ends the grant without an owner check and acquires the lock for another owner. */
   steal(grant: SeededGrant, owner: string, leaseMs: number): Promise<SeededGrant>;
-  /** The owner's own release. */
+  /** Releases the grant as its owner. */
   end(grant: SeededGrant): Promise<void>;
   /** Whether exactly this grant is on the server. */
   isThere(grant: SeededGrant): Promise<boolean>;
-  /** Writes a record that is nobody's lock. */
+  /** Writes a record that is not a lock. */
   other(name: Text): Promise<void>;
   close(): Promise<void>;
 }
@@ -64,41 +63,42 @@ export interface BackendUnderTest {
   /** The same kind of adapter on another port of this host. */
   openAt(port: number): Promise<Backend>;
   /**
-   * The same, with a way in between to every server that has locks; undefined: there is one, and
-   * `openAt` the way to it will do. `through` gives the port of a new way to a port of this host.
+   * Opens the adapter with a proxy in front of every lock server. Omit it for a single server,
+   * where `openAt` is enough. `through` starts a proxy to a local port and returns the proxy's
+   * port.
    */
   openThrough?(through: (port: number) => Promise<number>): Promise<Backend>;
-  /** With an account that may read and not write; undefined where `readOnlyAccount` is `none-exists`. */
+  /** Opens the adapter with a read-only account. Omit it if `readOnlyAccount` is `none-exists`. */
   openReadOnly?(): Promise<Backend>;
   /** Needs a running server: called after the file's labs have started. */
   seed(): Promise<Seeder>;
-  /** Pattern that matches every name that `Seeder.name` gives for words with this beginning. */
+  /** Returns a pattern that matches `Seeder.name` of every word with this prefix. */
   pattern(beginning: string): Text;
 }
 
-/** What each part of the suite works with. Filled by hooks: use its members inside tests only. */
+/** Shared suite state. Hooks initialize it, so use its members only inside tests. */
 export interface World {
   readonly subject: BackendUnderTest;
   readonly facts: BackendFacts;
   readonly backend: Backend;
   readonly seeder: Seeder;
-  /** A name that no other test uses, recognised as a lock by its look. */
+  /** Returns a unique name that is recognized as a lock name. */
   fresh(word?: string): Text;
-  /** The lock as it is now; fails the test when it is not there. */
+  /** Inspects the lock, and throws if it does not exist. */
   look(ref: LockRef): Promise<LockDetail>;
   listed(restriction?: Partial<LockQuery>): Promise<LockSnapshot[]>;
 }
 
-/** Nobody holds the lock, and there is nothing to release: as the facts say. */
+/** Asserts that the lock is absent or free, according to `whenFree`. */
 export async function expectFree(world: World, ref: LockRef): Promise<void> {
   const left = await world.backend.inspect(ref, forever);
   if (world.facts.whenFree === 'gone') expect(left).toBeUndefined();
   else expect(left).toMatchObject({ state: 'free', identity: undefined });
 }
 
-/** A signal that nobody aborts. */
+/** A signal that is never aborted. */
 export const forever = new AbortController().signal;
-// Every request under way listens to it: more than ten are no leak.
+// Every in-flight request adds a listener, so more than ten is not a leak.
 setMaxListeners(0, forever);
 
 export const everyLock: LockQuery = {
@@ -115,7 +115,7 @@ export async function collect<T>(stream: AsyncIterable<T>): Promise<T[]> {
   return items;
 }
 
-/** Lets a lease run down: the one thing here that only time can do. */
+/** Sleeps so that a lease's TTL decreases. */
 export function elapsed(ms: number): Promise<void> {
   return new Promise((resolve) => {
     setTimeout(resolve, ms);

@@ -1,13 +1,12 @@
-/** How a lease is watched, and what the past of a lock is. */
+/** Contract for lease sampling and lock history. */
 import { describe, expect, test } from 'vitest';
 import { valueOf } from '../../../../src/domain/known.ts';
 import { judgeLiveness } from '../../../../src/domain/lock/liveness.ts';
 import { collect, elapsed, forever, type World } from './subject.ts';
 
-/** Registers this part. */
 export function describeWatching(world: World): void {
   describe('watching', () => {
-    test('a grant that nobody renews is seen to run down', async () => {
+    test('an idle grant is reported as not-renewed', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const sample = await world.backend.sample(await world.look(grant.ref), 1_500, forever);
       expect(sample).toMatchObject({ outcome: 'not-renewed', renewals: { value: 0 } });
@@ -15,10 +14,10 @@ export function describeWatching(world: World): void {
       await world.seeder.end(grant);
     });
 
-    test('a renewed grant is seen to be renewed', async () => {
+    test('a renewal is detected', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const seen = await world.look(grant.ref);
-      // The lease must have run down by more than the grain of the server's count.
+      // The TTL must drop by more than the server's TTL resolution.
       await elapsed(1_200);
       const watching = world.backend.sample(seen, 3_000, forever);
       await elapsed(1_200);
@@ -29,7 +28,7 @@ export function describeWatching(world: World): void {
       await world.seeder.end(grant);
     });
 
-    test('a grant that another owner replaced is told from a renewal', async () => {
+    test('a takeover is distinguished from a renewal', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const seen = await world.look(grant.ref);
       const watching = world.backend.sample(seen, 5_000, forever);
@@ -38,14 +37,14 @@ export function describeWatching(world: World): void {
       expect((await watching).outcome).toBe('changed-hands');
     });
 
-    test('a grant that ended is gone', async () => {
+    test('a released grant is reported as gone', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const seen = await world.look(grant.ref);
       await world.seeder.end(grant);
       expect((await world.backend.sample(seen, 2_000, forever)).outcome).toBe('gone');
     });
 
-    test('an interruption ends the watching at once', async () => {
+    test('an interruption ends sampling early', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 30_000);
       const seen = await world.look(grant.ref);
       const abort = new AbortController();
@@ -59,7 +58,7 @@ export function describeWatching(world: World): void {
   });
 
   describe('history', () => {
-    test('the present holder ends the history, and its completeness is stated', async () => {
+    test('ends with the current holder and reports its completeness', async () => {
       const grant = await world.seeder.take(world.fresh(), 'owner-1', 60_000);
       const history = world.backend.history(grant.ref, forever);
       const records = await collect(history.records);

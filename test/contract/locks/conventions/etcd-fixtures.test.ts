@@ -1,6 +1,6 @@
 /**
- * What real libraries write to etcd, seeded step by step on a real server and read through the
- * adapter: every expectation of the fixture, in full and in a listing.
+ * Seeds etcd with the records that real libraries write, then checks each fixture's expectations
+ * through the adapter's inspect and list.
  */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -67,7 +67,7 @@ async function look(name: string): Promise<LockDetail> {
   return lock;
 }
 
-/** The revision that the server gave to the key that the fixture names. */
+/** Returns the create revision of the fixture's `fence_source` key. */
 async function fenceOf({ fence_source: source }: Fixture<unknown>): Promise<bigint> {
   const key = /^create_revision\((.+)\)$/.exec(source ?? '')?.[1] ?? '';
   const [found] = (await raw.kv.range({ key: Buffer.from(key) })).kvs;
@@ -75,7 +75,7 @@ async function fenceOf({ fence_source: source }: Fixture<unknown>): Promise<bigi
 }
 
 describe.each(fixtures)('%s', (_, fixture) => {
-  test('is read as its library means it, with the fence that the server gave', async () => {
+  test("is decoded by its library's convention, with the server-assigned fencing token", async () => {
     await seed(fixture.setup);
     const lock = await look(fixture.expect.name);
     checkExpectation(lock, fixture.expect);
@@ -94,7 +94,7 @@ describe.each(fixtures)('%s', (_, fixture) => {
   });
 });
 
-test('a name and the same name with a slash at its end are two locks, and it is said', async () => {
+test('a trailing slash names a separate lock and adds a note', async () => {
   const lease = await grantLease(raw, 60);
   for (const name of ['jobs', 'jobs/']) {
     await put(`${name}/${hex(lease)}`, '', lease);
@@ -106,7 +106,7 @@ test('a name and the same name with a slash at its end are two locks, and it is 
   expect(codes(await look('jobs'))).not.toContain('trailing-slash');
 });
 
-test('an election is owned by its proposal, and proclaiming another moves no fence', async () => {
+test("an election's owner is its proposal, and a new proposal keeps the fencing token", async () => {
   const lease = await grantLease(raw, 60);
   const key = `election/x/${hex(lease)}`;
   await put(key, 'candidate-1', lease);
@@ -121,7 +121,7 @@ test('an election is owned by its proposal, and proclaiming another moves no fen
   expect(after.notes.map(({ code }) => code)).toEqual(['owner-not-unique']);
 });
 
-test('what a Patroni leader writes of its position is no leader key', async () => {
+test("Patroni's optime/leader key is not a lock", async () => {
   await put('/service/pg-main/optime/leader', '67110256');
   const rows = await collect(backend.list(everyLock, forever).locks);
   expect(rows.map(({ recognition }) => recognition.convention)).toEqual([]);

@@ -1,4 +1,4 @@
-/** The fixtures of real libraries: their form, and what they expect of a lock as an adapter shows it. */
+/** Schemas and assertions for the fixtures of real lock libraries. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { z } from 'zod';
@@ -7,7 +7,7 @@ import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
 
 const expectationSchema = z.object({
   name: z.string(),
-  /** Null: the layout writes no owner. */
+  /** Null if the convention stores no owner. */
   owner: z.union([z.string(), z.array(z.string()), z.null()]),
   ttl_ms: z.number().nullable(),
   waiters: z.array(z.string()),
@@ -17,18 +17,18 @@ const expectationSchema = z.object({
   mode: z.enum(['exclusive', 'shared', 'semaphore', 'latch']),
 });
 
-/** What fencepost makes of the record: the part of a fixture that is ours. */
+/** How fencepost is expected to recognize the record. */
 const recognitionSchema = z.strictObject({
   convention: z.string(),
-  /** The other layouts that it could be. */
+  /** Other conventions that also match. */
   candidates: z.array(z.string()).default([]),
-  /** Nothing but the application's word makes it a lock: it is asked for by convention. */
+  /** The record is recognized only if its convention is specified. */
   told: z.boolean().default(false),
-  /** False: the layout is never released by force. */
+  /** False if the convention forbids a forced release. */
   released: z.boolean().default(true),
-  /** Records of the set-up that a release deletes. */
+  /** Number of setup records that a release deletes. */
   deletes: z.number().default(1),
-  /** What else of the set-up a listing of everything shows. */
+  /** Other setup records that `ls --all` shows. */
   also_listed: z.array(z.string()).default([]),
 });
 
@@ -40,11 +40,11 @@ export interface Fixture<S> {
   readonly setup: readonly S[];
   readonly expect: Expectation;
   readonly recognised: z.output<typeof recognitionSchema>;
-  /** What the server assigns the fence from; undefined where the fixture has none. */
+  /** Source of the server-assigned fencing token, if any. */
   readonly fence_source?: string | undefined;
 }
 
-/** Every fixture of one system, with `library/variant` before it. */
+/** Returns a system's fixtures, each paired with its `library/variant` label. */
 export function readFixtures<S>(
   system: string,
   step: z.ZodType<S>,
@@ -66,7 +66,9 @@ export function readFixtures<S>(
     .map((one) => [`${one.library}/${one.variant}`, one] as const);
 }
 
-/** Name, mode, owners, waiters and lease. A layout without a record of waiters says so. */
+/**
+ * Asserts the name, mode, owners, waiters and lease. Waiters may be unknown if none are expected.
+ */
 export function checkExpectation(lock: LockSnapshot, wanted: Expectation): void {
   expect(lock.ref.name).toBe(wanted.name);
   expect(lock.mode).toBe(wanted.mode);

@@ -1,4 +1,4 @@
-/** Invented application data with no locks in it, modelled on common key naming schemes. */
+/** Invented application data with no locks in it, modeled on common key naming schemes. */
 
 const names = (text: string): readonly string[] => text.trim().split(/\s+/);
 const uuid = '7ad81cb1-94c7-4371-9fe1-05849cad3f8e';
@@ -22,7 +22,7 @@ export const plainValues: readonly string[] = [
   '2026-01-02T03:04:05Z',
 ];
 
-/** Data with any value, as long as it does not expire like a lease. */
+/** Not locks, regardless of value, unless they expire like a lease. */
 export const ordinaryNames = names(`
   release:current releases:v2:notes app:prerelease pressRelease:9 RELEASE_CHANNEL film:3:released
   blocklist:ip:203.0.113.9 user:7:blocked eth:latestblock blockchain:height cms:block:footer
@@ -38,7 +38,7 @@ export const ordinaryNames = names(`
   bull:mail:id flipper:search spring:config:active geo:city:berlin {user:7}:referrer
 `);
 
-/** Data with any value and any TTL. */
+/** Not locks, regardless of value and TTL. */
 export const credentialNames = names(`
   file:7:md5 apikey:7 user:7:unlock_token session:41 sess:abc csrf:7 oauth:state:9 nonce:3
   etag:home password_reset:7 refreshToken:7 email:verify:7 invite:9 idempotency:pay:3
@@ -46,7 +46,7 @@ export const credentialNames = names(`
   accesstoken:7 sessionid:7
 `);
 
-/** Data as long as the value does not look like a holder. */
+/** Not locks, unless the value looks like a holder. */
 export const ambiguousNames = names(`
   team:7:leader guild:leaders race:3:leaderName car:4:lease leases:2026:total dhcp:lease:7
   user:7:locked thread:9:isLocked account:7:locked_until gym:locker:12 account:7:lock_reason

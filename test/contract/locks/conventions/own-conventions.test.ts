@@ -1,4 +1,4 @@
-/** A team's own conventions on real servers: read, listed, folded, and released with their wake-up. */
+/** Inspecting, listing and releasing locks with custom conventions on real servers. */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
@@ -84,7 +84,7 @@ describe('on Redis', () => {
     await raw.quit();
   });
 
-  test('its owner, place and fence are read, under its key and under the name in it', async () => {
+  test('reads the owner, location and fencing token by key or by lock name', async () => {
     for (const lock of [await look(backend, key), await look(backend, 'orders', 'acme-job')]) {
       expect(lock).toMatchObject({
         ref: { name: key },
@@ -97,7 +97,7 @@ describe('on Redis', () => {
     }
   });
 
-  test('a listing has it in one row, without its helpers, and can be restricted to it', async () => {
+  test('lists the lock as one row without auxiliary keys, and filters by convention', async () => {
     await raw.set('lock:other', '2b77e1d09c4f4a1e9a5d3c6b8f0e1d2c', 'PX', 60_000);
     const names = async (conventions?: readonly string[]): Promise<readonly string[]> => {
       const { locks } = backend.list({ ...everyLock, conventions }, forever);
@@ -107,7 +107,7 @@ describe('on Redis', () => {
     expect(await names(['acme-job'])).toEqual([key]);
   });
 
-  test('it is asked before the built-in ones, which are there when it claims nothing', async () => {
+  test('tries custom conventions first, then falls back to the built-in ones', async () => {
     const uuid = 'a3bb189e-8bf9-4c1d-9d5e-111122223333';
     await raw.set('acme-lock:x', uuid, 'PX', 60_000);
     await raw.set('redlock:x', uuid, 'PX', 60_000);
@@ -149,7 +149,7 @@ describe('on Redis', () => {
     }
   });
 
-  test('a record that changed since it was seen is not released, whatever field changed', async () => {
+  test('does not release a record if any field changed after inspection', async () => {
     const lock = await look(backend, key);
     await raw.hset(key, 'since', '2031');
     const result = await backend.release(lock, { timeoutMs: 5_000 }, forever);
@@ -161,7 +161,7 @@ describe('on Redis', () => {
 describe('on etcd', () => {
   const lab = useLab({ system: 'etcd' });
 
-  test('the owner is read from the document, and what must never be released is not', async () => {
+  test('reads the owner from JSON and honors never-release', async () => {
     const raw = rawEtcd(lab.target);
     const backend = await open(lab.target);
     try {
@@ -205,7 +205,7 @@ describe('on ZooKeeper', () => {
     await raw.close();
   });
 
-  test('a queue has its holder, its place and its waiter, and a node is a lock', async () => {
+  test("reads a queue's holder and waiter, and lists a single node as a lock", async () => {
     expect(await look(backend, '/acme/a')).toMatchObject({
       recognition: { convention: 'acme-queue' },
       holders: { value: [{ owner: 'first' }] },

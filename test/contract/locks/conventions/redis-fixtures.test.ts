@@ -1,6 +1,6 @@
 /**
- * What real libraries write, seeded command by command on a real server and read through the
- * adapter: every expectation of the fixture, in full and in a listing.
+ * Seeds Redis with the records that real libraries write, then checks each fixture's expectations
+ * through the adapter's inspect and list.
  */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -62,7 +62,7 @@ function check(lock: LockSnapshot, { expect: wanted }: RedisFixture): void {
   if (waiters.kind === 'count') expect(waiters.count).toBe(0);
 }
 
-/** No TTL in a fixture: none, or a time that only the members carry. */
+/** A null fixture TTL means that the lock has no expiry, or that only its members do. */
 function checkLease({ lease }: LockSnapshot, wanted: RedisFixture['expect']): void {
   if (wanted.ttl_ms === null) return;
   expect(lease).toMatchObject({ kind: 'ttl' });
@@ -79,7 +79,7 @@ describe.each(fixtures)('%s', (_, fixture) => {
     return backend.inspect({ name: parseText(name), ...(told ? { convention } : {}) }, forever);
   }
 
-  test('is read as its library means it, and every candidate is named', async () => {
+  test("is decoded by its library's convention, and all candidates are reported", async () => {
     await seed(fixture);
     const lock = await look();
     if (lock === undefined) throw new Error(`${name} is not there`);
@@ -87,7 +87,7 @@ describe.each(fixtures)('%s', (_, fixture) => {
     expect(lock.recognition).toMatchObject({ convention, candidates, forced: told });
   });
 
-  test('is one row of a listing, and its helpers are none', async () => {
+  test('is listed as one row, without its auxiliary keys', async () => {
     await seed(fixture);
     const rows = await collect(backend.list({ ...everyLock, all: true }, forever).locks);
     const listed = rows.filter(

@@ -1,6 +1,6 @@
 /**
- * What a forced release leaves behind and whom it wakes, layout by layout: clients that wait as the
- * library’s own waiters do, on a real server.
+ * For each convention, checks which records remain after a forced release and which waiters are
+ * notified. Test clients wait on a real server in the same way as the library's waiters.
  */
 import type { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -44,7 +44,7 @@ function client(): Redis {
   return one;
 }
 
-/** The next message of a channel (or of a pattern, or of the sharded kind). */
+/** Subscribes to a channel, pattern or shard channel. Returns a getter for the first message. */
 async function listen(
   channel: string,
   how: 'subscribe' | 'psubscribe' | 'ssubscribe' = 'subscribe',
@@ -75,7 +75,7 @@ function owners(lock: LockDetail): readonly string[] {
 }
 
 describe('Redisson', () => {
-  test('those who listen on either kind of channel hear that it is free', async () => {
+  test('a release notifies plain and sharded subscribers', async () => {
     await raw.hset('order:1', owner, '1');
     await raw.pexpire('order:1', 60_000);
     const channel = 'redisson_lock__channel:{order:1}';
@@ -88,7 +88,7 @@ describe('Redisson', () => {
     expect([await plain(), await sharded()]).toEqual(['0', '0']);
   });
 
-  test('a fair queue loses the head that gave up, in the same step, and the next is told', async () => {
+  test('releasing a fair lock removes the expired queue head and notifies the next waiter', async () => {
     const now = Date.now();
     await raw.hset('order:2', owner, '1');
     await raw.pexpire('order:2', 60_000);
@@ -109,7 +109,7 @@ describe('Redisson', () => {
     expect(left.notes[0]?.text).toContain('PUBLISH redisson_lock__channel:{order:2}:live:2 0');
   });
 
-  test('a sleeper on the channel of a lock that nobody holds is an orphan, and is told how to wake', async () => {
+  test('a subscriber of a free lock is reported as an orphan, with a wake-up command', async () => {
     await listen('redisson_lock__channel:{order:3}');
     const left = await look('order:3');
     expect(left).toMatchObject({ state: 'orphan-waiters', waiters: { kind: 'count', count: 1 } });
@@ -125,7 +125,7 @@ describe('Redisson', () => {
     ],
     ['redisson_sc:{order:4}', 'redisson-semaphore', 'INCRBY order:4 1 and PUBLISH'],
   ])(
-    'a sleeper on %s whose key is gone is an orphan, and so',
+    'a subscriber of %s is reported as an orphan if the key is missing',
     async (channel, convention, wake) => {
       await listen(channel);
       const left = await look('order:4');
@@ -139,7 +139,7 @@ describe('Redisson', () => {
     },
   );
 
-  test('one permit of a semaphore goes back to the count, and the new count is told', async () => {
+  test('releasing a semaphore permit increments and publishes the count', async () => {
     const permit = Buffer.from('00112233445566778899aabbccddeeff', 'hex');
     await raw.set('pool', '2');
     await raw.zadd('{pool}:timeout', farAway, permit);
@@ -164,7 +164,7 @@ describe('Redisson', () => {
     expect(await raw.get('pool')).toBe('4');
   });
 
-  test('a latch opens only when told that it is one, and its waiters hear of it', async () => {
+  test('releasing a latch requires its convention and notifies its waiters', async () => {
     await raw.set('latch', '3');
     const heard = await listen('redisson_countdownlatch__channel__{latch}');
     expect((await look('latch')).recognition.convention).toBe('none');
@@ -175,7 +175,7 @@ describe('Redisson', () => {
     expect(await raw.exists('latch')).toBe(0);
   });
 
-  test('a semaphore of bare permits is never released', async () => {
+  test('a semaphore with anonymous permits is never released', async () => {
     await raw.set('pool', '0');
     expect(await release('pool', { convention: 'redisson-semaphore' })).toMatchObject({
       outcome: 'refused',
@@ -183,7 +183,7 @@ describe('Redisson', () => {
     expect(await raw.get('pool')).toBe('0');
   });
 
-  test('of a faster multilock one owner’s values go, and the others’ stay', async () => {
+  test("releasing a faster multilock removes only one owner's fields", async () => {
     const entry = (hash: string, who: string) => ({
       [hash]: who,
       [`${hash}:${who}:expire_time`]: String(farAway),
@@ -211,7 +211,7 @@ describe('Redisson', () => {
 });
 
 describe('other libraries', () => {
-  test('a waiter of python-redis-lock, asleep in BLPOP, gets its element', async () => {
+  test('a release wakes a python-redis-lock waiter blocked in BLPOP', async () => {
     await raw.set('lock:import', 'AAECAwQFBgcICQoLDA0ODxAR', 'EX', 60);
     expect((await look('lock:import')).waiters).toMatchObject({ kind: 'count', count: 0 });
     const popped = client().blpop('lock-signal:import', 20);
@@ -228,7 +228,7 @@ describe('other libraries', () => {
     expect(await raw.pttl('lock-signal:again')).toBeLessThanOrEqual(1_000);
   });
 
-  test('Spring Integration’s waiters, who listen by a pattern, hear the key', async () => {
+  test("a release publishes the key to Spring Integration's pattern subscribers", async () => {
     await raw.set('registry:inbox', '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5', 'PX', 60_000);
     const heard = await listen('registry-channel:*', 'psubscribe');
     const convention = 'spring-integration';
@@ -239,7 +239,7 @@ describe('other libraries', () => {
     expect(await heard()).toBe('registry:inbox');
   });
 
-  test('where another library may have written it, the plan says whose waiters would sleep on', async () => {
+  test('the preview warns that waiters of another candidate convention are not notified', async () => {
     await raw.set('lock:import', 'a-name-of-their-own', 'EX', 60);
     const lock = await look('lock:import');
     expect(lock.recognition).toMatchObject({
@@ -251,7 +251,7 @@ describe('other libraries', () => {
     );
   });
 
-  test('rueidislock loses every copy of its value, and none of another’s', async () => {
+  test("releasing a rueidislock deletes all of the owner's copies and no others", async () => {
     for (const index of [0, 1]) await raw.set(`rueidislock:${index}:cron`, 'mine', 'PX', 60_000);
     await raw.set('rueidislock:2:cron', 'theirs', 'PX', 60_000);
     expect(await look('cron')).toMatchObject({ state: 'held', lease: { kind: 'ttl' } });
@@ -263,7 +263,7 @@ describe('other libraries', () => {
     });
   });
 
-  test('sidekiq’s digest leaves the list when its last job is released', async () => {
+  test('a Sidekiq digest is removed when its last job is released', async () => {
     const [first, second] = ['a1b2c3d4e5f60718293a4b5c', 'b1b2c3d4e5f60718293a4b5c'] as const;
     await raw.hset('uniquejobs:d1:LOCKED', { [first]: '{}', [second]: '{}' });
     await raw.zadd('uniquejobs:digests', 1, 'uniquejobs:d1');
@@ -277,7 +277,7 @@ describe('other libraries', () => {
     expect(await raw.zrange('uniquejobs:digests', '0', '-1')).toEqual(['uniquejobs:d2']);
   });
 
-  test('an older sidekiq layout is recognised and left alone', async () => {
+  test('an older Sidekiq convention is not released', async () => {
     await raw.hset('uniquejobs:d1:LOCKED', 'a1b2c3d4e5f60718293a4b5c', '1796181887.3');
     await raw.rpush('uniquejobs:d1:QUEUED', 'b1b2c3d4e5f60718293a4b5c');
     expect(await release('uniquejobs:d1')).toMatchObject({ outcome: 'refused' });
@@ -288,7 +288,7 @@ describe('other libraries', () => {
 describe('DistributedLock', () => {
   const handle = (pid: number): string => `NODE-1_${pid}_0123456789abcdef0123456789abcdef`;
 
-  test('of its readers one goes, and the writer that waits is no holder', async () => {
+  test('releases one reader, and does not count a waiting writer as a holder', async () => {
     await raw.sadd('doc.readers', handle(1), handle(2));
     await raw.pexpire('doc.readers', 60_000);
     await raw.set('doc.writer', `${handle(3)}_WRITERWAITING`, 'PX', 60_000);
@@ -320,14 +320,14 @@ describe('DistributedLock', () => {
     expect(await raw.exists('doc.writer')).toBe(1);
   });
 
-  test('its writer is one string', async () => {
+  test('releases a writer by deleting its string key', async () => {
     await raw.set('doc.writer', handle(3), 'PX', 60_000);
     expect(await look('doc')).toMatchObject({ mode: 'exclusive', state: 'held' });
     expect(await release('doc')).toMatchObject({ outcome: 'released' });
     expect(await raw.exists('doc.writer')).toBe(0);
   });
 
-  test('a ticket of its semaphore goes alone, and one that ran out is no holder', async () => {
+  test('releases one semaphore ticket, and does not count an expired ticket as a holder', async () => {
     for (const pid of [1, 2]) await raw.zadd('slots', farAway, handle(pid));
     await raw.zadd('slots', 1_000, handle(3));
     await raw.pexpire('slots', 90_000);
@@ -341,11 +341,11 @@ describe('DistributedLock', () => {
     });
     expect(await release('slots')).toMatchObject({ outcome: 'released' });
     expect(await raw.zrange('slots', '0', '-1')).toEqual([handle(3)]);
-    // What is left of an old hold is no grant that could be released.
+    // An expired ticket is not a releasable grant.
     expect(await look('slots')).toMatchObject({ state: 'free', identity: undefined });
   });
 
-  test('a ticket that is renewed while it is watched is a sign of life', async () => {
+  test('sampling detects a ticket renewal', async () => {
     await raw.zadd('slots', Date.now() + 60_000, handle(1));
     await raw.pexpire('slots', 180_000);
     const sample = await backend.sample(await look('slots'), 'auto', forever, () => {

@@ -74,7 +74,7 @@ test('the next Symfony writer keeps its marker', async () => {
   expect(await members('pdf')).toHaveLength(2);
 });
 
-test('one of many Symfony readers is released, and an expired reader is no holder', async () => {
+test('one of many Symfony readers is released, and an expired reader is not a holder', async () => {
   await add('catalog', -1_000, token(-1));
   await add('catalog', 60_000, ...Array.from({ length: 150 }, (_, seed) => token(seed)));
   const [row] = await list();

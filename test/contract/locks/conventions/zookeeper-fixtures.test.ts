@@ -1,6 +1,6 @@
 /**
- * What real libraries write to ZooKeeper, created node by node on a real server and read through
- * the adapter: every expectation of the fixture, in full and in a listing.
+ * Seeds ZooKeeper with the nodes that real libraries write, then checks each fixture's expectations
+ * through the adapter's inspect and list.
  */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
@@ -47,7 +47,7 @@ async function look(name: string): Promise<LockDetail> {
   return lock;
 }
 
-/** The creation zxid of the holder, where the layout has one. */
+/** Returns the holder's creation zxid, if the convention has a holder. */
 async function czxidOfHolder(fixture: Fixture<Node>, lock: LockDetail): Promise<bigint> {
   const record = lock.holders.kind === 'known' ? lock.holders.value[0]?.record : undefined;
   const node = fixture.setup.find(({ path }) => path.endsWith(`/${record ?? ''}`));
@@ -55,7 +55,7 @@ async function czxidOfHolder(fixture: Fixture<Node>, lock: LockDetail): Promise<
 }
 
 describe.each(fixtures)('%s', (_, fixture) => {
-  test('is read as its library means it, with the czxid of its holder as fence', async () => {
+  test("is decoded by its library's convention, with the holder's czxid as the fencing token", async () => {
     await seed(fixture.setup);
     const lock = await look(fixture.expect.name);
     checkExpectation(lock, fixture.expect);
@@ -77,7 +77,7 @@ describe.each(fixtures)('%s', (_, fixture) => {
     if (row !== undefined) checkExpectation(row, fixture.expect);
   });
 
-  test('is released as its library would, unless it must not be', async () => {
+  test('is released unless its convention forbids it', async () => {
     await seed(fixture.setup);
     const lock = await look(fixture.expect.name);
     const result = await backend.release(lock, { timeoutMs: 5_000 }, forever);
@@ -89,7 +89,7 @@ describe.each(fixtures)('%s', (_, fixture) => {
     }
     expect(result).toMatchObject({ outcome: 'released' });
     expect(left?.identity?.expect).not.toBe(lock.identity?.expect);
-    // Whatever else belongs to the lock is still there.
+    // The lock's other nodes must remain.
     const gone = await Promise.all(
       fixture.setup.map(async ({ path }) => ((await raw.read(path)) === undefined ? 1 : 0)),
     );
@@ -98,7 +98,7 @@ describe.each(fixtures)('%s', (_, fixture) => {
   });
 });
 
-test('a semaphore is called by its path, its waiters queue at its gate, and the gate is no lock', async () => {
+test('a semaphore is listed once under its path, with the waiters from its internal mutex', async () => {
   const permit = '_c_11111111-2222-4333-8444-555555555555-lease-';
   const waiter = '_c_00000000-2222-4333-8444-555555555555-lock-';
   await seed([{ path: `/sem/leases/${permit}0000000000`, data: '10.0.0.1', ephemeral: true }]);
@@ -140,7 +140,7 @@ describe('names that several libraries write', () => {
       convention: 'sequential-nodes',
       candidates: [],
     },
-  ])('$nodes.0 has all its candidates, in full and in a listing', async (of) => {
+  ])('inspect and list report all candidate conventions for $nodes.0', async (of) => {
     await seed(of.nodes.map((node) => ephemeral(`${of.name}/${node}`)));
     const { name, convention, candidates } = of;
     const [holder, waiter] = of.nodes;
@@ -152,7 +152,7 @@ describe('names that several libraries write', () => {
     });
     const rows = await collect(backend.list(everyLock, forever).locks);
     expect(rows).toMatchObject([{ ref: { name }, recognition: { convention, candidates } }]);
-    // Who knows better names one of them.
+    // Any candidate can be selected explicitly.
     for (const id of [convention, ...candidates]) {
       const ref = { name: parseText(name), convention: id };
       const forced = await backend.inspect(ref, forever);
@@ -161,7 +161,7 @@ describe('names that several libraries write', () => {
   });
 });
 
-test('ShedLock is freed by a past instant at its node, which stays', async () => {
+test('releasing a ShedLock writes a past timestamp and keeps the node', async () => {
   await seed([{ path: '/shedlock/nightly', data: '2999-01-01T00:00:00.000Z', ephemeral: false }]);
   const lock = await look('/shedlock/nightly');
   const preview = backend.preview(lock, {});
@@ -172,7 +172,7 @@ test('ShedLock is freed by a past instant at its node, which stays', async () =>
   expect(await look('/shedlock/nightly')).toMatchObject({ state: 'free', identity: undefined });
 });
 
-test('ShedLock locked by another run since is another grant, although the node is the same', async () => {
+test('a ShedLock reacquired on the same node is a new grant', async () => {
   await seed([{ path: '/shedlock/nightly', data: '2999-01-01T00:00:00.000Z', ephemeral: false }]);
   const lock = await look('/shedlock/nightly');
   await raw.setData('/shedlock/nightly', '2999-02-02T00:00:00.000Z');
@@ -182,7 +182,7 @@ test('ShedLock locked by another run since is another grant, although the node i
   expect((await raw.read('/shedlock/nightly'))?.data).toBe('2999-02-02T00:00:00.000Z');
 });
 
-test('an active that went without a word leaves a breadcrumb that nobody may delete', async () => {
+test('the breadcrumb of a crashed Hadoop active node cannot be released', async () => {
   await seed([{ path: '/hadoop-ha/c1/ActiveBreadCrumb', data: 'nn1', ephemeral: false }]);
   const lock = await look('/hadoop-ha/c1');
   expect(lock).toMatchObject({ state: 'free', identity: undefined });

@@ -1,4 +1,4 @@
-/** A holder is called dead only when a renewal is overdue, and alive only when it renewed. */
+/** A holder is reported as dead only if a renewal is overdue, and as alive only if it renewed. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
 import { fencepost, startFencepost } from '../../../helpers/fencepost.ts';
@@ -23,7 +23,7 @@ const expired = { verdict: 'undecided', outcome: 'gone', guard: 'refused' };
 const dead = { verdict: 'likely-dead', outcome: 'not-renewed', guard: 'ok' };
 const alive = { verdict: 'alive', outcome: 'renewed', guard: 'refused' };
 
-test('no library is called dead while it holds a lock with its default renewal', async () => {
+test('real libraries with default renewal settings are reported as alive', async () => {
   const holders = [
     ['redlock5', redis, 'locks:payout', {}],
     ['bullmq', redis, 'bull:mail:first:lock', {}],
@@ -37,7 +37,7 @@ test('no library is called dead while it holds a lock with its default renewal',
   expect(await Promise.all(observed)).toEqual([alive, alive, alive]);
 });
 
-test('silence counts only where the renewal schedule is known', async () => {
+test('a missing renewal is evidence only if the renewal schedule is known', async () => {
   const raw = rawEtcd(etcd.target);
   await raw
     .put('/locks/homemade')
@@ -76,7 +76,7 @@ describe('Redis', () => {
     expect(observed).toEqual(alive);
   });
 
-  test('a long idle time is no evidence', async () => {
+  test('a long idle time is not evidence', async () => {
     const raw = rawRedis(redis.target);
     await raw.set('source', token);
     await raw.call('RESTORE', 'lock:idle', 0, await raw.dumpBuffer('source'), 'IDLETIME', 3600);
@@ -93,7 +93,7 @@ describe('Redis', () => {
 });
 
 test.each([redis, etcd])(
-  'show keeps what it read when the connection to $system drops',
+  'show still prints the lock when the connection to $system drops',
   async ({ lab, system }) => {
     await redisDo(redis, ['SET', 'lock:cut', token, 'PX', '600000']);
     const raw = rawEtcd(etcd.target);
@@ -133,7 +133,7 @@ describe('etcd', () => {
     expect(observed).toEqual(alive);
   });
 
-  test('a TTL reset by a restart is no renewal, for show or for watch', async () => {
+  test('neither show nor watch treats a TTL reset by a restart as a renewal', async () => {
     const raw = rawEtcd(etcd.target);
     await enter(raw, parseText('/locks/restart'), 'w1', 600);
     raw.close();
@@ -177,7 +177,7 @@ describe('several Redis servers', () => {
     expect(await observe(redlock.target, 'lock:a', { afterInspect, forMs: 200 })).toEqual(alive);
   });
 
-  test('one lost copy does not make the lock gone, and different TTLs are no renewal', async () => {
+  test('one lost copy is not reported as gone, and differing TTLs are not a renewal', async () => {
     await take('lock:b');
     const afterInspect = () => on(0, 'DEL', 'lock:b');
     expect(await observe(redlock.target, 'lock:b', { afterInspect, forMs: 200 })).toEqual(
@@ -185,7 +185,7 @@ describe('several Redis servers', () => {
     );
   });
 
-  test('silence on a replica that is cut off from its primary is no evidence', async () => {
+  test('a missing renewal on a disconnected replica is not evidence', async () => {
     const primary = await gate(redisPort(redis));
     onTestFinished(() => primary.stop());
     primary.shut();

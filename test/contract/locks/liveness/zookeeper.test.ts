@@ -1,4 +1,4 @@
-/** A ZooKeeper session is called dead only if no member of the ensemble has its connection. */
+/** A ZooKeeper session is reported as dead only if no ensemble member has its connection. */
 import { expect, onTestFinished, test } from 'vitest';
 import { useLab } from '../../../helpers/servers.ts';
 import { gate } from '../../../helpers/tcp.ts';

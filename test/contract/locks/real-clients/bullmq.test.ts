@@ -1,4 +1,4 @@
-/** The lock of a BullMQ job, whose worker is stopped, released by force: another worker gets the job. */
+/** Force-releases the job lock of a stopped BullMQ worker, so that another worker gets the job. */
 import { expect, test } from 'vitest';
 import { redisPort } from '../../../helpers/redis.ts';
 import { useLab } from '../../../helpers/servers.ts';
@@ -11,7 +11,7 @@ const operator = useOperator(lab);
 const start = useClients();
 const name = 'bull:mails:welcome-7:lock';
 
-test('a lock of a bullmq job is read, released, and the job goes to the next worker', async () => {
+test('a BullMQ job lock is read and released, and the next worker gets the job', async () => {
   const command = (...job: string[]) =>
     nodeClient('bullmq-worker.mjs', [String(redisPort(lab)), 'mails', ...job]);
   const holder = start(command('welcome-7'));

@@ -1,4 +1,4 @@
-/** Programs that use a real lock library, run as children: how to start them, and what they say. */
+/** Starts child programs that use real lock libraries, and reads their output. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -12,21 +12,24 @@ export interface ClientCommand {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** A client that takes one lock. The programs say `asks` before the library's call, `holds …` after. */
+/** A client that acquires one lock. It prints `asks` before the call and `holds …` after it. */
 export interface Client {
   readonly pid: number;
-  /** Waits for a line that begins with this, and gives the rest of it. @throws {Error} with its stderr */
+  /**
+   * Waits for a line with this prefix and returns the rest of the line.
+   * @throws {Error} with the client's stderr if it exits first
+   */
   says(begin: string): Promise<string>;
-  /** What it said so far. */
+  /** Returns the lines printed so far. */
   said(): readonly string[];
 }
 
-/** An interpreter and a library take seconds to start, on a busy machine many. */
+/** An interpreter and its library can take many seconds to start on a busy machine. */
 export const clientDeadlineMs = 30_000;
 
 /**
- * Gives a way of starting clients, which are killed after each test. Their stdin stays open until
- * then. The tests of the file get the time that two clients, one after the other, may need.
+ * Returns a function that starts clients. Their stdin stays open until they are killed after each
+ * test. Also raises the file's test timeout to allow for two consecutive client starts.
  */
 export function useClients(): (command: ClientCommand) => Client {
   vi.setConfig({ testTimeout: 120_000 });
@@ -72,12 +75,12 @@ async function kill(child: ChildProcess): Promise<void> {
   await closed;
 }
 
-/** A client program of this project's fixtures. */
+/** Returns the path of a client program in the fixtures. */
 export function clientFile(name: string): string {
   return fileURLToPath(new URL(`../../../fixtures/real-clients/${name}`, import.meta.url));
 }
 
-/** A client program for Node.js, whose library comes with this project's own packages. */
+/** Returns the command for a Node.js client whose library is a project dependency. */
 export function nodeClient(name: string, args: readonly string[]): ClientCommand {
   return { file: process.execPath, args: [clientFile(name), ...args] };
 }

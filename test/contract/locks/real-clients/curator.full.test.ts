@@ -1,4 +1,4 @@
-/** Apache Curator's locks, seen and released by force while another process waits in the library. */
+/** Inspects and force-releases Apache Curator locks while another client waits. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ test.each([
   { kinds: ['mutex', 'mutex'], convention: 'curator-mutex', mode: 'exclusive' },
   { kinds: ['read', 'write'], convention: 'curator-read-write', mode: 'shared' },
 ])(
-  'a $convention lock of Curator is read with its queue, released, and taken by the one that watches it',
+  'a $convention lock is read with its queue, released, and acquired by the waiter',
   async ({ kinds: [first = '', second = ''], convention, mode }) => {
     const name = `/jobs/${first}`;
     const record = await take(first, name).says('holds ');
@@ -55,7 +55,7 @@ test.each([
       state: 'held',
       mode,
       recognition: { convention, confidence: 'high', candidates: [] },
-      // Unless the application chose otherwise, each client writes the address of its machine.
+      // By default, each client stores its host address.
       holders: { value: [{ owner: expect.stringMatching(/^[\d.:a-f]+$/) as string, record }] },
       waiters: { kind: 'exact', list: [{ position: 1, owner: holder?.owner, lease: session }] },
       fence: { kind: 'token', source: 'czxid' },
@@ -64,7 +64,7 @@ test.each([
 
     const { done, next } = await handOver(operator, lock, { waiter, record: `${name}/${record}` });
     expect(lock.waiters).toMatchObject({ list: [{ record: next }] });
-    // Both wrote the same address: only the fence tells that it is another grant.
+    // Both clients stored the same address, so only the fencing token distinguishes the grants.
     expect(done).toMatchObject({
       outcome: 'taken-over-by',
       verification: { outcome: 'taken-over', owner: holder?.owner, higherFence: 'yes' },
@@ -72,11 +72,11 @@ test.each([
   },
 );
 
-test('a semaphore of Curator is read with the one that waits for its permit, which gets it', async () => {
+test('a Curator semaphore is read with its waiter, which acquires the released permit', async () => {
   const name = '/jobs/permits';
   const record = await take('semaphore', name).says('holds ');
   const waiter = take('semaphore', name);
-  // It waits with its permit's node made already.
+  // The waiter creates its permit node before it waits.
   const lock = await until(
     'the second client waits for a permit',
     async () => {
@@ -91,7 +91,7 @@ test('a semaphore of Curator is read with the one that waits for its permit, whi
     mode: 'semaphore',
     recognition: { convention: 'curator-semaphore', confidence: 'high' },
     holders: { kind: 'known', value: [{ record, holds: 1, lease: session }] },
-    // What it watches are the children, and no server tells of those watches.
+    // The waiter uses a child watch, which servers do not report.
     waiters: { kind: 'exact', list: [{ position: 1, watches: { kind: 'unknown' } }] },
     helpers: [`${name}/locks`],
   });

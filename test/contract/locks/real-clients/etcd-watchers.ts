@@ -1,4 +1,6 @@
-/** Proof that a client of etcd waits in its library: the server counts watches, but names nobody. */
+/**
+ * Confirms that an etcd client is waiting. The server counts watchers but does not identify them.
+ */
 import { until } from '../../../helpers/until.ts';
 import { clientDeadlineMs } from './client-program.ts';
 

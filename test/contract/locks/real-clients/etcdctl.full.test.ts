@@ -1,4 +1,4 @@
-/** `etcdctl lock` and `etcdctl elect`, seen and released by force while another etcdctl waits. */
+/** Inspects and force-releases `etcdctl lock` and `etcdctl elect` while another etcdctl waits. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -16,7 +16,10 @@ const start = useClients();
 
 const port = (): number => lab.lab.servers[0]?.port ?? 0;
 
-/** From PATH, or beside the server that `lab install` unpacked. @throws {Error} when it is missing */
+/**
+ * Finds etcdctl on PATH or next to the server from `lab install`.
+ * @throws {Error} if it is missing
+ */
 function etcdctl(...args: readonly string[]): ClientCommand {
   const beside = join(dirname(findEtcd(process.env)?.file ?? ''), 'etcdctl');
   const file = findOnPath(process.env, 'etcdctl') ?? (existsSync(beside) ? beside : undefined);
@@ -44,7 +47,7 @@ test.each([
     values: ['candidate-1', 'candidate-2'],
   },
 ])(
-  'etcdctl $verb.0 is read with its queue, released, and taken by the one that waits',
+  'etcdctl $verb.0 is read with its queue, released, and acquired by the waiter',
   async (of) => {
     const [first, second] = of.values;
     const take = (value: string | undefined): Client =>
@@ -60,7 +63,7 @@ test.each([
       state: 'held',
       mode: 'exclusive',
       recognition: { convention: of.convention, confidence: 'high', candidates: [] },
-      // Without a value of its own, a contender is called by its lease.
+      // A contender without a value is identified by its lease ID.
       holders: { kind: 'known', value: [{ owner: first ?? leaseOf(record), record, holds: 1 }] },
       lease: { kind: 'ttl', grantedMs, id: leaseOf(record) },
       fence: { kind: 'token', source: 'create-revision' },

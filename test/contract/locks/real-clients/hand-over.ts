@@ -1,4 +1,4 @@
-/** What every real client's lock must go through: planned, released by force, and the waiter gets it. */
+/** Shared steps for real clients: plan a release, force it, and check that the waiter acquires. */
 import { expect } from 'vitest';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import type { Client } from './client-program.ts';
@@ -7,13 +7,13 @@ import type { Executed, Operator, Plan } from './operator.ts';
 export interface HandedOver {
   readonly plan: Plan;
   readonly done: Executed;
-  /** What the waiter said when it got the lock, after `begins`. */
+  /** The waiter's output after it acquired the lock, without the `begins` prefix. */
   readonly next: string;
 }
 
 /**
- * The waiter must hold nothing before. `record`: what the plan deletes, and nothing else; nobody is
- * sent anything, as these clients poll or watch.
+ * Releases the lock and waits for the waiter, which must not hold it yet. The plan must delete only
+ * `record` and send no notifications, because these clients poll or watch.
  */
 export async function handOver(
   operator: Operator,
@@ -27,7 +27,7 @@ export async function handOver(
   const { waiter, record, begins = 'holds ' } = to;
   expect(await operator.liveness(lock)).not.toMatch(/dead/);
   const plan = await operator.plan(lock);
-  // Nobody watched for renewals, and these owners live on or cannot be looked up.
+  // Renewals were not observed, and these owners are either connected or cannot be looked up.
   expect(plan.refusedBy).toEqual(['no-renewal', 'owner-connection']);
   expect(plan.preview).toMatchObject({ deletes: [{ record }], wakes: [] });
   expect(waiter.said().filter((line) => line.startsWith(begins))).toEqual([]);

@@ -1,11 +1,11 @@
-/** A Java client: its source compiled against Curator's jars, or one sentence on how to get them. */
+/** Compiles Java clients against Curator's jars, or reports how to install them. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter } from 'node:path';
 import { findOnPath } from '../../../../src/lab/programs.ts';
 import { clientFile, type ClientCommand } from './client-program.ts';
 
-/** Where Debian's libcurator-recipes-java puts itself and what it needs. */
+/** Paths of Debian's libcurator-recipes-java and its dependencies. */
 const jars = [
   'curator-recipes',
   'curator-framework',
@@ -20,12 +20,12 @@ const jars = [
 /** From libpostgresql-jdbc-java. Elsewhere, add the driver to CURATOR_CLASSPATH. */
 const jdbcDriver = '/usr/share/java/postgresql.jar';
 
-/** Small and quick to start: three of them run beside the servers. */
+/** Minimizes memory and startup time, because three JVMs run alongside the servers. */
 const jvm = ['-Xmx64m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData'];
 
 /**
- * Compiles `<program>.java` into the folder, and gives the way of running it.
- * @throws {Error} when the compiler or the library is missing, or refuses the source
+ * Compiles `<program>.java` into `folder` and returns a function that builds its command.
+ * @throws {Error} if the compiler or library is missing, or compilation fails
  */
 export function compileCuratorClient(
   program: string,

@@ -1,4 +1,4 @@
-/** kazoo's Lock, seen and released by force while another process waits for it in the library. */
+/** Inspects and force-releases a kazoo Lock while another client waits. */
 import { expect, test } from 'vitest';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
@@ -18,7 +18,7 @@ function kazoo(owner: string): ClientCommand {
   return pythonClient(library, 'kazoo-lock.py', [port, name, owner]);
 }
 
-test('a lock of kazoo is read with its queue, released, and taken by the one that watches it', async () => {
+test('a kazoo lock is read with its queue, released, and acquired by the waiter', async () => {
   const record = await start(kazoo('worker-a')).says('holds ');
   const waiter = start(kazoo('worker-b'));
   const lock = await until(

@@ -1,6 +1,6 @@
 /**
- * An operator before a lock that real clients hold and wait for: looks through the adapter, then
- * plans and executes a release with the built program, as it would be typed.
+ * Simulates an operator: inspects a real client's lock through the adapter, then plans and executes
+ * a release with the built CLI.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -40,11 +40,11 @@ export interface Operator {
   look(name: string): Promise<LockDetail>;
   /** The verdict of `show`. Observes for the default window if silence could count as evidence. */
   liveness(seen: LockDetail): Promise<LivenessVerdict>;
-  /** What a release of exactly the grant seen would do, and which guards want an operator's word. */
+  /** Plans the release of the inspected grant, including the guards that require an override. */
   plan(seen: LockDetail): Promise<Plan>;
   /**
-   * Gives that word for these guards only, and no more flags than the plan asks for. Then watches
-   * for up to 5 s who holds it next.
+   * Executes the release with only these overrides and the required flags, then waits up to 5 s for
+   * the next holder.
    */
   execute(seen: LockDetail, overrides: readonly string[]): Promise<Executed>;
 }

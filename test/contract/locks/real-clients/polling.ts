@@ -1,9 +1,9 @@
-/** Proof that a client of Redis waits in its library, where the server keeps no record of waiters. */
+/** Confirms that a Redis client is waiting when the server has no record of waiters. */
 import type { Redis } from 'ioredis';
 import { until } from '../../../helpers/until.ts';
 import { clientDeadlineMs } from './client-program.ts';
 
-/** Waits until this command, which nobody else sends, was tried several times from now on. */
+/** Waits for several new calls of `command`. Only the waiting client may send it. */
 export async function untilPolls(raw: Redis, command: string): Promise<void> {
   await raw.config('RESETSTAT');
   const calls = new RegExp(`cmdstat_${command}:calls=(\\d+)`);

@@ -1,4 +1,4 @@
-/** python-etcd3's Lock, seen and released by force while another process waits in the library. */
+/** Inspects and force-releases a python-etcd3 Lock while another client waits. */
 import { expect, test } from 'vitest';
 import { useLab } from '../../../helpers/servers.ts';
 import { useClients } from './client-program.ts';
@@ -13,7 +13,7 @@ const start = useClients();
 /** The library puts its locks below this prefix. */
 const name = '/locks/nightly';
 
-test('a lock of python-etcd3 is read, released, and taken by the one that watches it', async () => {
+test('a python-etcd3 lock is read, released, and acquired by the waiter', async () => {
   const library = { module: 'etcd3', debian: 'python3-etcd3', pypi: 'etcd3' };
   const port = lab.lab.servers[0]?.port ?? 0;
   const command = pythonClient(library, 'python-etcd3-lock.py', [String(port), 'nightly']);

@@ -1,8 +1,8 @@
-/** Python clients: the interpreter that has the library, or one sentence on how to get it. */
+/** Finds a Python interpreter that has a client library, or reports how to install it. */
 import { spawnSync } from 'node:child_process';
 import { clientFile, type ClientCommand } from './client-program.ts';
 
-/** Debian's packages are for Debian's own interpreter, which need not be the first on PATH. */
+/** Debian packages require Debian's interpreter, which may not be first on PATH. */
 const interpreters = ['/usr/bin/python3', 'python3'];
 
 export interface PythonLibrary {
@@ -20,7 +20,10 @@ export function pythonClient(
   return { file: pythonWith(library), args: [clientFile(file), ...args] };
 }
 
-/** The interpreter. @throws {Error} when none here can import `library` */
+/**
+ * Returns an interpreter that can import the library.
+ * @throws {Error} if there is none
+ */
 export function pythonWith({ module, debian, pypi }: PythonLibrary): string {
   const python = interpreters.find(
     (one) => spawnSync(one, ['-c', `import ${module}`]).status === 0,

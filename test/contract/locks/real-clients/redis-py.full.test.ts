@@ -1,4 +1,4 @@
-/** redis-py's Lock, seen and released by force while another process waits for it in the library. */
+/** Inspects and force-releases a redis-py Lock while another client waits. */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { redisPort } from '../../../helpers/redis.ts';
@@ -23,7 +23,7 @@ afterAll(() => {
   raw.disconnect();
 });
 
-test('a lock of redis-py is read, released, and taken by the one that polls for it', async () => {
+test('a redis-py lock is read, released, and acquired by the polling waiter', async () => {
   const library = { module: 'redis', debian: 'python3-redis', pypi: 'redis' };
   const command = pythonClient(library, 'redis-py-lock.py', [String(redisPort(lab)), name]);
   const owner = await start(command).says('holds ');
@@ -36,7 +36,7 @@ test('a lock of redis-py is read, released, and taken by the one that polls for 
     mode: 'exclusive',
     recognition: { convention: 'redis-py', confidence: 'medium', candidates: [] },
     holders: { kind: 'known', value: [{ owner, holds: 1 }] },
-    // Its token is a time-based UUID, made when it was acquired.
+    // The token is a time-based UUID, generated at acquisition.
     heldForMs: { kind: 'known' },
     waiters: { kind: 'unknown' },
     fence: { kind: 'none' },

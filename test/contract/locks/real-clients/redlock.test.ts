@@ -1,4 +1,4 @@
-/** npm redlock's lock, seen and released by force while another process waits for it in the library. */
+/** Inspects and force-releases an npm redlock lock while another client waits. */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { redisPort } from '../../../helpers/redis.ts';
@@ -22,7 +22,7 @@ afterAll(() => {
   raw.disconnect();
 });
 
-test('a lock of redlock is read, released, and taken by the one that polls for it', async () => {
+test('an npm redlock lock is read, released, and acquired by the polling waiter', async () => {
   const command = nodeClient('redlock-lock.mjs', [String(redisPort(lab)), name]);
   const owner = await start(command).says('holds ');
   const waiter = start(command);
@@ -32,7 +32,7 @@ test('a lock of redlock is read, released, and taken by the one that polls for i
   expect(lock).toMatchObject({
     state: 'held',
     mode: 'exclusive',
-    // Any 16 random bytes in hex look like this: only the name says that it is a lock.
+    // The value is just 16 random bytes in hex, so only the name identifies a lock.
     recognition: { convention: 'plain', confidence: 'medium', candidates: ['node-redlock'] },
     holders: { kind: 'known', value: [{ owner, holds: 1, place: { kind: 'unknown' } }] },
     waiters: { kind: 'unknown' },

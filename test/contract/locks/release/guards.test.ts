@@ -1,7 +1,7 @@
 /**
- * The guards of a release on real servers: each row makes one fact true and names what the plan says
- * of it. That each guard refuses by itself, and what only the operator decides, is in guards.test.ts
- * of test/unit/locks/release.
+ * Release guards on real servers. Each row sets up one condition and gives the expected guard
+ * state. test/unit/locks/release/guards.test.ts covers each guard in isolation and the operator's
+ * choices.
  */
 import type { Redis } from 'ioredis';
 import type { Etcd3, Lease } from 'etcd3';
@@ -56,7 +56,7 @@ async function planOf(
   }
 }
 
-/** What the plan says of each guard, as `level state`. */
+/** Returns each guard's result as `level state`. */
 async function guardsOf(
   ...asked: Parameters<typeof planOf>
 ): Promise<Readonly<Record<string, string>>> {
@@ -68,13 +68,13 @@ async function guardsOf(
   return Object.fromEntries(guards.map(words));
 }
 
-/** The guard that judges the watching is out of the way. */
+/** Overrides the `no-renewal` guard. */
 const unjudged = {
   observe: 'auto',
   overrides: new Map([['no-renewal', 'the pod is gone']]),
 } as const;
 
-/** On every kind of server: what is overridden is not waited for, and the plan says so. */
+/** Tests that overriding `no-renewal` skips the observation, and that the plan reports this. */
 function notWatchedInVain(target: () => string, name: string, take: () => Promise<unknown>): void {
   test('the lease is not watched where no-renewal is overridden', async () => {
     await take();
@@ -89,7 +89,7 @@ function notWatchedInVain(target: () => string, name: string, take: () => Promis
   });
 }
 
-/** What a lock without any trouble has on every backend. */
+/** Expected guard states for a healthy lock on every backend. */
 const everywhere = {
   'right-cluster': 'hard ok', // G1
   'writable-side': 'hard ok', // G2
@@ -125,7 +125,7 @@ function judge(target: () => string, name: string, rows: readonly Row[]): void {
   }
 }
 
-/** Asked of nobody: what holds on every kind of server alike. */
+/** A production request, for the cases that all backends share. */
 const production = { production: 'prod', interactive: true } as const;
 const common = (make: () => Promise<unknown>): readonly Row[] => [
   ['same-grant', 'hard refused', 'no terminal, no --expect', make, { interactive: false }],
@@ -155,7 +155,7 @@ describe('on Redis', () => {
   const name = 'lock:job';
   const take = (): Promise<unknown> => raw.set(name, token, 'PX', 600_000);
 
-  test('a lock without any trouble', async () => {
+  test('reports the expected guard states for a healthy lock', async () => {
     await take();
     expect(await guardsOf(lab.target, name, {})).toEqual({
       ...everywhere,
@@ -201,7 +201,7 @@ describe('on etcd', () => {
     await take();
   };
 
-  test('a lock without any trouble', async () => {
+  test('reports the expected guard states for a healthy lock', async () => {
     await take();
     expect(await guardsOf(lab.target, name, {})).toEqual({
       ...everywhere,
@@ -236,7 +236,7 @@ describe('on etcd', () => {
     ['fence', 'hard ok', 'a floor is written', take, { fenceFloor: parseText('/fences/job') }],
   ]);
 
-  /** The client library renews it at a third of its length. */
+  /** The client library renews the lease after a third of its TTL. */
   async function keptAlive(): Promise<void> {
     const lease = raw.lease(6);
     const id = BigInt(await lease.grant()).toString(16);
@@ -264,7 +264,7 @@ describe('on ZooKeeper', () => {
     await take();
   };
 
-  test('a lock without any trouble', async () => {
+  test('reports the expected guard states for a healthy lock', async () => {
     await take();
     expect(await guardsOf(lab.target, name, {})).toEqual({
       ...everywhere,

@@ -1,25 +1,25 @@
-/** What a release race counts, how often its dangerous moments must have come, and how it is told. */
+/** Counters, close-call quotas and reporting for the release race. */
 import type { ReleaseResult } from '../../../../src/domain/lock/release.ts';
 
 export interface Tally {
   rounds: number;
-  /** Rounds in which the next owner's record has the name of the first one's. */
+  /** Rounds in which the next owner reuses the record name. */
   reusedNames: number;
-  /** The release was first. */
+  /** The release won the race. */
   released: number;
-  /** The record was gone, and the next owner's not there yet. */
+  /** The old record was gone, and the next owner's did not exist yet. */
   gone: number;
-  /** The next owner's record was there when the release acted. */
+  /** The next owner's record existed when the release ran. */
   changedHands: number;
   /** Changed after the release's check: the write failed or, on ZooKeeper, a later read saw it. */
   refusedByServer: number;
-  /** Of these, the ones in which the next owner's record was there: nothing else saved it. */
+  /** The subset of `refusedByServer` in which only that check protected the next owner's record. */
   savedByServer: number;
-  /** The next owner's record was missing, or another's, at the end. */
+  /** At the end, the next owner's record was missing or had a different owner. */
   foreign: number;
-  /** It was there, but its data were not its owner's. */
+  /** The next owner's record existed, but its data had changed. */
   altered: number;
-  /** What this race must not bring: refusals, unknown outcomes … */
+  /** Unexpected results, such as refusals and unknown outcomes. */
   readonly other: ReleaseResult[];
 }
 
@@ -45,8 +45,8 @@ export interface Quota {
 }
 
 /**
- * The close calls without which a race proves nothing. They are shares of the planned `rounds`,
- * so that extending a race does not raise them.
+ * Returns the minimum numbers of close calls for a meaningful race. They are fractions of the
+ * planned `rounds`, so extending a race does not raise them.
  */
 export function quotas(tally: Tally, rounds: number): readonly Quota[] {
   const reusedNames = (tally.reusedNames / tally.rounds) * rounds;
@@ -60,7 +60,7 @@ export function quotas(tally: Tally, rounds: number): readonly Quota[] {
   ];
 }
 
-/** Nothing went wrong, but too little could have. */
+/** Reports whether the race had no failures but too few close calls. */
 export function lacksMoments(tally: Tally, rounds: number): boolean {
   const clean = tally.foreign === 0 && tally.other.length === 0;
   return clean && quotas(tally, rounds).some(({ of, min }) => of < min);

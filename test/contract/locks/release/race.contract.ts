@@ -1,8 +1,8 @@
 /**
- * The release race: a guarded release against an owner that loses the lock and another that takes
- * it, many times over. Judged by one question, asked over a separate connection once all three
- * are done: is the new owner's record still there? To show that the question can be answered with
- * no, the same race is run with releases that are wrong, until they are caught.
+ * Repeatedly races a guarded release against one owner that loses the lock and another that
+ * acquires it. After all three finish, a separate connection checks that the new owner's record
+ * still exists. To show that this check can fail, the race also runs unsafe releases until it
+ * catches them.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
@@ -13,28 +13,27 @@ import type { ReleaseResult } from '../../../../src/domain/lock/release.ts';
 import type { ReleaseArena, Round } from './arenas/arena.ts';
 import { lacksMoments, newTally, quotas, tellNaive, tellRace, type Tally } from './race-tally.ts';
 
-/** Locks that are fought over at the same time. */
+/** Number of concurrent rounds. */
 const concurrency = 40;
-/** A wrong release must be caught so often … */
+/** Number of times that each unsafe release must be caught. */
 const wantedCatches = 5;
-/** … in so many rounds, or the race is worth nothing and the test fails. */
+/** The test fails if `wantedCatches` is not reached within this many rounds. */
 const naiveRounds = 4_000;
 const seed = process.env.FENCEPOST_TEST_SEED ?? '20261202';
 
-/** Undefined: a wrong release says nothing of itself. */
+/** Unsafe releases return undefined. */
 type Release = (seen: LockDetail) => Promise<ReleaseResult | undefined>;
 
-/** How long a race is. */
 export interface RaceLength {
   readonly rounds: number;
   /**
-   * A short race in which the dangerous moments were too few goes on for as many rounds again, at
-   * most so many times: a busy machine may keep the actors apart. Default: it never does.
+   * Maximum number of times to run `rounds` more rounds if there were too few close calls, as can
+   * happen on a busy machine. Defaults to 0.
    */
   readonly prolongations?: number;
 }
 
-/** Registers the race of one layout. The rounds that were run are printed. */
+/** Registers the race for one convention. The tests print their round counts. */
 export function describeReleaseRace(
   name: string,
   open: () => Promise<ReleaseArena>,
@@ -73,7 +72,7 @@ export function describeReleaseRace(
       const guarded: Release = (seen) =>
         arena().backend.release(seen, { timeoutMs: 10_000 }, never());
       const tally = newTally();
-      // An extended race keeps the timing that it has learned.
+      // An extended race keeps its calibrated timing.
       const paces = new Map<string, Pace>();
       let stretches = 0;
       do {
@@ -90,7 +89,7 @@ export function describeReleaseRace(
       }
     }, 1_200_000);
 
-    test('the same race catches every release that is known to be wrong', async () => {
+    test('the race catches every known unsafe release', async () => {
       expect(arena().naive.length).toBeGreaterThan(0);
       for (const naive of arena().naive) {
         const tally = newTally();
@@ -119,7 +118,7 @@ interface Race {
   readonly enough: ((tally: Tally) => boolean) | undefined;
 }
 
-/** Adds what the rounds bring to `tally`. */
+/** Runs the rounds and adds their results to `tally`. */
 async function runRace(arena: ReleaseArena, tally: Tally, race: Race): Promise<void> {
   const limit = pLimit(concurrency);
   const { paces } = race;
@@ -129,7 +128,7 @@ async function runRace(arena: ReleaseArena, tally: Tally, race: Race): Promise<v
     const random = seededRandom(seed, String(number));
     const of = { number, ends: random() < 0.5 ? 'release' : 'expiry' } as const;
     const reusesName = arena.reusesName(of);
-    // A loss takes its time, which depends on how it comes; so does seeing it.
+    // Timing depends on how the grant ends and how the release detects that.
     const kind = `${of.ends} ${reusesName}`;
     const pace = paces.get(kind) ?? new Pace(reusesName);
     paces.set(kind, pace);
@@ -171,9 +170,9 @@ function count(tally: Tally, said: ReleaseResult, meaning: Meaning): void {
 }
 
 /**
- * How long a release takes here and now, and how long it waits for the loss. That is steered by what
- * releases find, so that they are first about as often as they meet the next owner's record, on a
- * fast server and on a slow one. A wrong release does not say what it found: it waits at random.
+ * Tracks release latency and the delay between the loss and the release. Outcomes adjust the delay
+ * so that, at any server speed, releases win about as often as they find the next owner's record.
+ * Unsafe releases report no outcome, so their delay is random.
  */
 class Pace {
   releaseMs = 2;
@@ -182,16 +181,16 @@ class Pace {
   #steered = false;
 
   constructor(reusesName: boolean) {
-    // Gone is not late enough where the next owner's record can be seen.
+    // If names are reused, aim later than "gone" to hit the next owner's record.
     this.#gone = reusesName ? -0.006 : -0.03;
   }
 
-  /** By how much of its own time the release starts after the loss; negative: before. */
+  /** Returns the delay after the loss, in release durations. A negative value starts before it. */
   lead(random: () => number): number {
     return this.#steered ? this.#lead : random() * 8 - 1;
   }
 
-  /** Follows slowly: one stalled round must not pull all others apart. */
+  /** Adapts slowly, so that one stalled round does not skew the others. */
   add(tookMs: number, found: Meaning | undefined): void {
     this.releaseMs += (Math.min(tookMs, this.releaseMs * 4) - this.releaseMs) / 50;
     if (found === undefined) return;
@@ -201,14 +200,14 @@ class Pace {
   }
 }
 
-/** Nobody interrupts a round. A signal of its own, because they gather listeners. */
+/** Returns a signal that is never aborted. A shared one would accumulate listeners. */
 function never(): AbortSignal {
   return new AbortController().signal;
 }
 
 interface Ended {
   readonly said: ReleaseResult | undefined;
-  /** The next owner's record was missing, or another's, at the end. */
+  /** At the end, the next owner's record was missing or had a different owner. */
   readonly foreign: boolean;
   readonly altered: boolean;
 }
@@ -237,7 +236,7 @@ async function playRound(
       return answer;
     }),
     delayed(loss, () => arena.lose(ref, first, of)),
-    // A little earlier, so that an attempt is under way when the lock becomes free.
+    // Start slightly early, so that an attempt is in flight when the lock becomes free.
     delayed(loss - within(releaseMs / 2), () => arena.takeNext(ref, next)),
   ]);
   const record = await arena.readRecord(ref);

@@ -1,4 +1,4 @@
-/** Accounts that may read a part, and sessions whose token runs out under a long watch. */
+/** Accounts with partial read access, and auth tokens that expire during a session. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { EtcdConnection } from '../../../../src/systems/etcd/client/connection.ts';
@@ -36,11 +36,11 @@ afterAll(() => {
   raw.close();
 });
 
-describe('an account that may read a part of a lock', () => {
+describe('an account with partial read access to a lock', () => {
   test.each([
     ['onequeue', '/locks/build', 'the key /locks/build itself'],
     ['onekey', '/locks/single', 'the keys under /locks/single/'],
-  ])('as %s, it sees %s and is told that %s is hidden', async (user, name, hidden) => {
+  ])('%s sees %s, with a note that it cannot read %s', async (user, name, hidden) => {
     await enter(raw, parseText('/locks/build'), 'a', 300);
     await raw.kv.put({ key: Buffer.from('/locks/single'), value: Buffer.from('s') });
     const backend = await openTarget(as(user));
@@ -56,7 +56,7 @@ describe('an account that may read a part of a lock', () => {
     }
   });
 
-  test('ending a session is unknown, not done, where not all that fell could be watched', async () => {
+  test('ending a session is unknown if not all affected keys could be watched', async () => {
     const held = await enter(raw, parseText('/locks/partly'), 'a', 300);
     const backend = await openTarget(as('locks'));
     try {
@@ -75,11 +75,11 @@ describe('an account that may read a part of a lock', () => {
   });
 });
 
-describe('a token that runs out', () => {
-  /** Longer than a token lives: its owner is looked for once a second. */
+describe('auth token expiry', () => {
+  /** Waits for the token to expire. The server checks once a second. */
   const untilOver = (): Promise<void> => elapsed(tokenTtlMs + 2_000);
 
-  test('under a watch does not end it', async () => {
+  test('does not end a watch', async () => {
     const connection = new EtcdConnection(parseTarget(as('locks')), options);
     try {
       const watched = { from: Buffer.from('/locks/w'), end: undefined, previous: false };
@@ -94,7 +94,7 @@ describe('a token that runs out', () => {
     }
   });
 
-  test('between two looks is renewed without a word', async () => {
+  test('between requests triggers transparent reauthentication', async () => {
     const held = await enter(raw, parseText('/locks/long'), 'a', 300);
     const relay = await countingRelay(as('locks'));
     const backend = await openTarget(relay.url);
@@ -115,7 +115,7 @@ describe('a token that runs out', () => {
     }
   });
 
-  test.each(['renews', 'releases'])('leaves a lock client its lock: it still %s', async (act) => {
+  test.each(['renews', 'releases'])('does not affect a lock client, which still %s its lock', async (act) => {
     const protocol = await openProtocol('etcd-lease', 'etcd');
     const client = await protocol.connect({
       target: parseTarget(as('locks')),

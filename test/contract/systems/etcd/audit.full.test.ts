@@ -1,4 +1,4 @@
-/** What the audit reads of real etcd clusters: each check that a lab can be made to pass and to fail. */
+/** Audits real etcd clusters, covering each check that a lab can make pass and fail. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findCheck } from '../../../helpers/audit-checks.ts';
@@ -40,7 +40,7 @@ async function judgements(url: string): Promise<Judgements> {
 const put = (key: string, lease: string) =>
   raw.kv.put({ key: Buffer.from(key), value: Buffer.from('host-1'), lease });
 
-/** A member that lags behind on a busy machine has not heard of the lease yet. */
+/** Reports whether every member has the lease. Members can lag on a busy machine. */
 async function everywhere(lease: string): Promise<boolean> {
   const members = three.lab.servers.map(({ port }) => rawEtcd(`etcd://127.0.0.1:${port}`));
   try {
@@ -52,14 +52,14 @@ async function everywhere(lease: string): Promise<boolean> {
 }
 
 describe('an audit of etcd', () => {
-  test('passes three members that are well, and their locks on leases of their own', async () => {
+  test('passes three healthy members and a lock with its own lease', async () => {
     const lease = await grantLease(raw, 60 * 4);
     await put('/locks/a/1', lease);
     await until('every member knows the lease', () => everywhere(lease));
     const found = await judgements(three.target);
     const well = ['E01', 'E02', 'E05', 'E06', 'E07', 'E08', 'E09', 'E10', 'E13', 'E15'];
     expect(statesOf(found, well)).toEqual(all('pass', well));
-    // Of the disk and of elections only a busy machine knows; they were told, at least.
+    // Disk and election results depend on machine load, so only require that they are known.
     for (const id of ['E03', 'E04', 'E14']) expect(found.get(id)?.state).not.toBe('unknown');
     expect(statesOf(found, ['E11', 'E12', 'X03'])).toEqual({
       E11: 'fail',
@@ -68,13 +68,13 @@ describe('an audit of etcd', () => {
     });
   });
 
-  test('asked through one member it does not pass what is about all', async () => {
+  test('reports cluster-wide checks as unknown if the target lists only one member', async () => {
     const [first = ''] = three.target.split(',');
     const found = await judgements(first);
     expect(statesOf(found, ['E02', 'E10'])).toEqual({ E02: 'unknown', E10: 'unknown' });
   });
 
-  test('fails locks without a lease, with a short one, and on one lease with others', async () => {
+  test('fails locks with a missing, short or shared lease', async () => {
     const shared = await grantLease(raw, 30);
     await put('/locks/immortal/1', '0');
     await put('/locks/short/1', await grantLease(raw, 3));
@@ -92,7 +92,7 @@ describe('an audit of etcd', () => {
     expect((await judgements(three.target)).get('E15')?.state).toBe('fail');
   });
 
-  test('fails one member alone, its full database and its alarm', async () => {
+  test('fails a single member with a full database and an active alarm', async () => {
     const full = rawEtcd(tiny.target);
     const filler = { key: Buffer.from('/filler'), value: Buffer.alloc(8000) };
     await until('the alarm is raised', () =>
@@ -112,7 +112,7 @@ describe('an audit of etcd', () => {
 describe('with users', () => {
   const as = (user: string) => three.target.replace('etcd://', `etcd://${user}:pw@`);
 
-  test('tells who may write, to each as much as their role allows', async () => {
+  test('reports write access as far as the auditing account can see it', async () => {
     const every = { key: Buffer.of(0), range_end: Buffer.of(0) };
     await addUser(raw, { name: 'reader', password: 'pw' }, { permType: 'Read', ...every });
     await addUser(raw, { name: 'app', password: 'pw' }, { permType: 'Readwrite', ...every });
@@ -128,7 +128,7 @@ describe('with users', () => {
     expect((await judgements(as('root'))).get('E12')?.state).toBe('pass');
   });
 
-  test('tells what an application may do with its locks, by the ranges of its roles', async () => {
+  test("derives an application's lock permissions from its roles' key ranges", async () => {
     const rights = async (user: string, asked = 'root') => {
       const opening = openTarget(as(asked));
       const found = await auditOf(
@@ -139,7 +139,7 @@ describe('with users', () => {
       );
       return judgementsOf(found).get('E17');
     };
-    // By one member: another may still have the users of before, and refuses.
+    // Use one member. Another could have a stale user list and reject the request.
     const rooted = rawEtcd(as('root').replace(/,.*/, ''));
     const range = { key: Buffer.from('/own/'), range_end: Buffer.from('/own0') };
     await addUser(rooted, { name: 'own', password: 'pw' }, { permType: 'Readwrite', ...range });

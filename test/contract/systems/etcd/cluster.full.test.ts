@@ -1,4 +1,4 @@
-/** A cluster of three: a member down, no quorum, a new leader while a lease is watched. */
+/** A three-member cluster: member failure, quorum loss and a leader change during sampling. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Etcd3 } from 'etcd3';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -36,7 +36,7 @@ afterAll(() => {
   raw.close();
 });
 
-/** Starts whatever was killed. */
+/** Restarts all killed members. */
 async function restartAll(): Promise<void> {
   for (const { name: server } of lab.lab.servers) {
     await lab.lab.start(server).catch((error: unknown) => {
@@ -51,7 +51,7 @@ async function look(): Promise<LockDetail> {
   return seen;
 }
 
-/** The member at which the adapter asks. */
+/** Returns the name of the member that the adapter queries. */
 async function memberInUse(): Promise<string> {
   const { endpoint } = (await look()).server;
   const server = lab.lab.servers.find(({ port }) => endpoint.endsWith(`:${port}`));
@@ -60,7 +60,7 @@ async function memberInUse(): Promise<string> {
 }
 
 describe('with one member of three down', () => {
-  test('the others answer, and the probe names the one that does not', async () => {
+  test('listing works, and the probe reports the unreachable member', async () => {
     const gone = await memberInUse();
     await lab.lab.kill(gone);
     const rows = await collect(backend.list(everyLock, forever).locks);
@@ -77,7 +77,7 @@ describe('with one member of three down', () => {
     });
   });
 
-  test('a release goes to a living member', async () => {
+  test('a release fails over to a running member', async () => {
     const seen = await look();
     await lab.lab.kill(await memberInUse());
     const result = await backend.release(seen, { timeoutMs: 5_000 }, forever);
@@ -87,7 +87,7 @@ describe('with one member of three down', () => {
 });
 
 describe('a new leader while a lease is watched', () => {
-  test('what was seen across it is discarded, and it is said why', async () => {
+  test('discards the sample and reports the reason', async () => {
     const seen = await look();
     let moved: Promise<void> | undefined;
     const sample = await backend.sample(seen, 10_000, forever, () => {
@@ -109,7 +109,7 @@ describe('without a quorum', () => {
     await Promise.all(others.map((one) => lab.lab.kill(one.name)));
   }
 
-  test('reading and releasing end with a sentence and exit code 4, and in time', async () => {
+  test('list and release fail with no-leader and exit code 4 instead of hanging', async () => {
     const seen = await look();
     await keepOnly(await memberInUse());
     const noLeader = {
@@ -125,7 +125,7 @@ describe('without a quorum', () => {
     expect(ran.stderr).toContain('has no leader');
   }, 60_000);
 
-  test('a transaction that the last member took and could not decide is unknown', async () => {
+  test('a transaction that the last member received but could not commit is unknown', async () => {
     const [member] = lab.lab.servers;
     const relay = await countingRelay(`etcd://127.0.0.1:${member?.port ?? 0}`);
     const through = await openTarget(relay.url);
@@ -139,7 +139,7 @@ describe('without a quorum', () => {
       });
       expect(relay.count('Txn')).toBe(1);
       await restartAll();
-      // Whichever it was: with the quorum back it is decided, and a look tells.
+      // Either outcome is valid. Once the quorum is restored, a read shows which occurred.
       expect([undefined, 'a']).toContain(await valueAt(raw, held.key));
     } finally {
       await through.close();

@@ -1,4 +1,4 @@
-/** The etcd adapter against the contract of all backends, with queues of keys, on a cluster with users. */
+/** Runs the backend contract on etcd, with key queues and authentication enabled. */
 import { beforeAll } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';

@@ -1,7 +1,4 @@
-/**
- * A relay in front of a lab's etcd that counts the requests of each kind and can do something
- * between a request's leaving the client and its reaching the server.
- */
+/** An etcd relay that counts requests by method and can run an action while one is in flight. */
 import { startHttp2Relay } from '../../../../src/proxy/http2-relay.ts';
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
 import { etcdWire } from '../../../../src/systems/etcd/protocols/client.ts';
@@ -11,18 +8,18 @@ export interface CountingRelay {
   readonly proxy: WorkerProxy;
   /** `etcd://127.0.0.1:port`, with `user:password@` when the target had it. */
   readonly url: string;
-  /** How often a gRPC method was called so far, e.g. `Txn`. */
+  /** Returns the number of calls to a gRPC method, such as `Txn`. */
   count(method: string): number;
-  /** Does `act` while the next request of this method is on its way; the request waits for it. */
+  /** Runs `act` while the next request of this method is delayed. */
   before(method: string, act: () => Promise<unknown>): void;
-  /** The same for every request of this method, until `stop`. */
+  /** Like `before`, but for every request of this method until `stop`. */
   beforeEach(method: string, act: () => Promise<unknown>): void;
-  /** Ends what `beforeEach` began. */
+  /** Removes all `beforeEach` actions. */
   stop(): void;
   close(): Promise<void>;
 }
 
-/** A request that something is done before waits for so long. */
+/** How long an intercepted request is delayed. */
 const heldMs = 250;
 
 export async function countingRelay(url: string): Promise<CountingRelay> {

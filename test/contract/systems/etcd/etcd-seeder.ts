@@ -1,4 +1,4 @@
-/** Takes, renews and steals etcd locks by a raw client, and other raw access for etcd tests. */
+/** Raw etcd client helpers for tests, including acquiring, renewing and stealing locks. */
 import { Etcd3 } from 'etcd3';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import {
@@ -39,7 +39,7 @@ export function hex(lease: string): string {
   return BigInt(lease).toString(16);
 }
 
-/** Grants a lease of whole seconds; the id as a decimal string. */
+/** Grants a lease and returns its ID in decimal. */
 export async function grantLease(raw: Etcd3, seconds: number, id = '0'): Promise<string> {
   return (await raw.leaseClient.leaseGrant({ TTL: seconds, ID: id })).ID;
 }
@@ -63,13 +63,13 @@ export async function enter(
   return { ref: { name }, owner: stringToText(owner), key, lease };
 }
 
-/** The record of one contender, if it is still there. */
+/** Returns the key's value, or undefined if the key does not exist. */
 export async function valueAt(raw: Etcd3, key: Text): Promise<Text | undefined> {
   const [found] = (await raw.kv.range({ key: bytes(key) })).kvs;
   return found === undefined ? undefined : bytesToText(found.value);
 }
 
-/** Election keys: one contender, which is the holder. */
+/** Seeds election keys with the holder as the only contender. */
 export function queueSeeder(url: string): Seeder {
   const raw = rawEtcd(url);
   const taken = new Map<SeededGrant, EtcdGrant>();
@@ -116,7 +116,7 @@ export function queueSeeder(url: string): Seeder {
   };
 }
 
-/** A role over a range of keys, and a user who has only it. */
+/** Creates a user with a single role that covers one key range. */
 export async function addUser(
   raw: Etcd3,
   user: { readonly name: string; readonly password: string },
@@ -132,7 +132,7 @@ export async function addUser(
   await raw.auth.userGrantRole({ user: user.name, role: user.name });
 }
 
-/** Creates root and switches users on. From now on only signed-in clients are served. */
+/** Creates the root user and enables authentication. */
 export async function enableUsers(raw: Etcd3, rootPassword: string): Promise<void> {
   await raw.auth.roleAdd({ name: 'root' });
   await raw.auth.userAdd({ name: 'root', password: rootPassword });

@@ -1,4 +1,4 @@
-/** Situations from the field, set up as etcdctl would, seen through the adapter. */
+/** Real-world cases, set up as etcdctl would and read through the adapter. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -41,7 +41,7 @@ describe('a queue of three whose second member dies', () => {
   });
   beforeEach(async () => {
     await raw.delete().all();
-    // The first lease has the greatest id: the names are in another order than the queue.
+    // Lease IDs descend, so that key order differs from queue order.
     a = await enter(raw, parseText(name), 'a', 300, '7587862190000000300');
     b = await enter(raw, parseText(name), 'b', 300, '7587862190000000200');
     c = await enter(raw, parseText(name), 'c', 300, '7587862190000000100');
@@ -57,7 +57,7 @@ describe('a queue of three whose second member dies', () => {
     raw.close();
   });
 
-  test('the first to come holds, the third waits with its own lease, and the second is gone', async () => {
+  test('reports the first as holder and the third as the only waiter, with its own lease', async () => {
     const lock = await look(backend, name);
     expect(valueOf(lock.holders)).toMatchObject([{ owner: 'a', record: a.key, holds: 1 }]);
     expect(lock.lease).toMatchObject({ kind: 'ttl', grantedMs: { value: 300_000 } });
@@ -77,7 +77,7 @@ describe('a queue of three whose second member dies', () => {
     expect(waiting?.kind === 'ttl' && waiting.ttlMs).toBeGreaterThan(290_000);
   });
 
-  test('a release deletes exactly the key of the first, and the third has a greater fence', async () => {
+  test("a release deletes only the holder's key, and the next holder has a larger fencing token", async () => {
     const lock = await look(backend, name);
     expect(backend.preview(lock, {})).toMatchObject({
       deletes: [{ record: a.key }],
@@ -90,14 +90,14 @@ describe('a queue of three whose second member dies', () => {
     expect(fenceOf(next)).toBeGreaterThan(fenceOf(lock));
   });
 
-  test('an owner that lets go between plan and confirmation costs the next one nothing', async () => {
+  test('the next holder is unaffected if the owner releases between plan and confirmation', async () => {
     const lock = await look(backend, name);
     await raw.kv.deleteRange({ key: bytes(a.key) });
     expect((await backend.release(lock, how, forever)).outcome).toBe('already-gone');
     expect(await valueAt(raw, c.key)).toBe('c');
   });
 
-  test('an owner that came again under the same lease and name is another grant', async () => {
+  test('a key recreated with the same name and lease is a new grant', async () => {
     const lock = await look(backend, name);
     await raw.kv.deleteRange({ key: bytes(a.key) });
     await raw.kv.put({ key: bytes(a.key), value: Buffer.from('a'), lease: a.lease });
@@ -136,7 +136,7 @@ describe('a cluster with users', () => {
     raw.close();
   });
 
-  /** What a user is told who lists a pattern. */
+  /** Returns the error that `user` gets when listing `pattern`. */
   async function refusal(user: string, pattern?: string): Promise<Record<string, unknown>> {
     const backend = await openTarget(as(user));
     const query = { ...everyLock, pattern: pattern === undefined ? undefined : parseText(pattern) };
@@ -159,25 +159,25 @@ describe('a cluster with users', () => {
     ]);
   });
 
-  test('listing everything is refused as a range that is too wide, and the readable one is named', async () => {
+  test('listing all keys is refused, and the hint names the readable prefix', async () => {
     const told = await refusal('op:oppw');
     expect(told).toMatchObject({ code: 'range-refused', exitCode: 4 });
     expect(told.message).toMatch(/do not allow reading the whole range \(every key\)/);
     expect(told.hint).toContain('fencepost ls "/locks/*"');
   });
 
-  test('a prefix next door is refused in the same way, and so is a lock in it', async () => {
+  test('listing another prefix or inspecting a lock in it is refused', async () => {
     expect(await refusal('op:oppw', '/other/*')).toMatchObject({ code: 'range-refused' });
     await expect(look(op, '/other/build')).rejects.toMatchObject({ code: 'range-refused' });
   });
 
-  test('an account without any role is told to ask for a prefix', async () => {
+  test('an account without roles gets a hint to specify a prefix', async () => {
     const told = await refusal('nobody:nopw');
     expect(told).toMatchObject({ code: 'range-refused' });
     expect(told.hint).toContain('specify a readable prefix');
   });
 
-  test('a wrong password, no password, no user and no permission are four sentences', async () => {
+  test('wrong password, missing password, missing user and missing permission have distinct messages', async () => {
     const told = await Promise.all([
       refusal('op:WrongPassword'),
       refusal('op'),

@@ -1,4 +1,4 @@
-/** History on etcd: what compaction takes away, before and while it is read. */
+/** Lock history on etcd, with compaction before and during the read. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -39,7 +39,7 @@ interface Past {
   readonly complete: Known<string>;
 }
 
-/** Each hold as `owner how`. */
+/** Reads the history and formats each grant as `owner how`. */
 async function past(): Promise<Past> {
   const history = backend.history({ name }, forever);
   const records: readonly FenceRecord[] = await collect(history.records);
@@ -66,7 +66,7 @@ async function compact(revision: bigint): Promise<void> {
 }
 
 describe('a history', () => {
-  test('tells every holder in order, and how each hold ended as far as etcd tells', async () => {
+  test('lists every holder in order, with how each grant ended', async () => {
     await holdOnce('a');
     const b = await enter(raw, name, 'b', 300);
     const c = await enter(raw, name, 'c', 300);
@@ -78,7 +78,7 @@ describe('a history', () => {
     });
   });
 
-  test('has fences that grow with each hold, and are the create revisions', async () => {
+  test('uses the create revisions as fencing tokens', async () => {
     const revisions: bigint[] = [];
     for (const owner of ['a', 'b', 'c']) revisions.push(await holdOnce(owner));
     const records = await collect(backend.history({ name }, forever).records);
@@ -88,7 +88,7 @@ describe('a history', () => {
 });
 
 describe('a compaction before the read', () => {
-  test('hides what was before it, and it is said since when the history is whole', async () => {
+  test('hides earlier grants, and the history reports its starting revision', async () => {
     await holdOnce('a');
     const b: EtcdGrant = await enter(raw, name, 'b', 300);
     const until = BigInt((await raw.kv.range({ key: bytes(b.key) })).header.revision);
@@ -101,7 +101,7 @@ describe('a compaction before the read', () => {
     });
   });
 
-  test('of everything leaves the present holder', async () => {
+  test('of all revisions leaves only the current holder', async () => {
     await holdOnce('a');
     const b = await enter(raw, name, 'b', 300);
     await compact(BigInt((await raw.kv.range({ key: bytes(b.key) })).header.revision));
@@ -109,8 +109,8 @@ describe('a compaction before the read', () => {
   });
 });
 
-describe('a compaction while it is read', () => {
-  test('of the start does not break it: what can still be read is, and completeness moves', async () => {
+describe('a compaction during the read', () => {
+  test('leaves the remaining history readable and advances its starting revision', async () => {
     await holdOnce('a');
     const until = await holdOnce('b');
     await holdOnce('c');
@@ -122,7 +122,7 @@ describe('a compaction while it is read', () => {
     expect(relay.count('Watch')).toBeGreaterThan(1);
   });
 
-  test('a second time says that it went on while it was read', async () => {
+  test('is reported if it follows an earlier compaction', async () => {
     const first = await holdOnce('a');
     const b = await enter(raw, name, 'b', 300);
     await deleted(b.key);
@@ -133,7 +133,7 @@ describe('a compaction while it is read', () => {
     let before: number | undefined;
     relay.beforeEach('Watch', async () => {
       before ??= relay.count('Range');
-      // The state at the first compaction was read: the next watch begins right after it.
+      // The adapter has read the state at the first compaction. Its next watch starts there.
       if (relay.count('Range') > before) await (compacting ??= compact(second));
     });
     const seen = await past();
@@ -144,7 +144,7 @@ describe('a compaction while it is read', () => {
     });
   });
 
-  test('between two pages of a listing costs no row, and is told', async () => {
+  test('between two listing pages loses no rows and is reported', async () => {
     const puts = Array.from({ length: 1_200 }, (_, index) => index);
     for (let at = 0; at < puts.length; at += 100) {
       const success = puts.slice(at, at + 100).map((index) => ({

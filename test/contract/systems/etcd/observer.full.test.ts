@@ -1,4 +1,4 @@
-/** The observer of runs asks for a record and then for its lease, which may end in between. */
+/** The run observer reads a record and then its lease. The lease can end between the two reads. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseText, stringToText } from '../../../../src/domain/text.ts';
@@ -23,7 +23,7 @@ afterAll(async () => {
   raw.close();
 });
 
-test('a lease that is revoked while it is looked at was not out of time', async () => {
+test('a lease revoked during a read is reported as session-ended, not expired', async () => {
   const causes = new Map<string, number>();
   for (let round = 1; round <= rounds; round += 1) {
     const lock = `jobs/${round}`;

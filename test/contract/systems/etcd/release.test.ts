@@ -1,4 +1,4 @@
-/** Releases on etcd beyond the contract: races, holds, immortal keys, sessions, fence floors. */
+/** etcd-specific release tests: races, holds, keys without leases, sessions and fence floors. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -60,8 +60,8 @@ function createdAt(lock: LockDetail): bigint {
   return lock.fence.token;
 }
 
-describe('between the last look and the transaction', () => {
-  test('a lock that changes hands is not touched, and what is there is told', async () => {
+describe('between the last read and the transaction', () => {
+  test('a lock that changes hands is preserved, and the new record is reported', async () => {
     const a = await enter(raw, name, 'a', 300);
     const seen = await look();
     relay.before('Txn', () => raw.kv.put({ key: bytes(a.key), value: Buffer.from('b') }));
@@ -73,7 +73,7 @@ describe('between the last look and the transaction', () => {
     expect(relay.count('Txn')).toBe(1);
   });
 
-  test('a lock that its owner lets go is already gone', async () => {
+  test('a lock that its owner releases is reported as already-gone', async () => {
     const a = await enter(raw, name, 'a', 300);
     const seen = await look();
     relay.before('Txn', () => raw.kv.deleteRange({ key: bytes(a.key) }));
@@ -82,7 +82,7 @@ describe('between the last look and the transaction', () => {
 });
 
 describe('a key without a lease', () => {
-  test('one that a plain put detached stays for ever, and is said to', async () => {
+  test('is reported as never expiring after a plain put detaches it', async () => {
     const a = await enter(raw, name, 'a', 300);
     await raw.kv.put({ key: bytes(a.key), value: Buffer.from('a') });
     const lock = await look();
@@ -93,7 +93,7 @@ describe('a key without a lease', () => {
     expect((await look()).state).toBe('no-ttl');
   });
 
-  test('it is released by its revisions, and there is no session that could be ended', async () => {
+  test('can be released, but not with endSession', async () => {
     const a = await enter(raw, name, 'a', 300);
     await raw.kv.put({ key: bytes(a.key), value: Buffer.from('a') });
     const lock = await look();
@@ -104,7 +104,7 @@ describe('a key without a lease', () => {
     expect(await valueAt(raw, a.key)).toBeUndefined();
   });
 
-  test('one that was put on its lease again since it was seen is another grant', async () => {
+  test('is a new grant if it is reattached to its lease after inspection', async () => {
     const a = await enter(raw, name, 'a', 300);
     await raw.kv.put({ key: bytes(a.key), value: Buffer.from('a') });
     const seen = await look();
@@ -117,7 +117,7 @@ describe('a key without a lease', () => {
 describe('a hold', () => {
   const hold = { owner: stringToText('operator-4711'), ttlMs: 30_000 };
 
-  test('keeps the queue out under the same fence until its own lease ends', async () => {
+  test('keeps the fencing token and blocks waiters until its lease ends', async () => {
     const a = await enter(raw, name, 'a', 300);
     const c = await enter(raw, name, 'c', 300);
     const seen = await look();
@@ -133,7 +133,7 @@ describe('a hold', () => {
     expect(valueOf((await look()).holders)).toMatchObject([{ owner: 'c', record: c.key }]);
   });
 
-  test('that comes too late leaves nothing behind, not even its lease', async () => {
+  test('that loses a race does not leak its lease', async () => {
     const a = await enter(raw, name, 'a', 300);
     const seen = await look();
     const before = (await raw.leaseClient.leaseLeases()).leases.length;
@@ -151,7 +151,7 @@ describe('ending the session', () => {
     await raw.kv.put({ key: Buffer.from(key), value: Buffer.from('x'), lease });
   }
 
-  test('what falls with it is in the plan and in the result', async () => {
+  test('lists the other deleted keys in the plan and the result', async () => {
     const a = await enter(raw, name, 'a', 300);
     await alsoOn(a, `/service/${count}`);
     const seen = await look();
@@ -168,7 +168,7 @@ describe('ending the session', () => {
     expect(await valueAt(raw, parseText(`/service/${count}`))).toBeUndefined();
   });
 
-  test('a lock that the owner took after the transaction is told as removed from a stranger', async () => {
+  test('reports a lock acquired after the transaction as foreign-removed', async () => {
     const a = await enter(raw, name, 'a', 300);
     await alsoOn(a, `/service/${count}`);
     relay.before('LeaseRevoke', () => alsoOn(a, `/newer/${count}`));
@@ -200,14 +200,14 @@ describe('ending the session', () => {
     }
   });
 
-  test('without it, the lease and what hangs on it live on', async () => {
+  test('is off by default, so the lease and its other keys survive', async () => {
     const a = await enter(raw, name, 'a', 300);
     await alsoOn(a, `/service/${count}`);
     expect((await release(await look())).outcome).toBe('released');
     expect(await valueAt(raw, parseText(`/service/${count}`))).toBe('x');
   });
 
-  test('a grant that is gone costs nobody a session', async () => {
+  test('does not revoke the lease if the grant is already gone', async () => {
     const a = await enter(raw, name, 'a', 300);
     await alsoOn(a, `/service/${count}`);
     const seen = await look();
@@ -228,7 +228,7 @@ describe('a fence floor', () => {
     await raw.kv.put({ key: bytes(floor), value: Buffer.from(value), lease });
   }
 
-  test('is written in the same step: above the token released, and not above the next one', async () => {
+  test('is written atomically, above the released token and at most the next one', async () => {
     await enter(raw, name, 'a', 300);
     await enter(raw, name, 'c', 300);
     const seen = await look();
@@ -245,7 +245,7 @@ describe('a fence floor', () => {
     expect(relay.count('Txn')).toBe(1);
   });
 
-  test('never goes down', async () => {
+  test('never decreases', async () => {
     await setFloor('999999999999');
     await enter(raw, name, 'a', 300);
     const result = await release(await look(), { fenceFloor: floor });
@@ -254,7 +254,7 @@ describe('a fence floor', () => {
     expect(await valueAt(raw, floor)).toBe('999999999999');
   });
 
-  test('stays as it is when the lock changed hands', async () => {
+  test('is unchanged if the lock changed hands', async () => {
     await setFloor('1');
     const a = await enter(raw, name, 'a', 300);
     const seen = await look();
@@ -264,7 +264,7 @@ describe('a fence floor', () => {
     expect(await valueAt(raw, floor)).toBe('1');
   });
 
-  test('that somebody writes meanwhile makes the whole step do nothing', async () => {
+  test('that is written concurrently aborts the whole transaction', async () => {
     const a = await enter(raw, name, 'a', 300);
     relay.before('Txn', () => setFloor('7'));
     const result = await release(await look(), { fenceFloor: floor });
@@ -276,7 +276,7 @@ describe('a fence floor', () => {
     expect(await valueAt(raw, floor)).toBe('7');
   });
 
-  test('goes with a hold, too', async () => {
+  test('can be combined with a hold', async () => {
     await enter(raw, name, 'a', 300);
     const hold = { owner: stringToText('operator-1'), ttlMs: 30_000 };
     const seen = await look();
@@ -285,7 +285,7 @@ describe('a fence floor', () => {
     expect(await valueAt(raw, floor)).toBe(String(createdAt(seen) + 1n));
   });
 
-  test('never overwrites what is no number, or what a lease would take away', async () => {
+  test('never overwrites a non-numeric value or a leased key', async () => {
     const a = await enter(raw, name, 'a', 300);
     const seen = await look();
     for (const [value, lease, reason] of [

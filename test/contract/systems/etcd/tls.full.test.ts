@@ -1,4 +1,4 @@
-/** etcds:// with a CA of one's own and a client certificate, and each way in which TLS fails. */
+/** etcds:// with a private CA and a client certificate, and TLS failure modes. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import { parseTarget, openProtocol } from '../../../../src/systems/registry.ts';
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-tls-'));
 const file = (name: string): string => join(folder, name);
 
-// Before the lab's own hook: its server reads the files when it starts.
+// Must run before the lab's hook, because the server reads the files at startup.
 beforeAll(() => {
   const ca = makeAuthority('ca');
   const server = makeCertificate('server', ca, 'etcd.test');
@@ -65,7 +65,7 @@ describe('over TLS with a client certificate', () => {
     const way = { workerTls: await issueWorkerTls(parseTarget(url), join(folder, 'run')) };
     const opening = openServiceProxies('A', parseTarget(url), protocol.wire, 0n, way);
     const { proxies, url: proxied } = await opening;
-    // The worker trusts the run, and has no certificate of its own.
+    // The worker trusts the run's CA and has no client certificate.
     expect(proxied).toMatch(/^etcds:\/\/127\.0\.0\.1:\d+\?ca=[^&]+$/);
     const worker = await protocol.connect({
       target: parseTarget(proxied),
@@ -100,12 +100,12 @@ describe('over TLS with a client certificate', () => {
     }
   });
 
-  test('the program lists without a word on stderr but its own', async () => {
+  test('ls prints only its own message to stderr', async () => {
     const { code, stderr } = await fencepost(['ls', '--target', target(client)]);
     expect([code, stderr]).toEqual([0, expect.stringMatching(/^no locks found [^\n]*\n$/)]);
   });
 
-  test('a server name of the certificate is accepted in place of the address', async () => {
+  test('servername can select a name in the certificate instead of the address', async () => {
     const backend = await openTarget(target({ ...client, servername: 'etcd.test' }));
     try {
       expect((await backend.probe(forever)).writable).toEqual({ can: true });
@@ -118,19 +118,19 @@ describe('over TLS with a client certificate', () => {
 describe('when TLS fails', () => {
   const failed = { code: 'tls-failed', exitCode: 4 };
 
-  test('for an unknown CA, it says so', async () => {
+  test('an unknown CA is reported as tls-failed', async () => {
     expect(await failure(target({ ...client, ca: file('other-ca.pem') }))).toMatchObject(failed);
   });
 
-  test('for a name that the certificate does not have, it says so', async () => {
+  test('a server name mismatch is reported as tls-failed', async () => {
     expect(await failure(target({ ...client, servername: 'other.test' }))).toMatchObject(failed);
   });
 
-  test('for want of a client certificate, it says so', async () => {
+  test('a missing client certificate is reported as tls-failed', async () => {
     expect(await failure(target({ ca: client.ca }))).toMatchObject(failed);
   });
 
-  test('for clear text to a TLS port, it asks whether TLS was meant', async () => {
+  test('plaintext to a TLS port gets a hint to use etcds://', async () => {
     expect(await failure(lab.target.replace('etcds://', 'etcd://'))).toMatchObject({
       code: 'target-unreachable',
       exitCode: 4,
@@ -138,7 +138,7 @@ describe('when TLS fails', () => {
     });
   });
 
-  test('for a file that is not there, nothing is connected to', async () => {
+  test('a missing file is rejected before connecting', async () => {
     await expect(openTarget(target({ ...client, key: file('none.key') }))).rejects.toMatchObject({
       code: 'bad-tls-file',
       exitCode: 2,

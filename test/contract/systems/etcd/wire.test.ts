@@ -1,7 +1,7 @@
 /**
- * What goes over the wire when a reply is lost. etcd3 by itself sends a transaction whose connection
- * broke twice more, and then refuses unrelated calls; ours is sent once, and its outcome comes from a
- * read or is unknown.
+ * Wire behavior after a lost reply. By default, etcd3 retries a transaction twice after a
+ * connection failure and then rejects unrelated calls. fencepost sends it once, then determines the
+ * outcome with a read or reports it as unknown.
  */
 import { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -37,13 +37,13 @@ afterAll(() => {
 
 const kinds = ['swallowed', 'lost with its connection'] as const;
 
-/** The reply of the next such transaction is taken away after the server has carried it out. */
+/** Drops the reply to the next matching transaction after the server has executed it. */
 function lose(kind: (typeof kinds)[number], action: 'acquire' | 'release'): void {
   if (kind === 'swallowed') relay.proxy.arm({ what: 'reply', action, nth: 1 });
   else relay.beforeEach('Txn', breakAfterReply);
 }
 
-/** The connection breaks once the server has answered. */
+/** Breaks the connection after the server replies. */
 async function breakAfterReply(): Promise<void> {
   const dropped = (): number => relay.proxy.counters('to-worker').framesDropped;
   const before = dropped();
@@ -52,8 +52,8 @@ async function breakAfterReply(): Promise<void> {
   relay.proxy.heal();
 }
 
-describe('etcd3 with its defaults, as the red example', () => {
-  test('it sends a transaction again when the connection broke, and its breaker then refuses all', async () => {
+describe('control: etcd3 with default settings', () => {
+  test('retries a transaction after a connection failure, then opens its circuit breaker', async () => {
     const client = new Etcd3({ hosts: relay.url.replace('etcd://', 'http://') });
     try {
       const { key } = await enter(raw, name, 'a', 300);
@@ -69,7 +69,7 @@ describe('etcd3 with its defaults, as the red example', () => {
   });
 });
 
-describe('the release of the adapter', () => {
+describe("the adapter's release", () => {
   let backend: Backend;
   beforeEach(async () => {
     backend = await openTarget(relay.url);
@@ -99,7 +99,7 @@ describe('the release of the adapter', () => {
   );
 
   test.each(kinds)(
-    'as a hold is sent once when its reply is %s, and a read proves that it was done',
+    'with a hold is sent once when its reply is %s, and is confirmed by a read',
     async (kind) => {
       const { key } = await enter(raw, name, 'a', 300);
       const seen = await look();
@@ -115,7 +115,7 @@ describe('the release of the adapter', () => {
     },
   );
 
-  test('a request that never arrived is unknown too, and the key is still there', async () => {
+  test('is unknown if the request is lost, and the key remains', async () => {
     const { key } = await enter(raw, name, 'a', 300);
     const seen = await look();
     relay.proxy.arm({ what: 'request', action: 'release', nth: 1 });
@@ -127,7 +127,7 @@ describe('the release of the adapter', () => {
     expect(await valueAt(raw, key)).toBe('a');
   });
 
-  test('the adapter goes on after a lost connection, with no breaker in its way', async () => {
+  test('leaves the adapter usable after a lost connection', async () => {
     await enter(raw, name, 'a', 300);
     const seen = await look();
     lose('lost with its connection', 'release');

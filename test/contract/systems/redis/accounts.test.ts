@@ -1,4 +1,4 @@
-/** What accounts with few rights see, and what each way of being turned away is called. */
+/** Restricted Redis accounts, and the error for each kind of rejection. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Redis } from 'ioredis';
@@ -71,7 +71,7 @@ describe('reading', () => {
   const everything = ['app:hash', 'app:lock:1', 'other:lock:2'];
 
   test.each(['reader', 'scripter'])(
-    'the account %s lists every lock, scripts or not',
+    'the account %s lists every lock',
     async (name) => {
       const { names, tally } = await list(as(name));
       expect(names).toEqual(everything);
@@ -79,13 +79,13 @@ describe('reading', () => {
     },
   );
 
-  test('keys outside the account’s pattern are counted as hidden and stop nothing', async () => {
+  test('keys outside the ACL pattern are counted as hidden, and the listing continues', async () => {
     const { names, tally } = await list(as('tenant'));
     expect(names).toEqual(['app:hash', 'app:lock:1']);
     expect(tally).toMatchObject({ read: 2, hidden: 1 });
   });
 
-  test('a hidden lock is refused, not called gone', async () => {
+  test('inspecting a hidden lock fails with permission-denied', async () => {
     const backend = await openTarget(as('tenant'));
     await expect(
       backend.inspect({ name: parseText('other:lock:2') }, forever),
@@ -93,7 +93,7 @@ describe('reading', () => {
     await backend.close();
   });
 
-  test('evidence that was refused is unknown, and names the missing right', async () => {
+  test('inaccessible evidence is unknown and names the missing permission', async () => {
     const backend = await openTarget(as('reader'));
     const lock = await backend.inspect({ name: parseText('app:lock:1') }, forever);
     expect(lock?.evidence.find((one) => one.name === 'owner-connection')?.finding).toEqual({
@@ -109,8 +109,8 @@ describe('reading', () => {
   });
 });
 
-describe('being turned away', () => {
-  test('an account that may not read is told which right it lacks', async () => {
+describe('access errors', () => {
+  test('a denied read names the missing permission', async () => {
     expect(await failure(as('blind'))).toMatchObject({
       code: 'permission-denied',
       message: expect.stringMatching(/"blind" may not run scan/i) as unknown,
@@ -119,7 +119,7 @@ describe('being turned away', () => {
     });
   });
 
-  test('a wrong password and a missing one have two sentences, without the password', async () => {
+  test('wrong and missing passwords have distinct errors that omit the password', async () => {
     const wrong = await failure(`redis://:wrong@127.0.0.1:${securedPort()}`);
     expect(wrong).toMatchObject({ code: 'wrong-password', exitCode: 4 });
     const missing = await failure(`redis://127.0.0.1:${securedPort()}`);
@@ -129,7 +129,7 @@ describe('being turned away', () => {
     expect(inspect(wrong, { depth: 9 })).not.toContain("'wrong'");
   });
 
-  test('a password for a server that wants none does no harm', async () => {
+  test('an unnecessary password is ignored', async () => {
     expect((await list(lab.target.replace('redis://', 'redis://:needless@'))).names).toHaveLength(
       3,
     );
@@ -141,7 +141,7 @@ describe('being turned away', () => {
     expect(await failure(`${as('reader')}/3`)).toMatchObject({ code: 'permission-denied' });
   });
 
-  test('TLS to a clear-text port, and a port of something else, are told apart', async () => {
+  test('TLS to a plaintext port and a non-Redis port have distinct errors', async () => {
     const tls = await failure(lab.target.replace('redis://', 'rediss://'));
     expect(tls).toMatchObject({ exitCode: 4, hint: expect.stringContaining('TLS') as unknown });
     const http = createServer((_, reply) => reply.end('hello'));
@@ -152,8 +152,8 @@ describe('being turned away', () => {
   });
 });
 
-describe('releasing with few rights', () => {
-  test('an account that may not delete is refused and names the command', async () => {
+describe('releasing with limited permissions', () => {
+  test('a release without DEL permission is refused and names the command', async () => {
     const backend = await openTarget(as('nodelete'));
     const seen = await backend.inspect({ name: parseText('app:lock:1') }, forever);
     if (seen === undefined) throw new Error('not there');
@@ -166,7 +166,7 @@ describe('releasing with few rights', () => {
     await backend.close();
   });
 
-  test('a fence counter out of reach leaves the lock and the counter as they are', async () => {
+  test('a release that cannot write the fence counter changes nothing', async () => {
     const lock = 'fencepost:{orders}:lock';
     await raw.hset(lock, { owner: 'a', fence: '7', grantedAt: '1', leaseMs: '60000' });
     await raw.pexpire(lock, 60_000);
@@ -180,7 +180,7 @@ describe('releasing with few rights', () => {
     await backend.close();
   });
 
-  test('where publishing is refused the lock is released, and nobody is said to be woken', async () => {
+  test('a release that cannot publish succeeds and reports notified waiters as unknown', async () => {
     const backend = await openTarget(as('nopublish'));
     const seen = await backend.inspect({ name: parseText('app:hash') }, forever);
     if (seen === undefined) throw new Error('not there');

@@ -1,4 +1,4 @@
-/** Names and scope of the locks of a real Redis, bad and good. */
+/** Audits valid and invalid lock names and scopes on a real Redis. */
 import { describe, expect, test } from 'vitest';
 import { selectChecks } from '../../../helpers/audit-checks.ts';
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
@@ -15,7 +15,7 @@ async function states(): Promise<Readonly<Record<string, string>>> {
 }
 
 describe('audit --keys', () => {
-  test('fails names that a team should not have', async () => {
+  test('fails badly named and badly scoped locks', async () => {
     const raw = rawRedis(lab.target);
     const asleep = rawRedis(lab.target);
     for (let at = 0; at < 12; at += 1) await raw.set(`{lock}${at}`, 'a', 'PX', 600_000);
@@ -39,7 +39,7 @@ describe('audit --keys', () => {
     await raw.quit();
   });
 
-  test('passes a dozen fenced locks, each by type and id', async () => {
+  test('passes twelve fenced locks named by type and ID', async () => {
     const raw = rawRedis(lab.target);
     for (let at = 0; at < 12; at += 1) {
       const { lock, fence } = fencedKeys(`eu:order:${at}`);

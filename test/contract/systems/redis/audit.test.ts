@@ -1,4 +1,4 @@
-/** Every check that a lab's Redis can be made to pass and to fail, and what a poor account is told. */
+/** Covers each check that a Redis lab can make pass and fail, and audits by restricted accounts. */
 import type { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { AuditReport, Judgement } from '../../../../src/domain/audit/audit-report.ts';
@@ -50,13 +50,13 @@ async function judgement(id: string, url: string, leaseMs = 10_000): Promise<Jud
 const as = (account: string): string => lab.target.replace('redis://', `redis://${account}:pw@`);
 const config = (...pairs: readonly string[]) => raw.call('CONFIG', 'SET', ...pairs);
 
-/** Nothing but one plain lock. */
+/** Replaces all data with one plain lock. */
 async function onlyLock(value: string): Promise<void> {
   await raw.flushall();
   await raw.set('a:lock', value, 'PX', 600_000);
 }
 
-/** Nothing but one lock with all that a lock should have. */
+/** Replaces all data with one lock that has an owner, a TTL and a fencing token. */
 async function fencedLock(on: Redis = raw): Promise<void> {
   await on.flushall();
   const { lock, fence } = fencedKeys('a');
@@ -65,14 +65,14 @@ async function fencedLock(on: Redis = raw): Promise<void> {
   await on.set(fence, '7');
 }
 
-/** A pause that every server makes is longer than a tenth of this. */
+/** So short that any server pause exceeds a tenth of it. */
 const tinyLeaseMs = 0.000_01;
 
 interface Arrangement {
   readonly arrange?: () => Promise<unknown>;
   readonly url?: () => string;
   readonly leaseMs?: number;
-  /** What it looks at, it may miss while this machine stands still: it is audited again. */
+  /** Retry the audit, because sampling can miss the condition if this machine stalls. */
   readonly sampled?: boolean;
 }
 
@@ -152,7 +152,7 @@ const cases: readonly (readonly [id: string, bad: Arrangement, good: Arrangement
   ],
   [
     'R12',
-    // The clock of the server is the one that is right.
+    // Skew the local clock instead of the server's.
     {
       arrange: () => {
         vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
@@ -237,7 +237,7 @@ const cases: readonly (readonly [id: string, bad: Arrangement, good: Arrangement
     'R18',
     { arrange: () => fencedLock() },
     {
-      // A primary with replicas always may lose what they have not got.
+      // Use a standalone server: a primary with replicas can always lose unreplicated writes.
       arrange: async () => {
         const other = rawRedis(alone.target);
         await fencedLock(other);
@@ -251,7 +251,7 @@ const cases: readonly (readonly [id: string, bad: Arrangement, good: Arrangement
 ];
 
 describe('an audit of a real server', () => {
-  test.each(cases)('%s fails and passes as the server is set', async (id, bad, good) => {
+  test.each(cases)('%s fails or passes according to the server state', async (id, bad, good) => {
     for (const [wanted, { arrange, url = () => lab.target, leaseMs, sampled = false }] of [
       ['fail', bad],
       ['pass', good],
@@ -268,14 +268,14 @@ describe('an audit of a real server', () => {
     await config('requirepass', '', 'min-replicas-to-write', '0');
   });
 
-  test('judges the version, and has a case for every other check', async () => {
+  test('checks the version, and has a test case for every other check', async () => {
     expect(['pass', 'fail']).toContain((await judgement('R21', lab.target)).state);
     const covered = new Set([...cases.map(([id]) => id), 'R21']);
     expect(redisChecks.filter(({ id }) => !covered.has(id))).toEqual([]);
   });
 
   test('changes no setting', async () => {
-    // CONFIG GET tells them in no fixed order.
+    // CONFIG GET returns settings in no fixed order.
     const settings = async () => [await raw.call('CONFIG', 'GET', '*')].flat().map(String).sort();
     const before = await settings();
     await audit(lab.target, 10_000);
@@ -284,7 +284,7 @@ describe('an audit of a real server', () => {
 });
 
 describe('accounts', () => {
-  test('one with +@read alone learns what it lacks, and passes no check of the server', async () => {
+  test('with only +@read, every server check is unknown and names the missing permission', async () => {
     await fencedLock();
     const { results, verdict } = await audit(as('reader'), 10_000);
     expect(verdict).toBe('unknown');
@@ -297,7 +297,7 @@ describe('accounts', () => {
     expect(results.length - ofServer.length).toBe(ofLocks.length);
   });
 
-  test('one with a few commands more leaves nothing unknown', async () => {
+  test('with auditor permissions, no check is unknown', async () => {
     const { results } = await audit(as('auditor'), 10_000);
     expect(results.filter(({ judgement: found }) => found.state === 'unknown')).toEqual([]);
   });

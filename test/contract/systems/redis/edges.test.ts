@@ -1,4 +1,4 @@
-/** Records that a listing must survive, locks with a fence, and replies that never came. */
+/** Redis edge cases: unusual records, fenced locks and lost replies. */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -33,7 +33,7 @@ async function look(name: string, by = backend): Promise<LockDetail> {
 }
 
 describe('records of every kind', () => {
-  test('contents too big for a lock stay on the server, by scripts and by pipelines', async () => {
+  test('oversized values are not read, with either scripts or pipelines', async () => {
     await raw.call('ACL', 'SETUSER', 'reader', 'reset', 'on', '>pw', '~*', '&*', '+@read');
     await raw.set('lock:huge', Buffer.alloc(8_000_000, 0x61));
     await raw.hset(
@@ -57,7 +57,7 @@ describe('records of every kind', () => {
     await reader.close();
   });
 
-  test('every type is read without an error, and all of them are shown when asked for', async () => {
+  test('every key type is read without error and listed with all', async () => {
     await raw.zadd('z', 1, 'a');
     await raw.sadd('s', 'a');
     await raw.rpush('l', 'a');
@@ -72,7 +72,7 @@ describe('records of every kind', () => {
     expect(rows.every((row) => row.identity === undefined)).toBe(true);
   });
 
-  test('keys that come and go while a listing runs stop nothing', async () => {
+  test('a listing tolerates concurrent key creation and deletion', async () => {
     for (let n = 0; n < 3_000; n += 1) void raw.set(`lock:${n}`, `owner-${n}`, 'PX', 600_000);
     await raw.ping();
     let seen = 0;
@@ -86,14 +86,14 @@ describe('records of every kind', () => {
     expect(seen).toBeGreaterThan(2_000);
   });
 
-  test('a rate limit slows the walk down', async () => {
+  test('a rate limit slows the scan', async () => {
     for (let n = 0; n < 300; n += 1) await raw.set(`lock:${n}`, 'owner', 'PX', 600_000);
     const started = performance.now();
     await collect(backend.list({ ...everyLock, ratePerSecond: 400 }, forever).locks);
     expect(performance.now() - started).toBeGreaterThan(600);
   });
 
-  test('helpers are not listed, and a queue without its lock is', async () => {
+  test('auxiliary keys are hidden, but an orphaned queue is listed', async () => {
     const now = Date.now();
     await raw.rpush('redisson_lock_queue:{import:eu}', 'dead-uuid:1', 'live-uuid:2');
     await raw.zadd('redisson_lock_timeout:{import:eu}', now - 1_000, 'dead-uuid:1');
@@ -121,7 +121,7 @@ describe('records of every kind', () => {
     });
   });
 
-  test('a fair lock and its queue are one row, in whichever order they are met', async () => {
+  test('a fair lock and its queue are one row, regardless of scan order', async () => {
     for (let n = 0; n < 50; n += 1) {
       await raw.rpush(`redisson_lock_queue:{order:${n}}`, 'live-uuid:2');
       await raw.hset(`order:${n}`, '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51', '1');
@@ -133,7 +133,7 @@ describe('records of every kind', () => {
     );
   });
 
-  test('a pattern is about the names that are shown, also where the key is another', async () => {
+  test('a pattern matches displayed lock names, even if they differ from the keys', async () => {
     await raw.rpush('redisson_lock_queue:{orders:eu}', 'w-uuid:2');
     await raw.hset('fencepost:{orders:us}:lock', { owner: 'a', fence: '1', grantedAt: '1' });
     await raw.set('orders:lock', 'owner');
@@ -149,7 +149,7 @@ describe('records of every kind', () => {
     expect(await names('Orders*')).toEqual([]);
   });
 
-  test('in a fair queue the first waiter whose time has not passed is next, and is the one woken', async () => {
+  test('the preview for a fair lock notifies the first unexpired waiter', async () => {
     const key = 'order:10';
     const now = Date.now();
     await raw.hset(key, '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51', '1');
@@ -195,7 +195,7 @@ describe('a fenced lock', () => {
     );
   };
 
-  test('it is known by its name, with fence, grant time and granted lease', async () => {
+  test('is found by name, with its fencing token, grant time and granted lease', async () => {
     await grant('owner-a', '41');
     for (const name of ['orders', keys.lock, keys.fence]) {
       expect(await look(name)).toMatchObject({
@@ -210,7 +210,7 @@ describe('a fenced lock', () => {
     expect(rows.map((row) => String(row.ref.name))).toEqual(['orders']);
   });
 
-  test('a release raises the fence above every token seen, and enters the history', async () => {
+  test('a release raises the fence above every issued token and is recorded in the history', async () => {
     await grant('owner-a', '9007199254740993');
     const seen = await look('orders');
     const preview = backend.preview(seen, {});
@@ -233,7 +233,7 @@ describe('a fenced lock', () => {
     expect(await look('orders')).toMatchObject({ state: 'free', identity: undefined });
   });
 
-  test('a counter that fell behind the token already given is lifted above it', async () => {
+  test('a counter below the issued token is raised above it', async () => {
     await grant('owner-a', '50');
     await raw.set(keys.fence, '3');
     const seen = await look('orders');
@@ -242,7 +242,7 @@ describe('a fenced lock', () => {
     expect(await raw.get(keys.fence)).toBe('51');
   });
 
-  test('a counter of the wrong type refuses the release and leaves the lock', async () => {
+  test('a release is refused if the counter has the wrong type', async () => {
     await grant('owner-a', '5');
     await raw.del(keys.fence);
     await raw.rpush(keys.fence, 'x');
@@ -251,7 +251,7 @@ describe('a fenced lock', () => {
     expect(await raw.exists(keys.lock)).toBe(1);
   });
 
-  test('a renewal to another lease length is the same grant; the same owner’s next grant is not', async () => {
+  test('a changed lease length keeps the grant identity, but reacquisition does not', async () => {
     await grant('owner-a', '5');
     const seen = await look('orders');
     await raw.hset(keys.lock, 'leaseMs', '90000');
@@ -277,7 +277,7 @@ describe('a fenced lock', () => {
     expect(records.map((one) => one.ended.how)).toEqual(['force-released', 'holding']);
   });
 
-  test('a history that lost its beginning says from when on it is complete', async () => {
+  test('a trimmed history is reported as partial', async () => {
     for (let fence = 1; fence <= 4; fence += 1) await grant('owner-a', String(fence));
     await raw.xtrim(keys.history, 'MAXLEN', '=', 2);
     const history = backend.history({ name: parseText('orders') }, forever);
@@ -287,7 +287,7 @@ describe('a fenced lock', () => {
   });
 });
 
-describe('a reply that never came', () => {
+describe('a lost release reply', () => {
   const isRelease = (bytes: Buffer): boolean => bytes.includes("return {'gone'}");
 
   async function through(
@@ -310,7 +310,7 @@ describe('a reply that never came', () => {
     if (isRelease(bytes)) connection.dropAllReplies();
   };
 
-  test('a plain lock that is gone afterwards is not claimed as released, and nothing is sent twice', async () => {
+  test('is unknown for a plain lock that is gone afterward, and is not retried', async () => {
     await raw.set('lock:a', 'owner-1', 'PX', 60_000);
     await through(losingTheReply, async (relayed) => {
       const seen = await look('lock:a', relayed);
@@ -323,7 +323,7 @@ describe('a reply that never came', () => {
     });
   });
 
-  test('a fenced lock’s own history shows that the release took place', async () => {
+  test("is resolved as released from a fenced lock's history", async () => {
     const record = { owner: 'a', fence: '3', grantedAt: '1', leaseMs: '60000' };
     await raw.hset('fencepost:{x}:lock', record);
     await raw.set('fencepost:{x}:fence', '3');
@@ -334,7 +334,7 @@ describe('a reply that never came', () => {
     });
   });
 
-  test('a server that stays silent leaves the outcome unknown', async () => {
+  test('is unknown if the server stays unresponsive', async () => {
     await raw.set('lock:a', 'owner-1', 'PX', 60_000);
     await through(goingSilent, async (relayed) => {
       const seen = await look('lock:a', relayed);
@@ -346,8 +346,8 @@ describe('a reply that never came', () => {
   });
 });
 
-// The last: it takes the server away.
-test('a listing that went on at another process of the server says that it may lack locks', async () => {
+// Must be last, because it kills the server.
+test('a listing that spans a server restart is reported as incomplete', async () => {
   await raw.set('lock:there', 'owner', 'PX', 60_000);
   const listing = backend.list(everyLock, forever);
   const server = lab.lab.servers[0]?.name ?? '';

@@ -1,4 +1,4 @@
-/** Situations from the field, set up by raw commands, seen through the adapter. */
+/** Real-world cases, set up with raw commands and read through the adapter. */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -35,7 +35,7 @@ async function look(name: string, convention?: string): Promise<LockDetail> {
 }
 
 describe('a lock that never expires, and a constant owner', () => {
-  test('no expiry and a lease are told apart, and the shared owner is said to be a weak guard', async () => {
+  test('distinguishes no-ttl from held, and warns about a weak, shared owner', async () => {
     await raw.set('lock:import', 'worker');
     await raw.set('lock:export', 'worker', 'PX', 900_000);
     const rows = await collect(backend.list(everyLock, forever).locks);
@@ -50,13 +50,13 @@ describe('a lock that never expires, and a constant owner', () => {
     }
   });
 
-  test('a key that is gone is not shown as one without expiry', async () => {
+  test('an expired key is not reported as a lock without expiry', async () => {
     await raw.set('lock:import', 'worker', 'PX', 1);
     await until('the key expires', async () => (await raw.exists('lock:import')) === 0);
     expect(await backend.inspect({ name: parseText('lock:import') }, forever)).toBeUndefined();
   });
 
-  test('a lock without a TTL cannot be watched for renewals, and it is said why', async () => {
+  test('sampling a lock without a TTL is not applicable and reports why', async () => {
     await raw.set('lock:import', 'worker');
     const sample = await backend.sample(await look('lock:import'), 'auto', forever);
     expect(sample).toMatchObject({ outcome: 'not-applicable', windowMs: 0 });
@@ -72,7 +72,7 @@ describe('a Redisson lock held twice by one holder, and a waiter', () => {
     await raw.pexpire('invoice:close', 120_000);
   });
 
-  test('the holder has two holds, and the waiter is a number without a name', async () => {
+  test('reports two holds and one anonymous waiter', async () => {
     const waiter = rawRedis(primary.target);
     await waiter.subscribe(channel);
     const lock = await look('invoice:close');
@@ -84,7 +84,7 @@ describe('a Redisson lock held twice by one holder, and a waiter', () => {
     await waiter.quit();
   });
 
-  test('a release takes the whole record and sends the waiter what the library would have sent', async () => {
+  test("a release deletes the whole record and publishes Redisson's unlock message", async () => {
     const waiter = rawRedis(primary.target);
     const heard = new Promise<string>((resolve) => {
       waiter.on('message', (_, message: string) => {
@@ -101,7 +101,7 @@ describe('a Redisson lock held twice by one holder, and a waiter', () => {
     await waiter.quit();
   });
 
-  test('an owner that took it once more in the meantime loses nothing', async () => {
+  test('a release does nothing if the owner re-entered after inspection', async () => {
     const seen = await look('invoice:close');
     await raw.hincrby('invoice:close', owner, 1);
     const result = await backend.release(seen, how, forever);
@@ -112,7 +112,7 @@ describe('a Redisson lock held twice by one holder, and a waiter', () => {
     expect(await raw.hget('invoice:close', owner)).toBe('3');
   });
 
-  test('a reentrant acquire while it is watched counts as a sign of life', async () => {
+  test('a reentrant acquire during sampling counts as a renewal', async () => {
     const watching = backend.sample(await look('invoice:close'), 5_000, forever);
     await raw.hincrby('invoice:close', owner, 1);
     await raw.pexpire('invoice:close', 120_000);
@@ -120,7 +120,7 @@ describe('a Redisson lock held twice by one holder, and a waiter', () => {
   });
 });
 
-describe('two readers of a Redisson lock, one of them long dead', () => {
+describe('a Redisson lock with one live and one expired reader', () => {
   const [alive, dead] = ['r1-uuid:5', 'r2-uuid:9'] as const;
   beforeEach(async () => {
     await raw.hset('catalog', { mode: 'read', [alive]: '1', [dead]: '1' });
@@ -138,7 +138,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
       return (await raw.exists(`{catalog}:${dead}:rwlock_timeout:1`)) === 0;
     });
 
-  test('each has its own time, the mode is no holder, and the helpers are no locks', async () => {
+  test('each reader has its own TTL, and the mode field and auxiliary keys are hidden', async () => {
     const lock = await look('catalog');
     expect(lock).toMatchObject({ mode: 'shared', state: 'held' });
     expect(valueOf(lock.holders)?.map((one) => one.owner)).toEqual([alive, dead]);
@@ -152,7 +152,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     expect(row?.notes).toMatchObject([{ code: 'reader-expired' }]);
   });
 
-  test('while both live, a release wants to know which of them is meant', async () => {
+  test('a release requires --holder while both readers are live', async () => {
     await raw.set(`{catalog}:${dead}:rwlock_timeout:1`, '1', 'PX', 30_000);
     const lock = await look('catalog');
     expect(lock.identity).toBeUndefined();
@@ -162,7 +162,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     });
   });
 
-  test('a release names the dead one and removes it, and the other stays', async () => {
+  test('a release selects and removes only the expired reader', async () => {
     await untilDead();
     const lock = await look('catalog');
     expect(lock.ref.holder).toBe(dead);
@@ -174,7 +174,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     expect((await look('catalog')).identity?.expect).not.toBe(lock.identity?.expect);
   });
 
-  test('when the named one is the longer, the record lasts no longer than the other', async () => {
+  test('releasing the longer-lived reader reduces the TTL to that of the other', async () => {
     await raw.set(`{catalog}:${dead}:rwlock_timeout:1`, '1', 'PX', 30_000);
     const ref = { name: parseText('catalog'), holder: parseText(alive) };
     const lock = await backend.inspect(ref, forever);
@@ -184,7 +184,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     expect(await raw.exists(`{catalog}:${alive}:rwlock_timeout:1`)).toBe(0);
   });
 
-  test('when only the dead one would stay, the record goes, and who waits is told', async () => {
+  test('releasing the only live reader deletes the record and notifies waiters', async () => {
     await untilDead();
     const waiter = rawRedis(primary.target);
     const heard = new Promise((resolve) => waiter.on('message', resolve));
@@ -200,7 +200,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     waiter.disconnect();
   });
 
-  test('a reader that came in the meantime keeps all of its time', async () => {
+  test('a reader that joined after inspection keeps its full TTL', async () => {
     await untilDead();
     const lock = await backend.inspect(
       { name: parseText('catalog'), holder: parseText(alive) },
@@ -214,7 +214,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     expect(await raw.pttl('catalog')).toBeGreaterThan(390_000);
   });
 
-  test('a reader that took it once more in the meantime loses nothing', async () => {
+  test('a release does nothing if the reader re-entered after inspection', async () => {
     await untilDead();
     const lock = await look('catalog');
     await raw.hincrby('catalog', dead, 1);
@@ -222,7 +222,7 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
     expect(await raw.hlen('catalog')).toBe(3);
   });
 
-  test('the last one takes the whole record, and writers and readers are told', async () => {
+  test('releasing the last reader deletes the record and notifies waiters', async () => {
     await raw.hdel('catalog', alive);
     const waiter = rawRedis(primary.target);
     const heard = new Promise<string>((resolve) => {
@@ -239,14 +239,14 @@ describe('two readers of a Redisson lock, one of them long dead', () => {
   });
 });
 
-describe('a name that is taken by something else', () => {
+describe('a key that holds other data', () => {
   beforeEach(async () => {
     await raw.set('sku:12', '{"price":3}', 'PX', 600_000);
     await raw.rpush('queue:mail', 'a', 'b');
     await raw.set('lock:sku:12', '9f3c', 'PX', 600_000);
   });
 
-  test('asked for with a hash layout, it is told what it is and that the library fails on it', async () => {
+  test('fails with a hash convention, and the error names its type and WRONGTYPE', async () => {
     await expect(look('sku:12', 'redisson')).rejects.toMatchObject({
       code: 'wrong-type',
       exitCode: 2,
@@ -254,7 +254,7 @@ describe('a name that is taken by something else', () => {
     });
   });
 
-  test('it is no lock, and it is not released', async () => {
+  test('is not recognized as a lock or released', async () => {
     const seen = await look('sku:12');
     expect(seen).toMatchObject({ state: 'unknown', recognition: { convention: 'none' } });
     expect(backend.preview(seen, {}).possible.can).toBe(false);
@@ -263,7 +263,7 @@ describe('a name that is taken by something else', () => {
     expect(await look('queue:mail')).toMatchObject({ state: 'unknown' });
   });
 
-  test('it does not stop the listing of the others', async () => {
+  test('does not interrupt a listing', async () => {
     const listing = backend.list(everyLock, forever);
     const rows = await collect(listing.locks);
     expect(rows.map((row) => row.ref.name)).toEqual(['lock:sku:12']);
@@ -271,7 +271,7 @@ describe('a name that is taken by something else', () => {
   });
 });
 
-describe('pointed at a replica', () => {
+describe('a replica target', () => {
   const replica = useLab({ system: 'redis' });
   let replicaRaw: Redis;
   let view: Backend;
@@ -304,7 +304,7 @@ describe('pointed at a replica', () => {
     return seen;
   }
 
-  test('the lock is shown with whose replica this is and how far behind', async () => {
+  test("a lock is shown with the replica's primary, link state and last contact", async () => {
     const { server, state } = await onReplica();
     expect(state).toBe('held');
     expect(server.role).toEqual({ kind: 'known', value: 'replica' });
@@ -318,18 +318,18 @@ describe('pointed at a replica', () => {
     expect((await view.probe(forever)).writable).toMatchObject({ can: false });
   });
 
-  test('a listing without a lock says as well who answered', async () => {
+  test('an empty listing still identifies the server as a replica', async () => {
     const listing = view.list({ ...everyLock, pattern: parseText('nothing*') }, forever);
     expect(await collect(listing.locks)).toEqual([]);
     expect(listing.tally.server).toMatchObject({ replicaOf: { link: 'up' } });
   });
 
-  test('a release there is refused before anything that writes is sent', async () => {
+  test('a release is refused before any write is sent', async () => {
     const seen = await onReplica();
     await replicaRaw.call('CONFIG', 'RESETSTAT');
     expect(view.preview(seen, {}).possible).toMatchObject({ can: false });
     expect(await view.release(seen, how, forever)).toMatchObject({ outcome: 'refused' });
-    // EVAL_RO is how it looks; EVAL and DEL are how it would write.
+    // Reads use EVAL_RO. Writes would use EVAL or DEL.
     expect(await replicaRaw.info('commandstats')).not.toMatch(/cmdstat_(?:eval|del|unlink|incr):/);
   });
 
@@ -360,7 +360,7 @@ describe('pointed at a replica', () => {
     expect(await watching).toMatchObject({ outcome: 'discarded', renewals: { kind: 'unknown' } });
   });
 
-  test('with the link down, it is said since when', async () => {
+  test('a broken replication link is reported as down and unhealthy', async () => {
     await replicaRaw.call('REPLICAOF', '127.0.0.1', 1);
     const { server } = await onReplica();
     expect(server.replicaOf?.link).toBe('down');

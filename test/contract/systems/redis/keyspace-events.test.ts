@@ -1,4 +1,4 @@
-/** A watch on a Redis whose keyspace events are on already hears of a lock before its next look. */
+/** If keyspace events are already enabled, a watch detects changes before its next poll. */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
@@ -20,10 +20,10 @@ afterAll(async () => {
 });
 
 const owner = '8f14e45fceea167a5a36dedd4bea2543';
-/** Nothing that is told within the test comes from a look of its own accord. */
+/** Long enough that no scheduled poll runs during the test. */
 const everyMs = 600_000;
 
-/** Watches for as long as `use` takes. */
+/** Watches locks until `use` completes. */
 async function watching(use: (changes: readonly LockChange[]) => Promise<void>): Promise<void> {
   const backend = await openTarget(lab.target);
   const end = new AbortController();
@@ -53,7 +53,7 @@ function told(changes: readonly LockChange[], kind: string, lock: string): Promi
   );
 }
 
-test('a lock is told when it is taken, handed over and freed, and so is one of another name than its key', async () => {
+test('reports lock changes from events, including locks whose name differs from their key', async () => {
   await raw.config('SET', 'notify-keyspace-events', 'KA');
   const { lock } = fencedKeys('orders:42');
   await raw.hset(lock, { owner, fence: '7' });
@@ -74,7 +74,7 @@ test('a lock is told when it is taken, handed over and freed, and so is one of a
   });
 });
 
-test('where they are off they stay off', async () => {
+test('does not enable keyspace events', async () => {
   await raw.config('SET', 'notify-keyspace-events', '');
   await watching(async () => {
     expect(await raw.config('GET', 'notify-keyspace-events')).toEqual([

@@ -1,4 +1,4 @@
-/** The protocols that wait for a replica: their contract, and what they do when none confirms. */
+/** The contract for protocols that wait for a replica, and their behavior when none confirms. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
@@ -56,7 +56,7 @@ describe.each(['redis-wait-fenced', 'redis-wait'])('protocol %s without its repl
     expect(await client.acquire(request)).toMatchObject({ outcome: 'ok' });
   });
 
-  test('a renewal that no replica confirms is unknown: it counts on no longer lease', async () => {
+  test('a renewal that no replica confirms is unknown, and the lock stays held', async () => {
     const taken = await client.acquire(request);
     if (taken.outcome !== 'ok') throw new Error(`acquire: ${JSON.stringify(taken)}`);
     expect(await client.renew(lock, taken.grant, 60_000)).toMatchObject({ outcome: 'ok' });
@@ -68,7 +68,7 @@ describe.each(['redis-wait-fenced', 'redis-wait'])('protocol %s without its repl
     expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: taken.grant.owner });
   });
 
-  test('it is unknown when the reply to that release is lost', async () => {
+  test('an unconfirmed acquire is unknown if the reply to its cleanup release is lost', async () => {
     signalReplicas('SIGSTOP');
     const lost = proxies[0]?.arm({ what: 'reply', action: 'release', nth: 1 });
     expect(await client.acquire(request)).toMatchObject({
@@ -78,7 +78,7 @@ describe.each(['redis-wait-fenced', 'redis-wait'])('protocol %s without its repl
     expect(await lost?.hit).toBeDefined();
   });
 
-  test('a grant found again on another connection needs its confirmation as well', async () => {
+  test('a grant recovered on a new connection also requires replica confirmation', async () => {
     expect(await client.acquire(request)).toMatchObject({ outcome: 'ok' });
     proxies[0]?.cut('to-worker');
     expect(await client.confirm(request)).toMatchObject({ outcome: 'unknown' });

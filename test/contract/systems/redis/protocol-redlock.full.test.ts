@@ -1,4 +1,4 @@
-/** Redlock on five servers: the contract, and what it does when some of the servers are gone. */
+/** Runs the protocol contract for Redlock on five servers. */
 import { useLab } from '../../../helpers/servers.ts';
 import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
 

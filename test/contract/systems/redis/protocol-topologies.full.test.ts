@@ -1,4 +1,4 @@
-/** The Redis protocols where replicas take over, and where keys are spread over slots. */
+/** Runs the Redis protocol contract on Sentinel and Cluster. */
 import { usePatientLab } from '../../../helpers/servers.ts';
 import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
 import { redisProtocol } from './redis-protocols.ts';

@@ -1,4 +1,4 @@
-/** The Redis adapter against the contract of all backends, with plain string locks. */
+/** Runs the backend contract on Redis with plain string locks. */
 import { useLab } from '../../../helpers/servers.ts';
 import { describeRedisBackend } from './redis-backend.contract.ts';
 

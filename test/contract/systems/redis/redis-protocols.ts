@@ -1,8 +1,8 @@
-/** How the Redis protocols differ, the same on every topology that they run on. */
+/** Differences between the Redis protocols. They apply on every topology. */
 import type { ProtocolFacts } from '../../chaos/protocol/protocol-stage.ts';
 
 const fenced = { repeatedAcquire: 'same-grant', releaseIsSeenAs: 'released' } as const;
-// SET NX cannot tell a repetition from a stranger, and a plain DEL leaves no trace.
+// SET NX cannot distinguish a retry from another client, and a plain DEL leaves no trace.
 const plain = { repeatedAcquire: 'busy', releaseIsSeenAs: 'removed-early' } as const;
 
 const differences: Readonly<
@@ -14,7 +14,7 @@ const differences: Readonly<
   'redis-wait': plain,
 };
 
-/** @throws {Error} for a protocol whose differences nobody has declared */
+/** @throws {Error} if the protocol is missing from `differences` */
 export function redisProtocol(id: string): Omit<ProtocolFacts, 'lab'> {
   const known = differences[id];
   if (known === undefined) throw new Error(`declare how ${id} differs in redis-protocols.ts`);

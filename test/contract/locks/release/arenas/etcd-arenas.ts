@@ -1,7 +1,7 @@
 /**
- * Arenas of the release race on etcd: a queue of keys as Go's mutex and etcdctl leave it, and the
- * single key of the npm package etcd3. Keys are empty as those libraries write them, so the arena
- * knows owners by the revision of their grant. The next owner comes to the very key that was seen.
+ * Release race arenas for etcd: the key queue of Go's mutex and etcdctl, and the single key of the
+ * etcd3 npm package. These libraries write empty values, so owners are identified by create
+ * revision. The next owner usually reuses the inspected key.
  */
 import { Member, type EtcdApi } from '../../../../../src/systems/etcd/client/member.ts';
 import { valueOf } from '../../../../../src/domain/known.ts';
@@ -11,28 +11,29 @@ import { hex, openTarget } from '../../../systems/etcd/etcd-seeder.ts';
 import { keepTrying, type NaiveRelease, type ReleaseArena, type Round } from './arena.ts';
 import { parseTarget } from '../../../../../src/systems/registry.ts';
 
-/** Where one layout keeps its keys, and how the first owner and the next come by their names. */
+/** Describes how a convention names the keys of the first and the next owner. */
 export interface EtcdLayout {
-  /** Goes into every name, so that races on one server never meet. */
+  /** Included in every lock name to isolate races on one server. */
   readonly id: string;
   /** The key of a contender with this lease. */
   key(name: string, lease: string): string;
   /** The range of all contenders' keys. */
   contenders(name: string): { readonly key: Buffer; readonly range_end?: Buffer };
-  /** Whether the next owner of this round comes on the same lease, or with one of its own. */
+  /** Whether the next owner reuses the lease or gets its own. */
   readonly lease: 'same' | 'own';
-  /** Whether the next owner of this round stands in the queue with a key of its own. */
+  /** Whether the next owner queues with its own key in this round. */
   waits(round: number): boolean;
   readonly naive: (operator: EtcdApi) => readonly NaiveRelease[];
 }
 
-/** Whole seconds: no lease of a race ends by itself while it runs. */
+/** Long enough that no lease expires during a race. */
 const leaseSeconds = 3600;
 
 /**
- * `name/<lease hex>`. Mostly another thread of the same session comes next: it writes the same key
- * on the same lease. After an expiry the session is opened again under the same lease id, as
- * programs do that choose it. In every fourth round a waiter with a session of its own comes next.
+ * Keys are `name/<lease hex>`. The next owner is usually another thread of the same session, which
+ * writes the same key with the same lease. After an expiry, the session reopens with the same lease
+ * ID, as in programs that choose their IDs. In every fourth round, the next owner is a waiter with
+ * its own session.
  */
 export const queueLayout: EtcdLayout = {
   id: 'queue',
@@ -58,7 +59,7 @@ export const queueLayout: EtcdLayout = {
   ],
 };
 
-/** `name`: whoever creates it has the lock, each time under a new lease. */
+/** The client that creates the key `name` holds the lock. Each grant has a new lease. */
 export const singleKeyLayout: EtcdLayout = {
   id: 'key',
   key: (name) => name,
@@ -88,7 +89,7 @@ function byName(operator: EtcdApi): readonly NaiveRelease[] {
   ];
 }
 
-/** What an operator reads off the screen. */
+/** Extracts the key details that an operator would see. */
 function seenKey({ facts, holders }: LockDetail): {
   readonly key: Buffer;
   readonly createRevision: string;
@@ -107,15 +108,15 @@ interface Contest {
   readonly round: Round;
   readonly lease: string;
   readonly revision: string;
-  /** The first owner's grant has ended, by its own doing. */
+  /** Signals that the first owner has ended its grant. */
   readonly lost: { readonly promise: Promise<void>; readonly tell: () => void };
 }
 
-/** Opens the arena of one layout on the etcd at `url`. */
+/** Opens an arena for one convention on the etcd at `url`. */
 export async function openEtcdArena(url: string, layout: EtcdLayout): Promise<ReleaseArena> {
   const backend = await openTarget(url);
   const [endpoint] = parseTarget(url).endpoints;
-  // Each has a connection of its own, and nothing that sends twice.
+  // Each actor has its own connection, without retries.
   const open = (): EtcdApi => new Member(endpoint, undefined).api();
   const [owners, takers, judge, operator] = [open(), open(), open(), open()];
   const contests = new Map<string, Contest>();
@@ -161,7 +162,7 @@ export async function openEtcdArena(url: string, layout: EtcdLayout): Promise<Re
   };
 }
 
-/** A promise and what fulfils it. */
+/** Returns a promise and its resolver. */
 function signal(): Contest['lost'] {
   let tell: () => void = () => undefined;
   const promise = new Promise<void>((resolve) => (tell = resolve));
@@ -169,8 +170,8 @@ function signal(): Contest['lost'] {
 }
 
 /**
- * The key that was seen, created again on the same lease id. After an expiry that id waits until
- * it is over, because a revocation cannot tell one grant of an id from the next.
+ * Recreates the inspected key with the same lease ID. In an expiry round, waits for the revocation
+ * first, because a revocation cannot distinguish two leases with the same ID.
  * @returns the revision of the grant
  */
 async function takeOnSameLease(
@@ -186,13 +187,13 @@ async function takeOnSameLease(
   return createWhenFree(api, layout.key(name, lease), lease);
 }
 
-/** A single key can be created when it is gone; a waiter's stands behind the holder's until then. */
+/** Acquires with a new lease. Waits for a single key to be deleted, or queues behind the holder. */
 async function takeOnOwnLease(api: EtcdApi, layout: EtcdLayout, name: string): Promise<string> {
   const lease = await grant(api);
   const since = await createWhenFree(api, layout.key(name, lease), lease);
   await keepTrying(name, async () => {
     const revisions = await createRevisions(api, layout, name);
-    // Gone from the queue: somebody deleted it, and the judge will see that.
+    // If the key was wrongly deleted, the final check detects it.
     return revisions[0] === since || !revisions.includes(since);
   });
   return since;
@@ -204,7 +205,7 @@ async function createWhenFree(api: EtcdApi, key: string, lease: string): Promise
     try {
       revision = await create(api, key, lease);
     } catch (error) {
-      // A wrong release took the session away: it begins again.
+      // An unsafe release revoked the lease. Grant it again.
       if (!isLeaseNotFound(error)) throw error;
       await grant(api, lease);
     }
@@ -213,7 +214,7 @@ async function createWhenFree(api: EtcdApi, key: string, lease: string): Promise
   return revision ?? '';
 }
 
-/** Of all contenders' keys; the holder's first. */
+/** Returns the create revisions of all contenders, holder first. */
 async function createRevisions(
   api: EtcdApi,
   layout: EtcdLayout,
@@ -224,7 +225,7 @@ async function createRevisions(
   return kvs.map(({ create_revision }) => create_revision);
 }
 
-/** @returns the create revision, or undefined when the key is there already */
+/** @returns the create revision, or undefined if the key already exists */
 async function create(api: EtcdApi, key: string, lease: string): Promise<string | undefined> {
   const bytes = Buffer.from(key);
   const reply = await api.kv.txn(
@@ -253,7 +254,7 @@ async function grant(api: EtcdApi, id = '0'): Promise<string> {
   return (await api.leaseClient.leaseGrant({ TTL: leaseSeconds, ID: id }, deadline())).ID;
 }
 
-/** A lease that has ended already is no failure. */
+/** Revokes the lease if it still exists. */
 async function revoke(api: EtcdApi, id: string): Promise<void> {
   try {
     await api.leaseClient.leaseRevoke({ ID: id }, deadline());

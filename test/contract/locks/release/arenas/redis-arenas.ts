@@ -1,6 +1,6 @@
 /**
- * Arenas of the release race on Redis: a plain string, our fenced lock and Redisson's hash, each
- * taken and lost as its own library does it, by raw clients.
+ * Release race arenas for Redis: a plain string, the fenced lock and Redisson's hash. Raw clients
+ * acquire and release each one as its library does.
  */
 import type { Cluster, Redis } from 'ioredis';
 import {
@@ -14,12 +14,12 @@ import { release as releaseFenced } from '../../../../../src/systems/redis/proto
 import { openTarget, rawRedis } from '../../../systems/redis/redis-seeder.ts';
 import { keepTrying, type NaiveRelease, type ReleaseArena } from './arena.ts';
 
-/** A client of one server, or of a Cluster: it finds the server of each lock itself. */
+/** A standalone client, or a Cluster client that routes requests by key. */
 type RawClient = Redis | Cluster;
 
-/** How one layout is taken, lost and read, given the lock's name. */
+/** Acquires, releases and reads a lock by name in one convention. */
 export interface RedisLayout {
-  /** Goes into every name, so that races on one server never meet. */
+  /** Included in every lock name to isolate races on one server. */
   readonly id: string;
   /** The lock's key. */
   key(name: string): string;
@@ -65,7 +65,7 @@ export const fencedLayout: RedisLayout = {
       fencedFields.owner,
       fencedFields.fence,
     );
-    // The script compares both again; a reader that came too late has nothing to release.
+    // The script checks both fields again. Skip it if the grant has already ended.
     if (seen !== owner || fence === undefined || fence === null) return;
     await raw.eval(releaseFenced, 3, ...allKeys(name), owner, fence);
   },
@@ -81,7 +81,7 @@ const field = (owner: string): string => `${owner}:1`;
 export const redissonLayout: RedisLayout = {
   id: 'redisson',
   key: (name) => name,
-  // The arena knows owners by their word alone.
+  // The arena passes the owner without the thread suffix.
   isOwners: `redis.call('HEXISTS', KEYS[1], ARGV[1] .. ':1') == 1`,
   tryTake: async (raw, name, owner) =>
     (await raw.eval(takeHash, 1, name, field(owner), leaseMs)) === 1,
@@ -99,8 +99,8 @@ export const redissonLayout: RedisLayout = {
 };
 
 /**
- * Opens the arena of one layout on the Redis at `url`. Every actor has a client of its own, by
- * default of that one server.
+ * Opens an arena for one convention on the Redis at `url`. Each actor has its own client, which is
+ * standalone by default.
  */
 export async function openRedisArena(
   url: string,
@@ -126,7 +126,7 @@ export async function openRedisArena(
     },
     takeNext: ({ name }, owner) => keepTrying(name, () => layout.tryTake(takers, name, owner)),
     async readRecord({ name }) {
-      // The owner is all that is in it.
+      // The owner is the only data to verify.
       const owner = await layout.readOwner(judge, name);
       return owner === null ? undefined : { owner, intact: true };
     },

@@ -1,6 +1,6 @@
 /**
- * The arena of the release race on Redlock: the plain string on each of several servers that know
- * nothing of each other. A lock is its owner's who has a majority of them.
+ * Release race arena for Redlock: a plain string on each of several independent servers. The owner
+ * on a majority of them holds the lock.
  */
 import type { Redis } from 'ioredis';
 import { parseText } from '../../../../../src/domain/text.ts';
@@ -8,10 +8,10 @@ import { openTarget, rawRedis } from '../../../systems/redis/redis-seeder.ts';
 import { keepTrying, type NaiveRelease, type ReleaseArena } from './arena.ts';
 import { plainLayout } from './redis-arenas.ts';
 
-/** Every server's own answer; they are asked at the same time. */
+/** Runs `act` on all servers concurrently and returns each result. */
 type OnEach = <T>(act: (one: Redis) => Promise<T>) => Promise<readonly T[]>;
 
-/** Opens the arena on the servers at `urls`, which are those of the Redlock `target`. */
+/** Opens the arena. `urls` must list the servers of the Redlock `target`. */
 export async function openRedlockArena(
   target: string,
   urls: readonly string[],
@@ -28,7 +28,7 @@ export async function openRedlockArena(
   const tryTake = async (on: OnEach, name: string, owner: string): Promise<boolean> => {
     const took = await on((one) => plainLayout.tryTake(one, name, owner));
     if (isMajority(took.filter(Boolean).length)) return true;
-    // As the algorithm says: what a failed attempt has taken goes at once.
+    // Redlock requires a failed attempt to release its copies immediately.
     await on((one) => plainLayout.release(one, name, owner));
     return false;
   };

@@ -1,7 +1,7 @@
 /**
- * Arenas of the release race on ZooKeeper: one ephemeral node under a fixed name, sequential nodes
- * without a GUID under a parent that is created again, and kazoo's names with a GUID. The judge
- * knows owners by the czxid of their node, which no two nodes share.
+ * Release race arenas for ZooKeeper: an ephemeral node with a fixed name, sequential nodes without
+ * a GUID under a recreated parent, and kazoo's GUID names. Owners are identified by their node's
+ * unique czxid.
  */
 import { randomUUID } from 'node:crypto';
 import { valueOf } from '../../../../../src/domain/known.ts';
@@ -12,7 +12,7 @@ import { keepTrying, type NaiveRelease, type ReleaseArena, type Round } from './
 
 /** One round's lock, and the first owner's node and session. */
 interface Contest {
-  /** A node of this round alone: the lock, or the parent of the lock. */
+  /** The round's private node: the lock or its parent. */
   readonly home: string;
   readonly session: RawZooKeeper;
   /** This round's session ends with its grant. */
@@ -20,30 +20,30 @@ interface Contest {
   readonly path: string;
 }
 
-/** How one layout is taken, lost and read. Paths are those of single nodes. */
+/** Acquires, releases and reads a lock in one convention. Each path names a single node. */
 export interface ZooKeeperLayout {
-  /** Goes into every name, so that races on one server never meet. */
+  /** Included in every lock name to isolate races on one server. */
   readonly id: string;
   /** The lock's name, given the round's own node. */
   name(home: string): string;
   readonly reusesName: boolean;
   readonly refusesWhenTaken?: RegExp;
-  /** A deletion by path could hit the next owner's node: only a session's end hits its own alone. */
+  /** End the grant by closing its session, because a delete could hit the next owner's node. */
   readonly endsBySessionOnly: boolean;
   /** @returns the path of the first owner's node */
   take(session: RawZooKeeper, home: string, word: string): Promise<string>;
-  /** After the first owner's node has gone. */
+  /** Cleans up after the first owner's node is deleted. */
   tidy(session: RawZooKeeper, home: string): Promise<void>;
   /** @returns the path of the next owner's node */
   takeNext(session: RawZooKeeper, home: string, word: string): Promise<string>;
-  /** The path of the node that holds. */
+  /** Returns the path of the holder's node. */
   holder(judge: RawZooKeeper, home: string): Promise<string | undefined>;
   naive(operator: RawZooKeeper): readonly NaiveRelease[];
 }
 
 const plainPath = (home: string): string => `${home}/the-lock`;
 
-/** Whoever creates the node has the lock; each time it begins at version 0. */
+/** The client that creates the node holds the lock. Each new node starts at version 0. */
 export const plainEphemeralLayout: ZooKeeperLayout = {
   id: 'plain',
   name: plainPath,
@@ -71,8 +71,8 @@ export const plainEphemeralLayout: ZooKeeperLayout = {
 };
 
 /**
- * The same, but the next owner writes its node in the step that creates it: only a client that drops
- * version 0 deletes that one.
+ * Like `plainEphemeralLayout`, but the next owner creates and updates its node in one transaction.
+ * Only a client that drops the check for version 0 can delete that node.
  */
 export const writtenEphemeralLayout: ZooKeeperLayout = {
   ...plainEphemeralLayout,
@@ -89,15 +89,15 @@ export const writtenEphemeralLayout: ZooKeeperLayout = {
 };
 
 /**
- * `lock-` and a sequence number below a parent that goes with its last contender, and is created
- * again by the next: numbers begin anew, so its node has the very name that was seen.
+ * Sequential `lock-` nodes. The parent is deleted with its last contender and recreated by the
+ * next. The sequence then restarts, so the new node reuses the inspected name.
  */
 export const sequentialLayout: ZooKeeperLayout = {
   id: 'sequential',
   name: queueOf,
   reusesName: true,
   refusesWhenTaken: /the parent znode was recreated/,
-  // Within one life of the parent no number comes twice.
+  // Sequence numbers are unique until the parent is recreated.
   endsBySessionOnly: false,
   async take(session, home, word) {
     await createWithParent(session, home, word);
@@ -131,7 +131,7 @@ export const guidLayout: ZooKeeperLayout = {
     const name = path.slice(path.lastIndexOf('/') + 1);
     await keepTrying(path, async () => {
       const queue = await inOrder(session, home);
-      // Gone from the queue: somebody deleted it, and the judge will see that.
+      // If the node was wrongly deleted, the final check detects it.
       return queue[0] === name || !queue.includes(name);
     });
     return path;
@@ -149,7 +149,7 @@ export const guidLayout: ZooKeeperLayout = {
   ],
 };
 
-/** In one step, so that the next owner comes as soon as the parent has gone. */
+/** Uses one transaction, so that the next owner acquires as soon as the parent is deleted. */
 function createWithParent(session: RawZooKeeper, home: string, word: string): Promise<void> {
   const [parent, data] = [queueOf(home), Buffer.from(word)];
   return session.commit((step) => step.create(parent, 0).create(`${parent}/lock-`, data, 3));
@@ -168,7 +168,7 @@ function enterAsKazoo(session: RawZooKeeper, home: string, word: string): Promis
   return session.create(`${queueOf(home)}/${guid}__lock__`, word, 'ephemeral-sequential');
 }
 
-/** Names of the contenders by their sequence numbers. */
+/** Returns the contenders' names in sequence order. */
 async function inOrder(session: RawZooKeeper, home: string): Promise<readonly string[]> {
   const names = await session.children(queueOf(home));
   return [...names].sort((a, b) => Number(a.slice(-10)) - Number(b.slice(-10)));
@@ -179,7 +179,7 @@ async function firstOf(session: RawZooKeeper, home: string): Promise<string | un
   return first === undefined ? undefined : `${queueOf(home)}/${first}`;
 }
 
-/** What an operator reads off the screen. */
+/** Returns the holder's path as an operator would see it. */
 function seenPath({ ref, holders }: LockDetail): string {
   const name = valueOf(holders)?.[0]?.record;
   if (name === undefined) throw new Error('the lock was shown without its node');
@@ -202,7 +202,7 @@ function removals(operator: RawZooKeeper, pathOf: PathOf): readonly NaiveRelease
   ];
 }
 
-/** node-zookeeper-client 1.1.3 sends -1, any version, for 0 in both. */
+/** node-zookeeper-client 1.1.3 sends version 0 as -1 (any version) in both operations. */
 function transaction(operator: RawZooKeeper, pathOf: PathOf): NaiveRelease {
   return {
     title: 'a transaction of the client that checks and removes version 0',
@@ -213,7 +213,7 @@ function transaction(operator: RawZooKeeper, pathOf: PathOf): NaiveRelease {
   };
 }
 
-/** Opens the arena of one layout on the ZooKeeper at `url`. */
+/** Opens an arena for one convention on the ZooKeeper at `url`. */
 export async function openZooKeeperArena(
   url: string,
   layout: ZooKeeperLayout,
@@ -257,7 +257,7 @@ export async function openZooKeeperArena(
     },
     async readRecord({ name }) {
       const { home } = contest(name);
-      // A member that answers this has everything that was there before it.
+      // A write acts as a barrier: the member has applied all earlier writes when it replies.
       await judge.setData(home, 'judged');
       const path = await layout.holder(judge, home);
       const now = path === undefined ? undefined : await judge.read(path);

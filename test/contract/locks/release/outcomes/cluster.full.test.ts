@@ -81,7 +81,7 @@ async function asValkey(port: number): Promise<number> {
 }
 
 test.each(['Redis', 'Valkey'])(
-  'one %s node is not taken for a standalone server',
+  'a %s Cluster node is not mistaken for a standalone server',
   async (product) => {
     const { port, own } = await takeLocks();
     const target = `redis://127.0.0.1:${product === 'Redis' ? port : await asValkey(port)}`;

@@ -69,13 +69,13 @@ describe('options', () => {
     expect(await raw.exists(name)).toBe(0);
   });
 
-  test('a convention that does not fit does not make a lock gone', async () => {
+  test('a mismatched convention fails with wrong-type', async () => {
     await raw.set('job:lock', token(1));
     const options = { convention: 'distributed-lock-read-write' };
     expect(await release(await open(lab.target), 'job:lock', options)).toBe('wrong-type');
   });
 
-  test('show passes --pattern on to the release that it prints', async () => {
+  test('show includes --pattern in the suggested release command', async () => {
     await raw.set('cron:billing', 'worker-3');
     const args = ['cron:billing', '--pattern', 'cron:*', '--target', lab.target];
     expect((await fencepost(['show', ...args])).stdout).toMatch(
@@ -83,7 +83,7 @@ describe('options', () => {
     );
   });
 
-  test('--wait-expiry does not call a shared lock free', async () => {
+  test('--wait-expiry does not report a shared lock as free', async () => {
     await readers(2);
     const { code } = await fencepost([
       'release',
@@ -106,7 +106,7 @@ describe('options', () => {
   });
 });
 
-describe('a record that still exists is not gone', () => {
+describe('an existing record is not reported as gone', () => {
   test('when a second reader joins after the plan', async () => {
     await readers(1);
     expect(await release(await open(lab.target), 'catalog', { meanwhile: () => readers(2) })).toBe(

@@ -24,7 +24,7 @@ afterAll(() => {
   for (const one of raw) one.disconnect();
 });
 
-/** One owner and one TTL for each server. A TTL of 0 is none. */
+/** Sets one owner and TTL per server. A TTL of 0 means no expiry. */
 async function place(
   owners: readonly (string | null)[],
   ttlsS: readonly number[] = [],
@@ -98,7 +98,7 @@ test.each([
   ]);
 });
 
-test('copies on a minority that refuses the release are not gone', async () => {
+test('a release refused by the only server with a copy is reported as refused', async () => {
   await place([a]);
   onTestFinished(async () => {
     await raw[0]?.config('SET', 'min-replicas-to-write', 0);

@@ -58,7 +58,7 @@ test.each([
   });
 });
 
-test('a convention that does not fit does not make a lock gone', async () => {
+test('a mismatched convention fails with wrong-type', async () => {
   await contend(raw, '/locks/other', token(1));
   expect(
     await release(await open(lab.target), '/locks/other', { convention: 'curator-read-write' }),
@@ -87,7 +87,7 @@ test('the plan checks the ACL and changes nothing', async () => {
   ).toBe('released');
 });
 
-test('ls names a subtree that it may not read', async () => {
+test('ls reports an unreadable subtree', async () => {
   await contend(await restricted('nobody'), '/private/lock', token(1));
   expect((await fencepost(['ls', '--target', lab.target])).stderr).toMatch(
     /^incomplete: .*\/private$/m,
