@@ -18,7 +18,7 @@ const claims = (page: string) =>
     row.map((cell): unknown => (cell === 'unknown' ? expect.any(String) : cell)),
   );
 
-it('measures what the comparison of lock libraries says', async () => {
+it('measurements match the lock library comparison page', async () => {
   installNpmLibraries();
   // Reports a missing package before the first trial.
   libraries.forEach(titleOf);

@@ -1,6 +1,6 @@
 /**
- * A lease of two seconds, a pause of more than five: a lock without a fence loses an update with every
- * seed, one with a fence with none.
+ * With a 2 s lease and a pause of over 5 s, an unfenced lock loses an update with every seed. A
+ * fenced lock never does.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ const run = z.object({
   ),
 });
 
-/** Verdicts on the last update by seed. */
+/** Returns the `last-update-kept` verdict for each seed. */
 async function verdictsOf(name: string, seed: number): Promise<ReadonlyMap<string, string>> {
   const file = fileURLToPath(new URL(`../../scenarios/${name}.yaml`, import.meta.url));
   const args = ['--lab', '--repeat', String(seeds), '--vary-seed', '--seed', `${name}-${seed}`];

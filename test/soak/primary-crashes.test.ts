@@ -1,4 +1,4 @@
-/** The primary behind a Sentinel that no lab started dies three times, and comes back each time. */
+/** Crashes and restarts the primary of a user-managed Sentinel deployment three times. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,11 +11,11 @@ import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 const own = useOwnServers(ownSentinel);
 const scenario = fileURLToPath(new URL('../../scenarios/primary-crashes.yaml', import.meta.url));
 
-test('primary-crashes passes on servers of the user, and all of them serve afterwards', async () => {
+test('primary-crashes passes on user-managed servers and leaves them all running', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-live-'));
   const until = new Date(Date.now() + 3_600_000).toISOString();
   for (const { port } of own().servers.filter(({ commanded }) => commanded)) {
-    // Replicas refuse it; the primary has it then.
+    // Only the primary accepts this write.
     await queryRedis(port, [['SET', 'fencepost-chaos-until', until, 'EX', '3600']]);
   }
   const env = {

@@ -1,4 +1,4 @@
-/** Redis as it is deployed; test/e2e has Sentinel and the Cluster. */
+/** Replicated Redis and Redlock deployments. test/e2e covers Sentinel and Cluster. */
 import { describeDeployments } from '../helpers/redis-deployments.ts';
 
 describeDeployments([

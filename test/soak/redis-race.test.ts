@@ -1,6 +1,6 @@
 /**
- * The release race at length on Redis: each layout on one server, behind Sentinel, and on a
- * Cluster; and Redlock.
+ * Long release race on Redis: each convention on a single server, Sentinel and Cluster, plus
+ * Redlock.
  */
 import { describe } from 'vitest';
 import { openRedisArena } from '../contract/locks/release/arenas/redis-arenas.ts';

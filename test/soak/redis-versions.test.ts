@@ -26,7 +26,7 @@ describe.each([
   const server = useRedis();
   testTransactionsMatchScripts(server);
 
-  test('is the version that runs, and can be audited', async () => {
+  test('reports its version and can be audited', async () => {
     const probe = await (await open(server.lab.target)).probe(forever);
     expect(probe.version).toMatchObject({ value: `${product} ${version}` });
     const { stdout, stderr } = await fencepost([

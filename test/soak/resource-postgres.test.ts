@@ -1,4 +1,4 @@
-/** The business side on a real PostgreSQL: its contract, and whole runs on it. */
+/** Runs the resource contract and full scenarios on a real PostgreSQL server. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ afterAll(() => postgres.stop());
 describeResource('PostgreSQL', postgres.url);
 describeSqlProtocols('PostgreSQL', () => postgres.url);
 
-describe('fencepost run with a PostgreSQL of the user', () => {
+describe('fencepost run with a user-supplied PostgreSQL database', () => {
   const redis = useLab({ system: 'redis' });
   let folder: string;
   let env: Record<string, string>;
@@ -38,7 +38,7 @@ describe('fencepost run with a PostgreSQL of the user', () => {
   const journals = (): readonly string[] =>
     readdirSync(join(folder, 'state', 'fencepost', 'journals'));
 
-  test('passes, leaves no schema, and writes its password nowhere', async () => {
+  test('passes, drops its schema and never writes the password', async () => {
     const out = join(folder, 'out');
     const ran = await fencepost(
       ['run', classic, '--lab', '--resource', postgres.url, '--out', out],
@@ -79,7 +79,7 @@ describe('fencepost run with a PostgreSQL of the user', () => {
     expect(await schemas()).toEqual([]);
   });
 
-  test('says what is wrong with a URL, and tells no password', async () => {
+  test('reports a bad URL without revealing the password', async () => {
     const refused = [
       ['mysql://me:secret@host/db', 'is not the URL of a PostgreSQL database', 2],
       ['postgres://me:sec/ret@host/db', 'is not the URL of a PostgreSQL database', 2],
@@ -96,7 +96,7 @@ describe('fencepost run with a PostgreSQL of the user', () => {
   });
 });
 
-/** Pids of the resource processes that journals name. */
+/** Returns the PIDs of the resource processes listed in the journals. */
 function resourcesOf(files: readonly string[]): readonly number[] {
   return files.flatMap((file) =>
     [...readFileSync(file, 'utf8').matchAll(/"resource \(pid (\d+)\)"/g)].map(([, pid]) =>

@@ -1,6 +1,6 @@
 /**
- * Shipped scenarios where the lock is in the business database, or missing, and the classic on every
- * topology of Redis; scenarios.test.ts has the others.
+ * Runs built-in scenarios with a SQL lock or no lock, and paused-holder-resumes on every Redis
+ * topology. scenarios.test.ts covers the rest.
  */
 import { describeScenarios } from '../helpers/shipped-scenarios.ts';
 

@@ -1,6 +1,5 @@
 /**
- * Every shipped scenario twenty times: what it shows once it must show every time, its control red
- * in each.
+ * Runs every built-in scenario 20 times. Each run must pass, with its controls failing as expected.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +12,7 @@ import { pythonWith } from '../contract/locks/real-clients/python.ts';
 
 const repeat = 20;
 
-/** One column shows most of them; these say something else on each. */
+/** Scenarios whose behavior differs by column. The others run on one column only. */
 const onEach: Readonly<Record<string, readonly string[]>> = {
   'paused-holder-resumes': ['redis', 'etcd', 'zookeeper'],
   'primary-lost-unreplicated': ['redis', 'redis-sentinel', 'redis-cluster'],
@@ -41,7 +40,7 @@ for (const { name, lab } of list.parse(JSON.parse(listed.stdout)).scenarios) {
   }
 }
 
-/** So many go together: a soak that is cut off has told of those before. */
+/** Scenarios per test, so that an interrupted soak run still reports earlier results. */
 const together = 8;
 const groups = [...columns].flatMap(([column, names]) =>
   Array.from({ length: Math.ceil(names.length / together) }, (_, index) => {
@@ -50,7 +49,7 @@ const groups = [...columns].flatMap(([column, names]) =>
   }),
 );
 
-/** A `python3` that has the client library of the shipped worker. */
+/** A `python3` with the client library that the bundled worker requires. */
 const python = pythonWith({ module: 'redis', debian: 'python3-redis', pypi: 'redis' });
 
 let folder: string;
@@ -62,7 +61,9 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** Runs the scenarios side by side. @returns how often each passed; throws at a wrong verdict */
+/**
+ * Runs the scenarios concurrently and returns the pass count of each. Throws on any other outcome.
+ */
 async function passes(
   names: readonly string[],
   column: string,

@@ -1,4 +1,4 @@
-/** A failing run, played again from its plan and shrunk to the steps that its failure needs. */
+/** Replays a failing run from its plan and shrinks it to the steps that cause the failure. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('a failing plan is shrunk to the six steps that violate', async () => {
+test('shrinks a failing plan to the six steps that cause the violation', async () => {
   const env = { XDG_STATE_HOME: join(folder, 'state') };
   const file = join(folder, 'stale.yaml');
   writeFileSync(file, scenario);

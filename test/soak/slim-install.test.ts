@@ -47,7 +47,7 @@ describe('lab install in a minimal Debian, as an ordinary user', () => {
     }
   });
 
-  test('what was unpacked starts: every topology', async () => {
+  test('the unpacked servers start in every topology', async () => {
     const labs = [
       'redis',
       'etcd',
@@ -62,7 +62,7 @@ describe('lab install in a minimal Debian, as an ordinary user', () => {
     expect(output.match(/^fencepost: stopped /gm)).toHaveLength(labs.length);
   });
 
-  test('a tree that does not run, and drafts of a killed installation, are replaced', async () => {
+  test('replaces broken installations and removes drafts left by a killed install', async () => {
     const trees = '~/.cache/fencepost/servers/*';
     const { output, code } = await inSlimRoot(
       `cd ${trees} && printf 'x' > redis/usr/bin/redis-check-rdb && rm -r etcd/usr/bin && ` +
@@ -76,7 +76,7 @@ describe('lab install in a minimal Debian, as an ordinary user', () => {
     expect(output).not.toContain('.draft');
   });
 
-  test('two installations at once do not disturb each other', async () => {
+  test('two concurrent installations both succeed', async () => {
     const again = 'rm -rf ~/.cache/fencepost/servers/*/etcd';
     const { output, code } = await inSlimRoot(
       `${again}; ${cli} install etcd & first=$!; ${cli} install etcd && wait $first`,

@@ -1,6 +1,6 @@
 /**
- * The live screen at length: 500 locks of which a hundred a second change hands. One core stays
- * under 30 % busy and the memory does not grow. FENCEPOST_WATCH_MINUTES shortens it.
+ * Runs the live screen on 500 locks with 100 handovers per second. CPU use must stay under 30% of
+ * one core and memory must not grow. FENCEPOST_WATCH_MINUTES sets the duration.
  */
 import { readFile } from 'node:fs/promises';
 import { spawnSync } from 'node:child_process';
@@ -17,7 +17,7 @@ const minutes = Number(process.env.FENCEPOST_WATCH_MINUTES ?? '10');
 const lockCount = 500;
 const changesPerSecond = 100;
 
-/** Takes lock `at` for another owner, whoever had it. */
+/** Gives lock `at` to a new owner, regardless of its current holder. */
 type HandOver = (at: number, owner: string) => Promise<unknown>;
 
 interface Load {
@@ -38,7 +38,7 @@ const systems: Readonly<Record<string, (target: string) => Promise<Load>>> = {
       const before = leases.get(at);
       leases.set(at, (await enter(raw, parseText(`soak/lock/${at}`), owner, 30)).lease);
       if (before !== undefined) {
-        // Its lease may have run out by itself.
+        // The lease may already have expired.
         await raw.leaseClient.leaseRevoke({ ID: before }).catch(() => undefined);
       }
     };
@@ -65,7 +65,7 @@ const systems: Readonly<Record<string, (target: string) => Promise<Load>>> = {
 describe.each(Object.keys(systems))('500 changing locks on %s', (system) => {
   const lab = useLab({ system });
 
-  test('cost less than 30 % of one core, and no more memory after ten minutes', async () => {
+  test('watch uses less than 30% of one core and its memory stays stable', async () => {
     const load = await systems[system]?.(lab.target);
     if (load === undefined) throw new Error(`no locks for ${system}`);
     const { handOver } = load;
@@ -110,7 +110,7 @@ async function keepChanging(handOver: HandOver, busy: () => boolean): Promise<nu
   while (busy()) {
     const due = Math.floor(((performance.now() - started) / 1000) * changesPerSecond);
     if (changed >= due) await sleep(10);
-    // What fell behind is not made up for in one burst.
+    // Limit the burst size when catching up.
     for (let n = Math.min(due - changed, 20); n > 0; n -= 1) {
       await handOver((changed * 7) % lockCount, `pod-${changed}`);
       changed += 1;
@@ -119,9 +119,9 @@ async function keepChanging(handOver: HandOver, busy: () => boolean): Promise<nu
   return changed;
 }
 
-/** The program itself, not `script` or the shell, which show the same words. */
+/** Returns the PID of the Node process. `script` and the shell match the same pattern. */
 function nodeOf(target: string): number {
-  // Nothing behind the port: the program hides it, for it could be a password.
+  // Drop the query string: the program hides it because it could contain a password.
   const [place = target] = target.split('?');
   const found = spawnSync('pgrep', ['-f', `watch .*soak.*${place}`], { encoding: 'utf8' });
   const pid = found.stdout
@@ -133,7 +133,7 @@ function nodeOf(target: string): number {
   return pid;
 }
 
-/** Processor time used so far; a tick of the kernel's count is 10 ms. */
+/** Returns the CPU time used so far. One kernel tick is 10 ms. */
 async function cpuMs(pid: number): Promise<number> {
   const fields = (await readFile(`/proc/${pid}/stat`, 'utf8')).replace(/^.*\) /s, '').split(' ');
   return (Number(fields[11]) + Number(fields[12])) * 10;

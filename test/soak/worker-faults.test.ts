@@ -1,4 +1,7 @@
-/** Broken injectors that test/contract tries on Redis alone, because they know of no lock service. */
+/**
+ * Runs broken fault injectors on etcd and ZooKeeper. test/contract runs them only on Redis because
+ * they are backend-independent.
+ */
 import { cut } from '../../src/chaos/faults/cut.ts';
 import { exhaustPool } from '../../src/chaos/faults/exhaust-pool.ts';
 import { starve } from '../../src/chaos/faults/starve.ts';

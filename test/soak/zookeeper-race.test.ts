@@ -1,4 +1,4 @@
-/** The release race at length on ZooKeeper: each kind of name on one member and on three. */
+/** Long release race on ZooKeeper: each node naming scheme with one and three members. */
 import { describe } from 'vitest';
 import {
   guidLayout,

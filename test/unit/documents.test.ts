@@ -27,7 +27,7 @@ const blocks = pages.flatMap(({ name, text }) =>
   blocksOf(text).map((block) => ({ ...block, place: `${name}:${block.line}` })),
 );
 
-test('every block of code is of a kind that a test reads, and commands are where they are run', () => {
+test('every code block uses a tested language, and commands appear only in shell blocks', () => {
   const read = ['console', 'sh', 'yaml', 'json', 'text'];
   expect(blocks.filter(({ language }) => !read.includes(language))).toEqual([]);
   const hidden = blocks.filter(
@@ -38,14 +38,14 @@ test('every block of code is of a kind that a test reads, and commands are where
   expect(hidden).toEqual([]);
 });
 
-describe('the file', () => {
+describe('YAML example', () => {
   const shipped = ['scenarios/', 'ci/'].flatMap((folder) =>
     readdirSync(new URL(folder, root))
       .filter((name) => name.endsWith('.yaml'))
       .map((name) => read(folder + name)),
   );
   const base = z.record(z.string(), z.unknown()).parse(parse(read('scenarios/request-lost.yaml')));
-  /** A file of each kind has a key that no other has; a part of a scenario has none of them. */
+  /** Parsers by a key unique to each file type. A scenario fragment has none of these keys. */
   const readers: Readonly<Record<string, (text: string) => unknown>> = {
     app: (text) => appFile.parse(parse(text)),
     contexts: (text) => parseContexts(text, 'page'),
@@ -71,7 +71,7 @@ describe('the file', () => {
 });
 
 describe('links', () => {
-  /** As GitHub and npm name a heading. */
+  /** Returns heading anchors as GitHub and npm generate them. */
   const anchorsOf = (text: string): readonly string[] =>
     [...text.matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
       title
@@ -86,7 +86,7 @@ describe('links', () => {
     }),
   );
 
-  test('lead somewhere', () => {
+  test('point to existing pages and anchors', () => {
     const broken = links.filter(
       ({ page, anchor }) =>
         !(page.startsWith('docs/images/')
@@ -97,7 +97,7 @@ describe('links', () => {
     expect(broken).toEqual([]);
   });
 
-  test('from the README lead to every page, and all are in the package', () => {
+  test('in the README cover every page, and the package includes docs/', () => {
     const linked = links
       .filter(({ from, page }) => from === 'README.md' && page.endsWith('.md'))
       .map(({ page }) => page);
@@ -108,8 +108,8 @@ describe('links', () => {
   });
 });
 
-describe('a command in a sentence', () => {
-  /** The options of each command, from the manual page: of `audit`, of `lab up`. */
+describe('inline commands', () => {
+  /** The options of each command (such as `audit` or `lab up`), read from the manual page. */
   const options = new Map(
     read('dist/fencepost.1')
       .replaceAll('\\-', '-')
@@ -120,7 +120,7 @@ describe('a command in a sentence', () => {
       ]),
   );
 
-  /** Whether the program takes it; other programs are not ours to know. */
+  /** Reports whether fencepost has this command and its options. Always true for other programs. */
   function isUnderstood(code: string): boolean {
     const words = code.replace(/^fencepost /, '').split(/[\s=]+/);
     const [first = '', second = ''] = words;
@@ -130,7 +130,7 @@ describe('a command in a sentence', () => {
     return words.every((word) => !/^--\w/.test(word) || known?.includes(word));
   }
 
-  test.each(pages)('has the options that $name names', ({ text }) => {
+  test.each(pages)('in $name use only existing options', ({ text }) => {
     const sentences = text.replace(/^```.*?^```/gms, '');
     const named = [...sentences.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
     const commands = named.filter((code) => !/^fencepost (?:COMMAND )?--help$/.test(code));

@@ -1,4 +1,4 @@
-/** The tables of docs/which-lock-survives-what.md name every scenario, and say of each what its file says. */
+/** Checks that docs/which-lock-survives-what.md lists every scenario and agrees with its file. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { onColumn } from '../../src/chaos/run/cells.ts';
@@ -16,7 +16,7 @@ const columns: readonly Column[] = [
   { name: 'none', kind: 'sql', protocol: 'none' },
 ];
 
-/** By scenario: the mark in each column. */
+/** Returns the documented marks by scenario and column. */
 function tabled(): Map<string, ReadonlyMap<string, string>> {
   const text = textOf('docs/which-lock-survives-what.md');
   const rows = [...text.matchAll(/^\|(.*)\|$/gm)].map(([, text = '']) =>
@@ -35,7 +35,7 @@ function tabled(): Map<string, ReadonlyMap<string, string>> {
 
 const files = readdirSync(new URL('scenarios/', root)).filter((name) => name.endsWith('.yaml'));
 
-test('the tables have the mark of every scenario on every column', async () => {
+test('the tables have the correct mark for every scenario and column', async () => {
   const expected = new Map<string, ReadonlyMap<string, string>>();
   for (const file of files) {
     const text = readFileSync(new URL(`scenarios/${file}`, root), 'utf8');

@@ -16,7 +16,7 @@ function judge(id: string, groups: readonly LockGroup[], name = 'order:1', fence
 const orders: LockGroup = { ...soundGroup, names: ['order:*'] };
 
 describe('X01, the resources that check the fence', () => {
-  test('passes when each group has a fence and a place that checks it', () => {
+  test('passes when each group has a fence and a resource that checks it', () => {
     expect(judge('X01', [orders])).toMatchObject({
       state: 'pass',
       found: 'order:*: redis-counter checked by orders.last_fence',
@@ -29,11 +29,11 @@ describe('X01, the resources that check the fence', () => {
       'order:*: no resource is declared to check the fencing token',
     ],
     [{ ...orders, fenceSource: 'none' }, 'order:*: no fence'],
-  ] as const)('fails without either (%#)', (group, found) => {
+  ] as const)('fails without a fence or a resource that checks it (%#)', (group, found) => {
     expect(judge('X01', [group])).toMatchObject({ state: 'fail', found });
   });
 
-  test('is unknown where nothing is declared, or nothing of a lock that is there', () => {
+  test('is unknown without a profile or with an undeclared lock', () => {
     expect(judge('X01', [])).toMatchObject({ state: 'unknown' });
     expect(judge('X01', [orders], 'job:1')).toMatchObject({
       state: 'unknown',
@@ -42,7 +42,7 @@ describe('X01, the resources that check the fence', () => {
     });
   });
 
-  test('does not apply to work that may be done twice', () => {
+  test('does not apply to efficiency locks', () => {
     const cache: LockGroup = { ...orders, purpose: 'efficiency', fenceSource: 'none' };
     expect(judge('X01', [cache])).toMatchObject({ state: 'not-applicable' });
   });

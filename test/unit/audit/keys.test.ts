@@ -57,8 +57,8 @@ const failing: readonly (readonly [
   ],
 ];
 
-describe('the names of live locks', () => {
-  test.each(ids)('%s passes names as they should be', (id) => {
+describe('lock name checks', () => {
+  test.each(ids)('%s passes well-formed names', (id) => {
     const sound = several((at) => `{eu:order:${at}}:lock`);
     expect(judge(id, sound)).toMatchObject({ state: 'pass' });
   });
@@ -71,16 +71,16 @@ describe('the names of live locks', () => {
     });
   });
 
-  test('are not judged for holds that no record dates', () => {
+  test('N06 is unknown if the hold time is unknown', () => {
     const undated = named('eu:job:1', { heldForMs: unknown('not saved') });
     expect(judge('N06', [undated]).state).toBe('unknown');
   });
 
-  test('few locks may share a tag', () => {
+  test('a few locks may share a hash tag', () => {
     expect(judge('N03', [named('{a}:1'), named('{a}:2')]).state).toBe('not-applicable');
   });
 
-  test('keys of Redisson under the tag of their lock are together', () => {
+  test('N04 passes Redisson keys that use the lock name as their hash tag', () => {
     const helpers = [stringToText('redisson_lock_token:{eu:order:42}')];
     expect(judge('N04', [named('eu:order:42', { helpers })]).state).toBe('pass');
   });
@@ -91,8 +91,8 @@ describe('the names of live locks', () => {
   });
 });
 
-describe('which checks run', () => {
-  test('those of names only when asked for, and each by its id', () => {
+describe('selectChecks', () => {
+  test('includes name checks only when selected by group or ID', () => {
     const found = (checks: readonly { readonly id: string }[]) => checks.map(({ id }) => id);
     expect(found(selectChecks(undefined, [], 'keys'))).toEqual(ids);
     expect(found(selectChecks(undefined, [])).some((id) => ids.includes(id))).toBe(false);

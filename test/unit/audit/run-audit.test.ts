@@ -18,36 +18,36 @@ const plan: AuditPlan = {
   allowUnknown: new Set(),
 };
 
-describe('the verdict of an audit', () => {
-  test('is passed when all is sound', () => {
+describe('audit verdict', () => {
+  test('is passed when there are no findings', () => {
     expect(verdictOf(judgeAll(facts(), plan), 'low')).toBe('passed');
   });
 
-  test('is failed by a failure at or above the limit, not by one below it', () => {
+  test('is failed only for a failure at or above the --fail-on level', () => {
     const long = facts({ locks: lockSample([lock('a', 7_200_000)]) });
     expect(verdictOf(judgeAll(long, plan), 'med')).toBe('failed');
     expect(verdictOf(judgeAll(long, plan), 'high')).toBe('passed');
   });
 
-  test('is unknown when something was refused, unless each of those is allowed', () => {
+  test('is unknown when queries are denied, unless those checks may be unknown', () => {
     expect(verdictOf(judgeAll(refusedFacts(), plan), 'med')).toBe('unknown');
     const allowed = { ...plan, allowUnknown: new Set(redisChecks.map(({ id }) => id)) };
     expect(verdictOf(judgeAll(refusedFacts(), allowed), 'med')).toBe('passed');
   });
 
-  test('is failed rather than unknown when both hold', () => {
+  test('is failed when there are both failed and unknown checks', () => {
     const both = { ...refusedFacts(), locks: lockSample([lock('a', undefined)]) };
     expect(verdictOf(judgeAll(both, plan), 'med')).toBe('failed');
   });
 });
 
-describe('the choice of checks', () => {
-  test('keeps the order of the registry, in any spelling', () => {
+describe('selectChecks', () => {
+  test('keeps registry order and ignores case', () => {
     expect(selectChecks(['r10', 'R04'], []).map(({ id }) => id)).toEqual(['R04', 'R10']);
     expect(selectChecks(['R10', 'R04'], ['R10']).map(({ id }) => id)).toEqual(['R04']);
   });
 
-  test('refuses an id that does not exist, and a choice of none', () => {
+  test('rejects an unknown ID and an empty selection', () => {
     expect(() => selectChecks(['R404'], [])).toThrow('unknown check "R404"');
     expect(() => selectChecks(['R04'], ['R04'])).toThrow('all checks are skipped');
   });

@@ -27,14 +27,14 @@ function outcome(change: Partial<Waiver>, of = facts(evicting), atMs = noonMs) {
 }
 
 describe('a waiver', () => {
-  test('takes a failure out of the verdict, to the end of its last day, and stays with it', () => {
+  test('excludes a failure from the verdict through its last day and is attached to the result', () => {
     const { result, verdict } = outcome({});
     expect(verdict).toBe('passed');
     expect(result).toMatchObject({ waiver: { owner: 'storage' }, judgement: { state: 'fail' } });
     expect(result && stateOf(result)).toBe('waived');
   });
 
-  test('takes what is unknown out of the verdict too', () => {
+  test('excludes an unknown result from the verdict', () => {
     expect(outcome({}, refusedFacts()).verdict).toBe('passed');
   });
 
@@ -42,14 +42,14 @@ describe('a waiver', () => {
     ['for another check', { id: 'R05' }, undefined],
     ['for another target', { scope: 'redis://10.0.1.*' }, undefined],
     ['that has ended', { expires: '2027-01-30' }, /^the waiver by storage expired on 2027-01-30/],
-  ])('%s leaves the failure what it is', (_title, change, ended) => {
+  ])('%s does not waive the failure', (_title, change, ended) => {
     const { result, verdict } = outcome(change);
     expect(verdict).toBe('failed');
     expect(result && stateOf(result)).toBe('fail');
     if (ended !== undefined) expect(result?.expiredWaiver).toMatch(ended);
   });
 
-  test('that is not needed is told', () => {
+  test('is reported if it is not needed', () => {
     const { idle } = outcome({}, facts());
     expect(idle).toEqual(['the waiver of R04 (w.yaml:3) is not needed: the check is "pass"']);
   });

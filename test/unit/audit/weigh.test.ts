@@ -24,8 +24,8 @@ function judge(groups: readonly LockGroup[], names: readonly string[] = [], chan
   return { result: results[0], verdict: verdictOf(results, 'med') };
 }
 
-describe('the purpose of locks', () => {
-  test('makes the loss of a lock mild where the work can be done twice, and grave elsewhere', () => {
+describe('lock purpose', () => {
+  test('makes lock loss low severity for efficiency and high for correctness', () => {
     const cache = judge([group('cache:*', 'efficiency')], ['cache:1']);
     expect(cache.result).toMatchObject({ severity: 'low', basis: 'efficiency: cache:*' });
     expect(cache.verdict).toBe('passed');
@@ -38,7 +38,7 @@ describe('the purpose of locks', () => {
     [[], ['order:42:lock', 'x'], /of order:42:lock and 1 more/, /names: \['order:\*'\]/],
     [[], [], /of any lock/, /--profile/],
     [[group('cache:*', 'efficiency')], ['lock:eod'], /of lock:eod/, /names: \['lock:\*'\]/],
-  ])('that is not declared leaves a failure unknown (%#)', (groups, names, reason, remedy) => {
+  ])('turns a failure into unknown if undeclared (%#)', (groups, names, reason, remedy) => {
     const { result, verdict } = judge(groups, names);
     expect(result?.judgement.state).toBe('unknown');
     expect(result?.judgement).toMatchObject({
@@ -48,18 +48,18 @@ describe('the purpose of locks', () => {
     expect(verdict).toBe('unknown');
   });
 
-  test('need not be declared for a failure that the worst declared purpose already decides', () => {
+  test("may be undeclared if another lock's purpose already gives the highest severity", () => {
     const { result } = judge([group('order:*', 'correctness')], ['other']);
     expect(result).toMatchObject({ severity: 'high', judgement: { state: 'fail' } });
   });
 
-  test('changes nothing of a pass', () => {
+  test('does not affect a passing check', () => {
     const sound = judge([], ['a'], { settings: { 'min-replicas-to-write': '1' } });
     expect(sound.result).toMatchObject({ severity: 'high', judgement: { state: 'pass' } });
   });
 });
 
-test('a moved threshold decides, and is what is wanted', () => {
+test('a threshold override changes the result and the reported limit', () => {
   const check = findCheck('R02');
   const [maxTtl] = check.thresholds ?? [];
   if (maxTtl === undefined) throw new Error('R02 has no threshold');

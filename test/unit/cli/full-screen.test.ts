@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { changedLines, keysOf } from '../../../src/cli/full-screen.ts';
 
-describe('a frame on its way to the terminal', () => {
-  test('holds only the lines that changed, and all of them after the size did', () => {
+describe('changedLines', () => {
+  test('redraws only changed lines, or all lines after a resize', () => {
     expect(changedLines(['a', 'b', 'c'], ['a', 'B', 'c'])).toBe('\u001b[2;1H\u001b[2KB');
     expect(changedLines(['a', 'b'], ['a', 'b'])).toBe('');
     expect(changedLines([], ['a', 'b'])).toBe(
@@ -11,8 +11,8 @@ describe('a frame on its way to the terminal', () => {
   });
 });
 
-describe('keys', () => {
-  test('are told apart in what a terminal sends at once', () => {
+describe('keysOf', () => {
+  test('splits a chunk of terminal input into keys', () => {
     expect(keysOf('\u001b[A\u001bOBj\r\u007f')).toEqual([
       'up',
       'down',
@@ -25,7 +25,7 @@ describe('keys', () => {
     expect(keysOf('\u0003\u001a')).toEqual(['interrupt', 'suspend']);
   });
 
-  test('that are not known do nothing', () => {
+  test('ignores unknown keys', () => {
     expect(keysOf('\u001b[15~\u0001')).toEqual([]);
   });
 });

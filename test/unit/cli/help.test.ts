@@ -11,14 +11,17 @@ async function named(name: string): Promise<Command> {
   return found;
 }
 
-/** The lines under `Examples:`, those that end in a backslash joined with the next. */
+/** Returns the lines under `Examples:`, with backslash continuations joined. */
 function examplesIn(help: string): readonly string[] {
   const [, block = ''] = /^Examples:\n((?: {2}.*\n?)*)/m.exec(help) ?? [];
   const lines = block.replaceAll(/\\\n\s*/g, '').split('\n');
   return lines.map((line) => line.trim()).filter((line) => line !== '');
 }
 
-/** What a shell would hand to `fencepost`: the words after it, up to a pipe, a redirection or a comment. */
+/**
+ * Returns the arguments that a shell would pass to `fencepost`, up to a pipe, redirection or
+ * comment.
+ */
 function argumentsOf(example: string): readonly string[] {
   const [, line = ''] = /(?:^|[\s(])fencepost(\s.*)?$/.exec(example) ?? [];
   const words: string[] = [];
@@ -35,7 +38,7 @@ interface Parsed {
   readonly refused?: string;
 }
 
-/** Parses as the program would, and runs nothing. */
+/** Parses the arguments without running the command. */
 async function parse(args: readonly string[]): Promise<Parsed> {
   const program = await wholeProgram();
   let command = '';
@@ -54,14 +57,14 @@ async function parse(args: readonly string[]): Promise<Parsed> {
   }
 }
 
-describe.each(names)('the help of %s', (name) => {
-  test('has two examples or more, and each of them parses', async () => {
+describe.each(names)('help for %s', (name) => {
+  test('has at least two examples, and all of them parse', async () => {
     const command = await named(name);
     const examples = examplesIn(helpText(command, 80));
     expect(examples.length).toBeGreaterThanOrEqual(2);
     for (const example of examples) {
       const parsed = await parse(argumentsOf(example));
-      // A command that holds others shows theirs.
+      // A parent command shows examples of its subcommands.
       const fits = command.commands.length > 0 ? parsed.command.split(' ')[0] : parsed.command;
       expect({ example, ...parsed, command: fits }).toEqual({ example, command: name });
     }
@@ -73,12 +76,12 @@ describe.each(names)('the help of %s', (name) => {
   });
 });
 
-test('an example with an option that is gone would be found', async () => {
+test('the example parser rejects an unknown option or command', async () => {
   expect((await parse(argumentsOf('fencepost ls --gone x'))).refused).toContain('--gone');
   expect((await parse(argumentsOf('fencepost shwo x'))).refused).toContain('shwo');
 });
 
-test('the help of the program fits a terminal of 80 columns', async () => {
+test('top-level help fits in 80 columns', async () => {
   const lines = helpText(await wholeProgram(), 80).split('\n');
   expect(lines.filter((line) => displayWidth(line) > 80)).toEqual([]);
 });

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { isAbove, isSlip } from '../../../src/cli/near-lock.ts';
 
-describe('a name that nobody holds, and one that is there', () => {
+describe('similar lock names', () => {
   test.each([
     ['nightly', 'lock:nightly'],
     ['locks/deploy', '/locks/deploy'],
     ['lock:nigtly', 'lock:nightly'],
     ['lock:nighttly', 'lock:nightly'],
     ['lock:nihgtly', 'lock:nightly'],
-  ])('%s may be a slip for %s', (typed, there) => {
+  ])('%s may be a typo for %s', (typed, there) => {
     expect(isSlip(typed, there)).toBe(true);
   });
 
@@ -19,7 +19,7 @@ describe('a name that nobody holds, and one that is there', () => {
     ['orders-eu', 'orders-us'],
     ['ly', 'lock:nightly'],
     ['lock:nightly', 'lock:nightly'],
-  ])('%s is another lock than %s', (typed, there) => {
+  ])('%s is not a typo for %s', (typed, there) => {
     expect(isSlip(typed, there)).toBe(false);
   });
 
@@ -31,7 +31,7 @@ describe('a name that nobody holds, and one that is there', () => {
     ['order', 'orders:17', false],
     ['order:17', 'order:17', false],
     ['order:*', 'order:*7', false],
-  ])('%s is above %s: %s', (typed, there, above) => {
+  ])('%s is a parent of %s: %s', (typed, there, above) => {
     expect(isAbove(typed, there)).toBe(above);
   });
 });

@@ -1,4 +1,4 @@
-/** The whole tree of commands, for tests that read it: nothing in it is run. */
+/** Helpers for inspecting the command tree without running commands. */
 import type { Command } from 'commander';
 import type { Io } from '../../../src/cli/io.ts';
 import { buildProgram } from '../../../src/cli/program.ts';
@@ -18,7 +18,7 @@ const nowhere: Io = {
   holdExit: () => () => undefined,
 };
 
-/** Every command with its options, loaded. */
+/** Loads every command with its options. */
 export function wholeProgram(): Promise<Command> {
   return buildProgram(
     nowhere,
@@ -27,20 +27,20 @@ export function wholeProgram(): Promise<Command> {
   );
 }
 
-/** The commands that a person may type, those that only hold others left out. */
+/** Returns all visible commands recursively, excluding the root and `help`. */
 export function visibleCommands(command: Command): readonly Command[] {
   const below = command.createHelp().visibleCommands(command);
   const subcommands = below.filter((sub) => sub.name() !== 'help').flatMap(visibleCommands);
   return command.parent === null ? subcommands : [command, ...subcommands];
 }
 
-/** `lab up`: what is typed after the program's name. */
+/** Returns the command path after the program name, such as `lab up`. */
 export function fullName(command: Command): string {
   const { parent } = command;
   return parent === null ? '' : `${fullName(parent)} ${command.name()}`.trim();
 }
 
-/** What `--help` prints on a terminal of so many columns. */
+/** Returns the `--help` output at the given terminal width. */
 export function helpText(command: Command, columns: number): string {
   let text = '';
   command.configureOutput({

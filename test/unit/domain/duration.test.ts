@@ -8,19 +8,19 @@ import {
 import { parseSpan } from '../../../src/domain/run/span.ts';
 import { UsageError } from '../../../src/domain/errors.ts';
 
-test('a duration is read in every unit, and may be longer than a timer', () => {
+test('parses compound durations and durations beyond the timer limit', () => {
   expect(parseDuration('1h30m')).toBe(5_400_000);
   expect(parseDuration('180d')).toBe(180 * 86_400_000);
 });
 
-test('a duration to type again is the same one', () => {
+test('exactDuration round-trips through parseDuration', () => {
   expect(exactDuration(parseDuration('25h30m'))).toBe('1d1h30m');
   for (const ms of [0, 1, 1500, 61_001, 91_800_000]) {
     expect(parseDuration(exactDuration(ms))).toBe(ms);
   }
 });
 
-test('what is waited for fits a timer: one that does not would fire at once', () => {
+test('rejects a wait that would overflow a timer', () => {
   expect(parseWait('24d')).toBe(24 * 86_400_000);
   expect(parseWait(`${longestTimerMs}ms`)).toBe(longestTimerMs);
   for (const text of ['25d', `${longestTimerMs + 1}ms`, `${'9'.repeat(400)}d`]) {

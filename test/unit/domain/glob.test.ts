@@ -1,4 +1,4 @@
-/** Globs over names must agree with what a Redis server would match. */
+/** Glob matching must agree with Redis. */
 import { expect, test } from 'vitest';
 import { defaultLockPatterns, globMatcher } from '../../../src/domain/glob.ts';
 import { parseText } from '../../../src/domain/text.ts';
@@ -13,7 +13,7 @@ test('the default patterns find lock, mutex, lease and leader anywhere, in eithe
   expect(['cache:1', 'sku:12', ''].map(parseText).map(isLock)).toEqual([false, false, false]);
 });
 
-test('wildcards, classes and escapes read as in Redis', () => {
+test('wildcards, classes and escapes behave as in Redis', () => {
   expect(matches('h?llo', 'hello')).toBe(true);
   expect(matches('h[ae]llo', 'hallo')).toBe(true);
   expect(matches('h[^e]llo', 'hello')).toBe(false);
@@ -26,6 +26,6 @@ test('wildcards, classes and escapes read as in Redis', () => {
   expect(matches('lock', 'lock:1')).toBe(false);
 });
 
-test('no pattern at all matches nothing', () => {
+test('an empty pattern list matches nothing', () => {
   expect(globMatcher([])(parseText('lock'))).toBe(false);
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { LineSplitter } from '../../../src/domain/line-splitter.ts';
 
-describe('splitting a stream into lines', () => {
-  test('lines come out whole, wherever the stream is cut', () => {
+describe('LineSplitter', () => {
+  test('returns complete lines regardless of chunk boundaries', () => {
     const text = '{"a":1}\n\nlast but one\nunfinished';
     for (let cut = 0; cut <= text.length; cut += 1) {
       const splitter = new LineSplitter();
@@ -11,7 +11,7 @@ describe('splitting a stream into lines', () => {
     }
   });
 
-  test('a line without an end is refused instead of filling memory', () => {
+  test('rejects an unterminated line that exceeds the limit', () => {
     const splitter = new LineSplitter(10);
     splitter.push('0123456789');
     expect(() => splitter.push('x')).toThrow(/longer than 10/);

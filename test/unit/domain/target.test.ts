@@ -1,4 +1,4 @@
-/** Target URLs: what they mean, what is refused, and that no password is ever shown. */
+/** Tests target URL parsing, validation and password redaction. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FencepostError } from '../../../src/domain/errors.ts';
@@ -26,7 +26,7 @@ describe('a target URL', () => {
     }
   });
 
-  test('carries user name and password with every character escaped', () => {
+  test('decodes a percent-encoded username and password', () => {
     const target = parseTarget('redis://me%40x:p%2Fa%3Fb%23c%40d%25@host:6380/2');
     expect(target.username).toBe('me@x');
     expect(target.password?.reveal()).toBe('p/a?b#c@d%');
@@ -34,11 +34,11 @@ describe('a target URL', () => {
     expect(target.path).toBe('2');
   });
 
-  test('may hold an @ in its password, because the last one before the host ends it', () => {
+  test('may contain an unescaped @ in its password', () => {
     expect(parseTarget('redis://me:p@ss@host').password?.reveal()).toBe('p@ss');
   });
 
-  test('is refused, not misread, when its password holds an unescaped / ? or #', () => {
+  test('is rejected if its password contains an unescaped /, ? or #', () => {
     for (const password of ['12/34', '12?34', '12#34', '1/@2', 'a/b', '/']) {
       const { message, hint } = refusal(`redis://me:${password}@host:6379/0`);
       expect(message).toBe('"redis://me:***@host:6379/0" has a character that must be escaped');
@@ -46,13 +46,13 @@ describe('a target URL', () => {
     }
   });
 
-  test('says which escape is broken without the password around it', () => {
+  test('reports an invalid escape without revealing the password', () => {
     expect(refusal('redis://me:100%@host').message).toBe(
       '"redis://me:***@host" has a broken %-escape',
     );
   });
 
-  test('names the account of the sentinels, and only where there are some', () => {
+  test('accepts Sentinel credentials only with a Sentinel scheme', () => {
     const url = 'redis+sentinel://me@a,b/main?sentinel-user=w&sentinel-password-file=%2Frun%2Fs';
     const target = parseTarget(url);
     expect(target.options).toEqual({ 'sentinel-user': 'w', 'sentinel-password-file': '/run/s' });
@@ -60,7 +60,7 @@ describe('a target URL', () => {
     expect(refusal('redis://a?sentinel-user=w').hint).toContain('redis+sentinel://');
   });
 
-  test('names each server of a Redlock once, in whatever form', () => {
+  test('is rejected if it lists a Redlock server twice', () => {
     const { message, hint } = refusal('redlock://:pw@10.0.0.4,10.0.0.5,10.0.0.4:6379');
     expect(message).toBe(
       '"redlock://:***@10.0.0.4,10.0.0.5,10.0.0.4:6379" names 10.0.0.4:6379 twice',
@@ -78,7 +78,7 @@ describe('a target URL', () => {
     ['localhost:80', 'use one of redis://'],
     ['a:6379,b:6379', 'use one of redis://'],
     ['me:12345:6379', 'use one of redis://'],
-  ])('%s lacks its scheme: the port tells which', (url, hint) => {
+  ])('%s gets a scheme hint based on its port', (url, hint) => {
     expect(refusal(url).message).toContain('is not a target URL');
     expect(refusal(url).hint).toContain(hint);
   });
@@ -88,17 +88,17 @@ describe('a target URL', () => {
     'zk://a/locks,zk://b/locks',
     'etcd://a:1 etcd://b:2',
     'redis+sentinel://a/main,rediss+cluster://b',
-  ])('%s is several: each has a --target of its own', (urls) => {
+  ])('%s is rejected as multiple targets', (urls) => {
     expect(refusal(urls).message).toContain('contains several targets');
     expect(refusal(urls).hint).toContain('--target URL --target URL');
   });
 
-  test('names no host with spaces or control characters', () => {
+  test('is rejected if its host contains spaces or control characters', () => {
     expect(refusal('redis://a b').message).toContain('has no valid host');
     expect(refusal('redis://a\u001b[31mb').message).toContain('has no valid host');
   });
 
-  test('is read back from the form that people see, without its password and options', () => {
+  test('round-trips through its displayed form, except for password and options', () => {
     const target = parseTarget('zk://me:secret@a,[::1]:2182/ch%40root/%3Fx?admin=8081');
     const shown = displayTarget(target);
     expect(shown).toBe('zk://me:***@a:2181,[::1]:2182/ch%40root/%3Fx');
@@ -106,7 +106,7 @@ describe('a target URL', () => {
   });
 });
 
-test('all of a target but its password survives a journal', () => {
+test('a stored URL preserves everything except the password', () => {
   const target = parseTarget('rediss://me:secret@a:1/3?ca=%2Fx%40y%26z&servername=n');
   const stored = urlWithoutPassword(target);
   expect(stored).not.toContain('secret');
@@ -114,7 +114,7 @@ test('all of a target but its password survives a journal', () => {
 });
 
 describe('a URL in a message', () => {
-  test('shows user and host of every way to write it wrong, never the password', () => {
+  test('hides the password even if the URL is malformed', () => {
     const shown: Readonly<Record<string, string>> = {
       'redis://me:secret@host:6379/0': 'redis://me:***@host:6379/0',
       'redis://:secret@host': 'redis://:***@host',
@@ -137,7 +137,7 @@ describe('a URL in a message', () => {
     for (const [url, form] of Object.entries(shown)) expect(redactUrl(url)).toBe(form);
   });
 
-  test('holds no part of a password whatever characters that has', () => {
+  test('contains no part of an arbitrary password', () => {
     const password = fc.array(fc.constantFrom('Z', ':', '/', '?', '#', '@', ' ', '%', '\n'), {
       minLength: 1,
     });

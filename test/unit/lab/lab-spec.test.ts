@@ -3,7 +3,7 @@ import { printableSpec } from '../../../src/lab/lab-spec.ts';
 import { parseTestSpec, labTopologies } from '../../helpers/lab.ts';
 
 describe('parseLabSpec', () => {
-  test('takes one member and no options unless told otherwise', () => {
+  test('defaults to one member and no options', () => {
     expect(parseTestSpec('etcd', undefined, [])).toEqual({
       system: 'etcd',
       members: 1,
@@ -12,17 +12,17 @@ describe('parseLabSpec', () => {
     });
   });
 
-  test('keeps everything after the first "=" as the value, also nothing', () => {
+  test('uses everything after the first "=" as the value, even if empty', () => {
     const spec = parseTestSpec('redis', '1', ['user=alice on >a=b ~*', 'save=']);
     expect(spec.options).toEqual({ user: 'alice on >a=b ~*', save: '' });
   });
 
-  test('gives each topology its usual number of servers', () => {
+  test('gives each topology its default number of servers', () => {
     const members = labTopologies.map((name) => parseTestSpec(name, undefined, []).members);
     expect(members).toEqual([1, 6, 6, 5, 1, 1, 1, 1]);
   });
 
-  test('has TLS for Redis in every topology, and sends others to their own options', () => {
+  test('accepts --tls for Redlock and rejects it for etcd', () => {
     expect(parseTestSpec('redlock', '3', [], true)).toMatchObject({ members: 3, tls: true });
     expect(() => parseTestSpec('etcd', '1', [], true)).toThrow('--tls is not supported for etcd');
   });
@@ -47,7 +47,7 @@ describe('parseLabSpec', () => {
     ['redis', '1', ['maxmemory=1mb\nport 1'], 'write it on one line'],
     ['redis', '1', ['port=6379'], 'remove the option'],
     ['zookeeper', '1', ['4lw=maybe'], 'write 4lw=on or 4lw=off'],
-  ])('refuses %s with members %s and options %j', (system, members, options, hint) => {
+  ])('rejects %s with members %s and options %j', (system, members, options, hint) => {
     expect(() => parseTestSpec(system, members, options)).toThrow(
       expect.objectContaining({ exitCode: 2, hint: expect.stringContaining(hint) as string }),
     );

@@ -43,14 +43,14 @@ describe('finding server programs', () => {
     expect(findRedis(env)).toEqual({ file: onPath, env: {}, from: 'PATH' });
   });
 
-  test('an unpacked server that was put on PATH still gets the libraries of its tree', () => {
+  test('an unpacked server on PATH is still treated as installed', () => {
     const env = { PATH: '', XDG_CACHE_HOME: join(folder, 'cache') };
     const tree = treeFolder(env, 'redis');
     const file = place(join(tree, 'usr/bin/redis-server').slice(folder.length));
     expect(findRedis({ ...env, PATH: dirname(file) })).toMatchObject({ file, from: 'installed' });
   });
 
-  test('a server on PATH is somebody else’s, and not ours to replace', () => {
+  test('a server on PATH is foreign, and an unpacked one is not', () => {
     const env = { PATH: join(folder, 'bin'), XDG_CACHE_HOME: join(folder, 'cache') };
     expect(isForeign(env, redisProgram)).toBe(false);
     place(join(treeFolder(env, 'redis'), 'usr/bin/redis-server').slice(folder.length));
@@ -59,7 +59,7 @@ describe('finding server programs', () => {
     expect(isForeign(env, redisProgram)).toBe(true);
   });
 
-  test('an unpacked server gets the libraries of its tree', () => {
+  test('an unpacked server uses its unpacked libraries', () => {
     const env = { PATH: '', XDG_CACHE_HOME: join(folder, 'cache') };
     const tree = treeFolder(env, 'redis');
     place(join(tree, 'usr/bin/redis-server').slice(folder.length));
@@ -69,7 +69,7 @@ describe('finding server programs', () => {
     });
   });
 
-  test('files that cannot be executed, dangling links and relative PATH entries are passed over', () => {
+  test('skips non-executable files, dangling links and relative PATH entries', () => {
     place('a/redis-server', 0o644);
     mkdirSync(join(folder, 'b'));
     symlinkSync('nowhere', join(folder, 'b/redis-server'));
@@ -77,14 +77,14 @@ describe('finding server programs', () => {
     expect(findRedis(env)).toBeUndefined();
   });
 
-  test('JAVA_HOME comes before PATH', () => {
+  test('JAVA_HOME takes precedence over PATH', () => {
     place('bin/java');
     const file = place('home/bin/java');
     const env = { PATH: join(folder, 'bin'), JAVA_HOME: join(folder, 'home') };
     expect(findJava(env)).toEqual({ file, env: {}, from: 'JAVA_HOME' });
   });
 
-  test('a ZooKeeper of Homebrew is found by its zkServer on PATH', () => {
+  test("finds Homebrew's ZooKeeper through zkServer on PATH", () => {
     place('Cellar/zookeeper/3.9.3/bin/zkServer');
     const jar = place('Cellar/zookeeper/3.9.3/libexec/lib/zookeeper-3.9.3.jar');
     mkdirSync(join(folder, 'bin'));
@@ -95,7 +95,7 @@ describe('finding server programs', () => {
     });
   });
 
-  test('a missing server is told with the command that gets it', () => {
+  test('reports a missing server with its install command', () => {
     expect(() => {
       requireProgram(undefined, 'redis-server', 'redis');
     }).toThrow(

@@ -33,8 +33,8 @@ const record: LabRecord = {
   servers: [],
 };
 
-describe('records of labs', () => {
-  test('are listed oldest first; files that are no records are passed over', () => {
+describe('lab records', () => {
+  test('are listed oldest first, skipping invalid files', () => {
     const env = { XDG_STATE_HOME: folder };
     const older = { ...record, id: 'etcd-000002', startedAt: '2025-01-01T00:00:00.000Z' };
     writeRecord(recordFile(env, record.id), record);
@@ -44,7 +44,7 @@ describe('records of labs', () => {
     expect(listRecords(env).map(({ id }) => id)).toEqual([older.id, record.id]);
   });
 
-  test('adopted processes are read back; a line cut by a crash is left out', () => {
+  test('reads adopted processes and skips a truncated line', () => {
     adoptProcess(folder, { pid: 41, startTime: '1200' });
     adoptProcess(folder, { pid: 42, startTime: 'Wed Dec  2 04:29:00 2026' });
     appendFileSync(join(folder, 'processes'), '43 12');
@@ -59,17 +59,17 @@ describe('records of labs', () => {
     const starting = { ...record, starting: ended };
     const file = (): string => recordFile({ XDG_STATE_HOME: folder }, record.id);
 
-    test('is abandoned once its starter was killed', async () => {
+    test('is abandoned if the starting process was killed', async () => {
       writeRecord(file(), starting);
       expect(await isAbandoned(file(), starting)).toBe(true);
     });
 
-    test('is kept when its starter finished and ended after the record was read', async () => {
+    test('is not abandoned if startup finished after the record was read', async () => {
       writeRecord(file(), record);
       expect(await isAbandoned(file(), starting)).toBe(false);
     });
 
-    test('is left to whoever removed its record meanwhile', async () => {
+    test('is not abandoned if its record was already removed', async () => {
       expect(await isAbandoned(file(), starting)).toBe(false);
     });
   });

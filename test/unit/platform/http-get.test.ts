@@ -26,16 +26,16 @@ function get(path: string, limits = { timeoutMs: 5000, maxBodyBytes: 1000 }): Pr
   return httpGet({ host: '127.0.0.1', port }, path, limits);
 }
 
-describe('a GET of what a server tells over HTTP', () => {
-  test('gives the whole body', async () => {
+describe('httpGet', () => {
+  test('returns the whole body', async () => {
     await expect(get('/whole')).resolves.toBe('all of it');
   });
 
-  test('fails, and never waits for ever, when the connection ends within the body', async () => {
+  test('fails if the connection closes mid-body', async () => {
     await expect(get('/cut')).rejects.toThrow('aborted');
   });
 
-  test('fails when the answer is refused, too large, or not whole in time', async () => {
+  test('fails on an error status, an oversized body or a timeout', async () => {
     await expect(get('/refused')).rejects.toThrow('answered HTTP 403');
     await expect(get('/endless')).rejects.toThrow('response too large');
     const slow = { timeoutMs: 50, maxBodyBytes: 10_000 };

@@ -1,4 +1,4 @@
-/** Certificate and key files that cannot be used: one sentence, wherever a target is opened. */
+/** Unusable certificate and key files must give the same error wherever a target is opened. */
 import { createPrivateKey } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ const encrypted = createPrivateKey(own.key).export({
 });
 const missing = join(folder, 'none.pem');
 
-test('files that fit are read', () => {
+test('reads valid files', () => {
   const files = readTlsFiles({ caFile, certFile, keyFile });
   expect(String(files.ca)).toBe(authority.cert);
   expect(String(files.cert)).toBe(own.cert);
@@ -63,7 +63,7 @@ test.each([
     { certFile, keyFile: file('other.key', other.key) },
     `the key in "${join(folder, 'other.key')}" does not match the certificate in "${certFile}"`,
   ],
-])('%o is refused with one sentence', (files, message) => {
+])('rejects %o with a specific error', (files, message) => {
   expect(() => readTlsFiles(files)).toThrow(
     expect.objectContaining({ message, code: 'bad-tls-file', exitCode: 2 }) as Error,
   );
@@ -80,7 +80,7 @@ describe.each(schemes)('%s', (scheme) => {
   };
   const context = { target, requestTimeoutMs: 1000, clientName: 'fencepost-test' };
 
-  test('a look says so', async () => {
+  test('listing reports a missing CA file', async () => {
     const look = async () => {
       const backend = await openBackend(target, { ...context, connectTimeoutMs: 1000 });
       await collect(backend.list(everyLock, forever).locks).finally(() => backend.close());
@@ -88,7 +88,7 @@ describe.each(schemes)('%s', (scheme) => {
     await expect(look()).rejects.toMatchObject(told);
   });
 
-  test('so do a scenario’s observer, its worker, and the proxies between', async () => {
+  test('the scenario observer, worker and proxies report a missing CA file', async () => {
     const protocol = await openProtocol('fenced', target.kind);
     await expect(protocol.observe(context)).rejects.toMatchObject(told);
     const worker = protocol.connect({ ...context, mutation: undefined });

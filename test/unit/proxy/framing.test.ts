@@ -43,7 +43,7 @@ const cases: readonly (readonly [Framing, readonly Buffer[]])[] = [
 describe.each(cases)('frames of $id', (framing, frames) => {
   const all = Buffer.concat(frames);
 
-  test('come out whole and unchanged, however the stream is cut in two', () => {
+  test('are reassembled unchanged at every split position', () => {
     for (let cut = 0; cut <= all.length; cut += 1) {
       const splitter = framing.splitter();
       const out = [...splitter.push(all.subarray(0, cut)), ...splitter.push(all.subarray(cut))];
@@ -51,7 +51,7 @@ describe.each(cases)('frames of $id', (framing, frames) => {
     }
   });
 
-  test('come out whole when every byte arrives alone, each as soon as its last byte is there', () => {
+  test('are emitted on their last byte when read byte by byte', () => {
     const splitter = framing.splitter();
     const ends: number[] = [];
     all.forEach((byte, at) => {
@@ -63,12 +63,12 @@ describe.each(cases)('frames of $id', (framing, frames) => {
 });
 
 describe('pairing of replies with requests', () => {
-  test('a RESP3 push and a ZooKeeper watch event answer nothing', () => {
+  test('a RESP3 push and a ZooKeeper watch event are not replies', () => {
     expect(respFraming.pairKey(Buffer.from('>1\r\n+x\r\n'), 'to-worker')).toBeUndefined();
     expect(zooKeeperFraming.pairKey(xid(-1), 'to-worker')).toBeUndefined();
   });
 
-  test('a ZooKeeper reply finds its request by xid', () => {
+  test('a ZooKeeper reply is paired with its request by xid', () => {
     expect(zooKeeperFraming.pairKey(xid(7), 'to-worker')).toBe(
       zooKeeperFraming.pairKey(xid(7), 'to-server'),
     );

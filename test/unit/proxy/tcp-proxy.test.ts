@@ -10,7 +10,7 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((one) => one.close()));
 });
 
-/** A server that answers `re:LINE` to every line and keeps what it got. */
+/** Starts a server that records each line and replies `re:LINE`. */
 async function lineServer(): Promise<{
   port: number;
   got: string[];
@@ -82,7 +82,7 @@ function dial(proxy: WorkerProxy): { got: string[]; send(line: string): void; cl
 }
 
 describe('a worker proxy', () => {
-  test('loses no reply that sends the worker to another server, but the next one', async () => {
+  test('forwards a redirect and drops the next reply instead', async () => {
     const server = await lineServer();
     const sendsElsewhere = (reply: Buffer): boolean => reply.includes('moved');
     const proxy = await proxyTo(server.port, false, { sendsElsewhere });
@@ -98,7 +98,7 @@ describe('a worker proxy', () => {
     expect(worker.got).toEqual(['re:write moved', 're:write again']);
   });
 
-  test('passes everything through, and the server sees the proxy as its client', async () => {
+  test('forwards all traffic and appears to the server as the client', async () => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, false);
     const worker = dial(proxy);
@@ -115,7 +115,7 @@ describe('a worker proxy', () => {
     });
   });
 
-  test('swallows exactly the second matching reply and proves that its request arrived', async () => {
+  test('drops only the second matching reply and proves that its request arrived', async () => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, false);
     const worker = dial(proxy);
@@ -132,7 +132,7 @@ describe('a worker proxy', () => {
     expect(proxy.evidence()).toMatchObject([{ source: 'proxy A to lines', holds: true }]);
   });
 
-  test('lets no later reply pass for the missing one where replies are taken in order', async () => {
+  test('also drops later replies on the connection if the protocol is ordered', async () => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, true);
     const worker = dial(proxy);
@@ -147,7 +147,7 @@ describe('a worker proxy', () => {
     await until('the next connection works', () => second.got.length === 1);
   });
 
-  test('swallows a request, and the server never sees it', async () => {
+  test('drops a request before it reaches the server', async () => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, false);
     const worker = dial(proxy);
@@ -181,7 +181,7 @@ describe('a worker proxy', () => {
     await until('a new connection works', () => next.got.length === 1);
   });
 
-  test('a cut that nothing ran into is no evidence', async () => {
+  test('reports a cut without traffic as unproven', async () => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, false);
     proxy.cut('both');
@@ -204,7 +204,7 @@ describe('a worker proxy', () => {
     expect(worker.got).toEqual(['re:one', 're:two']);
   });
 
-  test('closes slowly what the server ends during a delay', async () => {
+  test('applies the delay to a close by the server', async () => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, false);
     const worker = dial(proxy);
@@ -217,14 +217,14 @@ describe('a worker proxy', () => {
     expect(performance.now() - start).toBeGreaterThan(110);
   });
 
-  test('closes the worker when the server cannot be reached, and can itself be closed', async () => {
+  test("closes the worker's connection if the server is unreachable", async () => {
     const proxy = await proxyTo(1, false);
     const worker = dial(proxy);
     await until('the worker is told', () => worker.closed);
     await proxy.close();
   });
 
-  test('a rule that is disarmed settles without a hit', async () => {
+  test('resolves a disarmed rule without a hit', async () => {
     const server = await lineServer();
     const proxy = await proxyTo(server.port, false);
     const armed = proxy.arm({ what: 'reply', action: undefined, nth: 1 });

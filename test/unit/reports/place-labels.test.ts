@@ -5,23 +5,23 @@ import { placeLabels } from '../../../src/reports/place-labels.ts';
 const mark = (x: number, rank = 2) => ({ lane: 0, x, width: 50, rank });
 const spot = (anchor: 'start' | 'end', row: 0 | 1) => ({ anchor, row });
 
-describe('room for the labels of marks', () => {
-  test('a label stands right of its mark, or left of it at the edge', () => {
+describe('placeLabels', () => {
+  test('places a label right of its mark, or left of it near the edge', () => {
     expect(placeLabels([mark(100), mark(580)], 0, 600)).toEqual([spot('start', 0), spot('end', 0)]);
   });
 
-  test('what was refused has its label before what went well', () => {
+  test('gives refused operations priority over successful ones', () => {
     const spots = placeLabels([mark(100), mark(104), mark(108), mark(112), mark(116, 0)], 60, 180);
     expect(spots[4]).toEqual(spot('start', 0));
     expect(spots).toContain(undefined);
   });
 
-  test('another lane is no obstacle', () => {
+  test('places labels in different lanes independently', () => {
     const spots = placeLabels([mark(100), { ...mark(101), lane: 1 }], 0, 600);
     expect(spots).toEqual([spot('start', 0), spot('start', 0)]);
   });
 
-  test('no label lies over another, or beyond the plot', () => {
+  test('labels never overlap or leave the plot', () => {
     const marks = fc.array(
       fc.record({
         lane: fc.integer({ min: 0, max: 2 }),

@@ -1,4 +1,4 @@
-/** The table of docs/conventions.md names every convention of every registry, and no other. */
+/** Checks that docs/conventions.md lists exactly the registered conventions. */
 import { expect, test } from 'vitest';
 import { etcdConventions } from '../../../src/systems/etcd/conventions/built-in.ts';
 import { redisConventions } from '../../../src/systems/redis/conventions/built-in.ts';

@@ -1,4 +1,4 @@
-/** Every layout of every registry has a fixture that names it, and no fixture names another. */
+/** Checks that the fixtures cover exactly the registered conventions. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { etcdConventions } from '../../../src/systems/etcd/conventions/built-in.ts';
@@ -10,7 +10,7 @@ test.each([
   ['redis', redisConventions],
   ['etcd', etcdConventions],
   ['zookeeper', zookeeperConventions],
-] as const)('each layout of %s is in a fixture, as the layout or as a candidate', (system, all) => {
+] as const)('each %s convention appears in a fixture, as the match or a candidate', (system, all) => {
   const named = readFixtures(system, z.unknown()).flatMap(([, { recognised }]) => [
     recognised.convention,
     ...recognised.candidates,

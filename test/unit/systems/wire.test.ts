@@ -84,7 +84,7 @@ describe('Redis', () => {
     ]);
   });
 
-  it('does not take a pushed message for a reply', () => {
+  it('does not mistake a pushed message for a reply', () => {
     const codec = new RedisCodec();
     decode(codec, 'SUBSCRIBE c', 'PING');
     const frames = codec.fromServer(

@@ -75,8 +75,8 @@ const states = (of: PointResult) => [of.state, ...of.sources.map(({ state }) => 
 const check = { checks: ['R04'] };
 const scenario = { scenarios: ['paused-holder-resumes'] };
 
-describe('a point', () => {
-  test('with an empty set is not answered', () => {
+describe('a checklist point', () => {
+  test('is unanswered without sources', () => {
     expect(states(point('isolation', {}))).toEqual(['unanswered', 'missing']);
   });
 
@@ -84,7 +84,7 @@ describe('a point', () => {
     ['passed', 'answered', 'ok'],
     ['failed', 'failed', 'contradicted'],
     ['inconclusive', 'unanswered', 'missing'],
-  ] as const)('is %s by its scenario: %s', (outcome, state, source) => {
+  ] as const)('with scenario outcome %s is %s', (outcome, state, source) => {
     expect(states(point('fence-source', scenario, { runs: [run(outcome)] }))).toEqual([
       state,
       source,
@@ -96,16 +96,16 @@ describe('a point', () => {
     ['waived', 'answered', 'ok'],
     ['fail', 'failed', 'contradicted'],
     ['unknown', 'unanswered', 'unknown'],
-  ] as const)('whose one check says %s is %s', (said, state, source) => {
+  ] as const)('with check result %s is %s', (said, state, source) => {
     expect(states(point('isolation', check, { audits: [audit(said)] }))).toEqual([state, source]);
   });
 
-  test('does not fail by what was below --fail-on in its audit', () => {
+  test("does not fail on a finding below the audit's --fail-on level", () => {
     const audits = [audit('fail', 1, { severity: 'low' })];
     expect(states(point('isolation', check, { audits }))).toEqual(['answered', 'below-threshold']);
   });
 
-  test('is open when its evidence is too old, though a failure counts however old it is', () => {
+  test('ignores a stale pass but counts a stale failure', () => {
     const old = (of: SavedAudit) => states(point('isolation', check, { audits: [of] }));
     expect(old(audit('pass', 8))).toEqual(['unanswered', 'stale']);
     expect(old(audit('fail', 8))).toEqual(['failed', 'contradicted']);
@@ -113,7 +113,7 @@ describe('a point', () => {
     expect(states(late)).toEqual(['unanswered', 'stale']);
   });
 
-  test('goes by the newest audit of each target, and the newest run', () => {
+  test('uses the newest audit of each target and the newest run', () => {
     const audits = [audit('pass', 1), audit('fail', 2)];
     expect(point('isolation', check, { audits }).state).toBe('answered');
     const other = { ...audit('fail', 2), target: 'redis://other:1' };
@@ -122,19 +122,19 @@ describe('a point', () => {
     expect(point('fence-source', scenario, { runs }).state).toBe('answered');
   });
 
-  test('takes the word of a person for what a check could not tell, not for what is missing', () => {
+  test('accepts a sign-off for an unknown result, but not for missing evidence', () => {
     const unknown = { audits: [audit('unknown')] };
     expect(point('isolation', { ...check, answer }, unknown).state).toBe('answered');
     expect(point('isolation', { ...check, answer }).state).toBe('unanswered');
     expect(point('fence-source', { ...scenario, answer }).state).toBe('unanswered');
   });
 
-  test('fails when evidence contradicts a person', () => {
+  test('fails when evidence contradicts the sign-off', () => {
     const failed = { audits: [audit('fail')] };
     expect(point('isolation', { ...check, answer }, failed).state).toBe('failed');
   });
 
-  test('says what is missing if none of its checks applies', () => {
+  test('reports missing evidence if none of its checks applies', () => {
     const audits = [audit('not-applicable')];
     expect(states(point('isolation', check, { audits }))).toEqual([
       'unanswered',
@@ -150,25 +150,25 @@ describe('a point', () => {
     },
   );
 
-  test('fails by an honest no', () => {
+  test('fails if the answer is not satisfied', () => {
     const no = { ...answer, satisfied: false };
     expect(states(point('writers', { answer: no }))).toEqual(['failed', 'contradicted']);
   });
 
-  test('is open from the day after an answer ends', () => {
+  test('is unanswered from the day after its answer expires', () => {
     const last = { ...answer, expires: '2026-12-10' };
     expect(point('writers', { answer: last }).state).toBe('answered');
     const ended = { ...answer, expires: '2026-12-09' };
     expect(states(point('writers', { answer: ended }))).toEqual(['unanswered', 'stale']);
   });
 
-  test('that no machine can answer wants a person besides its evidence', () => {
+  test('requires a sign-off in addition to evidence if it is manual', () => {
     const given = { audits: [audit('pass')] };
     expect(states(point('failover', check, given))).toEqual(['unanswered', 'ok', 'missing']);
     expect(point('failover', { ...check, answer }, given).state).toBe('answered');
   });
 
-  test('asks for one column of a matrix by name', () => {
+  test('can select a matrix column by name', () => {
     const runs = [run('passed')];
     const on = (column: string) =>
       point('fence-source', { scenarios: [`paused-holder-resumes@${column}`] }, { runs }).state;
@@ -209,14 +209,14 @@ describe('the fault tests', () => {
   const covered = (execution: CellReport['main']) =>
     point('fault-tests', scenario, { runs: [run('passed', 1, execution)] });
 
-  test('are answered when every kind of fault was shown', () => {
+  test('are answered when every kind of fault is proven', () => {
     for (const failover of ['lose-primary', 'change-leader', 'failover']) {
       expect(covered(main(['pause', failover])).state).toBe('answered');
     }
   });
 
   test.each(['owner', 'fence-checked', 'fault-tests'] as const)(
-    'answer %s only with a custom worker or a signature',
+    'answer %s only with a custom worker or a sign-off',
     (id) => {
       const custom = run('passed', 1, main(['pause', 'failover']));
       const builtIn = { runs: [{ ...custom, customWorkerScenarios: [] }], audits: [audit('pass')] };
@@ -229,7 +229,7 @@ describe('the fault tests', () => {
     },
   );
 
-  test('are open while one was not, and say which', () => {
+  test('are unanswered if a fault is missing or unproven, and name the missing fault', () => {
     const found = covered(main(['pause']));
     expect(found.state).toBe('unanswered');
     expect(found.sources.at(-1)).toMatchObject({
@@ -239,7 +239,7 @@ describe('the fault tests', () => {
   });
 });
 
-test('the verdict is failed before it is unanswered, and passed only with all twelve', () => {
+test('failed takes precedence over unanswered, and passed requires all twelve points', () => {
   const judge = (points: ReadonlyMap<PointId, PointSources>) =>
     judgeChecklist({ file: '', service: '', points }, { audits: [], runs: [], nowMs }).verdict;
   const sources = { checks: [], scenarios: [], maxAgeMs: 1 };

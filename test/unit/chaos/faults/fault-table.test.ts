@@ -6,7 +6,7 @@ import { catalog } from '../../../helpers/chaos.ts';
 const root = new URL('../../../../', import.meta.url);
 const rows = textOf('docs/faults.md').matchAll(/^\| `([\w-]+)` +\| .*\| (.*) \|$/gm);
 
-test('docs/faults.md has a row for every fault, and the scenarios that it names are there', () => {
+test('docs/faults.md lists every fault and names only existing scenarios', () => {
   const table = [...rows];
   expect(table.map(([, name]) => name).sort()).toEqual([...catalog.faultNames].sort());
   const scenarios = table.flatMap(([, , cell = '']) => [...cell.matchAll(/`([\w-]+)`/g)]);
@@ -15,7 +15,7 @@ test('docs/faults.md has a row for every fault, and the scenarios that it names 
   }
 });
 
-test('every fault is a step of a shipped scenario', () => {
+test('every fault is used by a built-in scenario', () => {
   const folder = new URL('scenarios/', root);
   const texts = readdirSync(folder)
     .filter((name) => name.endsWith('.yaml'))

@@ -19,7 +19,7 @@ const pendingIn = (file: string): readonly string[] =>
 
 describe('the undo journal', () => {
   test.each(['', '{"kind":"done","i', '{"kind":"will","id":2,"what":"cut'])(
-    'keeps what is marked as undone after a last line that was cut: %s',
+    'records completed undos after a truncated last line: %s',
     async (cut) => {
       const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
       const first = journal.will('first', { type: 'ends-with-run' });
@@ -33,7 +33,7 @@ describe('the undo journal', () => {
     },
   );
 
-  test('is clean once all is undone that does not end with the run by itself', async () => {
+  test('closes cleanly once only ends-with-run entries remain', async () => {
     const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
     journal.will('a cut', { type: 'ends-with-run' });
     const keys = journal.will('a schema', {
@@ -47,7 +47,7 @@ describe('the undo journal', () => {
     expect(readJournal(journal.file)).toBeUndefined();
   });
 
-  test('that is damaged or of another version is left, and no run starts beside it', async () => {
+  test('is preserved and blocks new runs if damaged or from another version', async () => {
     const env = { XDG_STATE_HOME: folder };
     const secrets = { password: undefined, resourceUrl: undefined };
     const journals = join(folder, 'fencepost', 'journals');
@@ -74,7 +74,7 @@ describe('the undo journal', () => {
     expect(await heal(catalog, env, secrets)).toMatchObject(left);
   });
 
-  test('has the commands of the user, and its copy in the folder of the run does not', async () => {
+  test('stores user commands but omits them from the copy in the run folder', async () => {
     const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
     const command = 'start --password hunter2';
     const server = { name: 'redis-1', host: 'h', port: 1, folder: '/' };

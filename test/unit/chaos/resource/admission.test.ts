@@ -4,14 +4,14 @@ import { admit } from '../../../../src/chaos/resource/admission.ts';
 
 const nobody = { owner: undefined, fence: undefined };
 
-describe('whose token may write', () => {
-  test('numbers decide, not text: 10 comes after 9', () => {
+describe('admit', () => {
+  test('compares tokens numerically: 10 follows 9', () => {
     const last = { owner: 'A', fence: 9n };
     expect(admit('greater', last, { owner: 'B', fence: 10n })).toBe('admitted');
     expect(admit('greater', { owner: 'B', fence: 10n }, last)).toBe('stale-token');
   });
 
-  test('the first token of a subject is admitted, and one above 2^63 - 1 never', () => {
+  test('admits the first token and rejects tokens above 2^63 - 1', () => {
     expect(admit('greater', nobody, { owner: 'A', fence: 0n })).toBe('admitted');
     expect(admit('any', nobody, { owner: 'A', fence: 2n ** 63n })).toBe('token-out-of-range');
   });
@@ -25,13 +25,13 @@ describe('whose token may write', () => {
     }
   });
 
-  test('only the control without protection admits a write without a token', () => {
+  test('admits a write without a token only under the "any" rule', () => {
     const asks = { owner: 'A', fence: undefined };
     expect(admit('any', { owner: 'B', fence: 5n }, asks)).toBe('admitted');
     expect(admit('greater-or-equal', nobody, asks)).toBe('no-token');
   });
 
-  test('whatever the order of arrival, admitted tokens never fall', () => {
+  test('admitted tokens never decrease in any arrival order', () => {
     const rule = fc.constantFrom('greater' as const, 'greater-or-equal' as const);
     const claims = fc.array(
       fc.record({ owner: fc.constantFrom('A', 'B'), fence: fc.bigInt(0n, 20n) }),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ClockMeter } from '../../../../src/chaos/run/clock-meter.ts';
 import { until } from '../../../helpers/until.ts';
 
-test('a clock that runs on was not set', async () => {
+test('reports no step for a steady clock', async () => {
   let looks = 0;
   const meter = new ClockMeter(() => {
     looks += 1;
@@ -12,14 +12,14 @@ test('a clock that runs on was not set', async () => {
   expect(meter.stop()).toBeUndefined();
 });
 
-test.each([936, -40, 5])('a clock that is set by %i ms is seen', (byMs) => {
+test.each([936, -40, 5])('detects a clock step of %i ms', (byMs) => {
   let setMs = 0;
   const meter = new ClockMeter(() => performance.now() + setMs);
   setMs = byMs;
   expect(meter.stop()).toBe(Math.abs(byMs));
 });
 
-test('a clock that is set and set back in between is seen', async () => {
+test('detects a clock step that is later reverted', async () => {
   let [setMs, looks] = [0, 0];
   const meter = new ClockMeter(() => {
     looks += 1;

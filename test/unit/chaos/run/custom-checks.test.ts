@@ -1,4 +1,4 @@
-/** The user's own invariants, asked of real commands and a real web server. */
+/** Tests custom invariants with real commands and a real HTTP server. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -54,7 +54,7 @@ async function verdictOf(invariant: string): Promise<string> {
   return asked.results().map(({ verdict, note }) => `${verdict}: ${note}`)[0] ?? 'none';
 }
 
-describe("an invariant of the user's own", () => {
+describe('a custom invariant', () => {
   test.each([
     ['sql: { name: x, query: some, rows: 2 }', /^held/],
     [
@@ -76,11 +76,11 @@ describe("an invariant of the user's own", () => {
     ['http: { name: x, url: "URL/down" }', /^violated: at the end: status 503, not 200$/],
     ['http: { name: x, url: "http://127.0.0.1:9/" }', /^inconclusive: /],
     ['sql: { name: x, query: some, rows: 2, when: [before] }', /^not-exercised/],
-  ])('%s comes out as it is', async (invariant, wanted) => {
+  ])('%s gives the expected verdict', async (invariant, wanted) => {
     expect(await verdictOf(invariant.replace('URL', url))).toMatch(wanted);
   });
 
-  test('that does not hold before is no steady state, and one that holds is', async () => {
+  test('must hold before the run to establish a steady state', async () => {
     const wrong = customChecks('sql: { name: x, query: some, rows: 0 }');
     expect(await wrong.steadyState()).toEqual([
       'no steady state: x: the query returned 2 rows, not 0',
@@ -88,7 +88,7 @@ describe("an invariant of the user's own", () => {
     expect(await customChecks('sql: { name: x, query: some, rows: 2 }').steadyState()).toEqual([]);
   });
 
-  test('is violated by one wrong answer on the way, wherever it was', async () => {
+  test('is violated by a single failed check during the run', async () => {
     const one = customChecks('sql: { name: x, query: some, rows: 0, when: [during] }');
     await one.run('during', 'after step A-acquire');
     await one.run('after', 'at the end');
@@ -107,7 +107,7 @@ describe("an invariant of the user's own", () => {
     ['sql: { name: progress, query: some, rows: 1 }', '" is a built-in invariant'],
     ['http: { name: x, url: "ftp://h/" }', 'must be a URL'],
     ['comand: { name: x, run: [sh] }', 'unknown invariant'],
-  ])('%s is refused', (invariant, word) => {
+  ])('%s is rejected', (invariant, word) => {
     expect(() => customChecks(invariant)).toThrow(word);
   });
 });

@@ -27,7 +27,7 @@ afterEach(() => {
 
 const group = { pid: 1, startTime: 'never' };
 const undo = { type: 'kill-group', group } as const;
-/** The log hands worker, proxies and scene on to the fault, and needs nothing of them. */
+/** Stubs suffice: the log only passes the worker, proxies and context to the fault. */
 const actor = { handle: { id: 'A' }, proxies: {}, owner: undefined } as unknown as Actor;
 const context = {} as unknown as SharedFaultContext;
 
@@ -74,8 +74,8 @@ const step = (fault: string) =>
   }) as const;
 const pending = () => readJournal(journal.file)?.pending.map(({ what }) => what);
 
-describe('the faults of an arm', () => {
-  test('end all, latest first, also when one cannot be ended, which stays to be undone', async () => {
+describe('FaultLog', () => {
+  test('ends all faults in reverse order and leaves a failed undo pending', async () => {
     const ended: string[] = [];
     let broken = true;
     const log = logOf([
@@ -100,14 +100,14 @@ describe('the faults of an arm', () => {
     expect(log.reports().map(({ endedAtMs }) => endedAtMs === undefined)).not.toContain(true);
   });
 
-  test('are in the journal with what would really undo them', async () => {
+  test('journals each fault with its undo action', async () => {
     const log = logOf([faultNamed('first', () => Promise.resolve([]))]);
     await log.begin(step('first'), actor, 60_000);
     expect(readJournal(journal.file)?.pending).toMatchObject([{ what: 'first', undo }]);
     await log.endAll();
   });
 
-  test('end in peace after Ctrl-C, which only a begin gives up for', async () => {
+  test('Ctrl-C aborts the start of a fault but not its cleanup', async () => {
     const run = new AbortController();
     const given: AbortSignal[] = [];
     const patient: Fault = {
@@ -131,7 +131,7 @@ describe('the faults of an arm', () => {
     await log.endAll().catch(() => undefined);
   });
 
-  test('that could not act leave nothing to undo, and others that failed do', async () => {
+  test('keeps the undo of a failed fault unless the fault was not applied', async () => {
     const failing = (name: string, error: Error): Fault => ({
       ...faultNamed(name, () => Promise.resolve([])),
       async begin({ willDo }) {

@@ -41,7 +41,7 @@ controls:
 const redis = { name: 'redis', kind: 'redis', protocol: undefined } as const;
 const unasked = { allowed: [], context: undefined, servers: [] };
 
-describe('the plan of a run', () => {
+describe('run plan', () => {
   test('is the same for the same scenario, seed and columns, hash included', async () => {
     const request = { catalog, scenarios: [scenario], columns: [redis], repeat: 1, seed: '7' };
     const [first, second] = [await planScenarios(request), await planScenarios(request)];
@@ -49,7 +49,7 @@ describe('the plan of a run', () => {
     expect((await planScenarios({ ...request, seed: '8' })).hash).not.toBe(first.hash);
   });
 
-  test('may give each round a seed by which a single run plays it again', async () => {
+  test('can give each round its own replayable seed', async () => {
     const request = { catalog, scenarios: [scenario], columns: [redis], repeat: 3, seed: '7' };
     const varied = { ...request, varySeed: true };
     expect([1, 2, 3].map((round) => seedOfRound(varied, round))).toEqual(['7', '7/2', '7/3']);
@@ -58,7 +58,7 @@ describe('the plan of a run', () => {
     expect(plan.hash).not.toBe(plain.hash);
   });
 
-  test('has tokens from the resource only where the protocol has none of its own', async () => {
+  test('allows resource-issued tokens only for an unfenced protocol', async () => {
     const drawn = { ...scenario, lock: { ...scenario.lock, fence: 'resource' as const } };
     const request = { catalog, scenarios: [drawn], repeat: 1, seed: '7' };
     const plain = { ...redis, protocol: 'redis-set-nx' };
@@ -70,7 +70,7 @@ describe('the plan of a run', () => {
     });
   });
 
-  test('names the protocol, resolved spans and the undo of each fault', async () => {
+  test('includes the protocol, resolved durations and the undo of each fault', async () => {
     const { cells } = await planScenarios({
       catalog,
       scenarios: [scenario],
@@ -86,7 +86,7 @@ describe('the plan of a run', () => {
     expect(cell?.controls.map(({ how }) => how)).toEqual(['resource', 'protocol']);
   });
 
-  test('leaves out what cannot be had on a column, with the reason, while another can', async () => {
+  test('skips unsupported columns and fails if none remain', async () => {
     const path = new URL('../../../../scenarios/primary-lost-unreplicated.yaml', import.meta.url);
     const lost = parseScenario(readFileSync(path, 'utf8'), 'lost.yaml', known, catalog);
     const etcd = { name: 'etcd', kind: 'etcd', protocol: undefined } as const;
@@ -112,17 +112,17 @@ describe('the plan file', () => {
   const parse = (text: string, name: string) => parseScenario(text, name, known, catalog);
   const text = readFileSync(file, 'utf8');
 
-  test('of a seed is the same to the byte, on every machine and version of Node', async () => {
+  test('has the same hash for a seed on every machine and Node version', async () => {
     const plan = await planScenarios({
       ...request,
       scenarios: [parse(golden, 'golden.yaml')],
       columns: [redis, { name: 'etcd', kind: 'etcd', protocol: 'etcd-single-key' }],
     });
-    // It changes with what a plan says: with the words of a step or an undo, too.
+    // The hash covers the whole plan, including the wording of steps and undos.
     expect(plan.hash).toBe('0d9b60111e451cd2f8a652a9242afb9e844d115c18d6a6387c359ffbb2d12acd');
   });
 
-  test('gives the run again that it came from, and is refused when it was edited', async () => {
+  test('reproduces the original plan and is rejected if edited', async () => {
     const plan = await planScenarios(request);
     const written = planFileText(plan, request.columns, [{ scenario, text }]);
     expect(planFileText(plan, request.columns, [{ scenario, text }])).toBe(written);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { fewestSteps, withSteps } from '../../../../src/chaos/run/shrink.ts';
 
-test('finds exactly the steps that a failure needs, whichever they are', async () => {
+test('finds exactly the steps required for a failure', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.integer({ min: 1, max: 30 }).chain((count) =>
@@ -25,14 +25,14 @@ test('finds exactly the steps that a failure needs, whichever they are', async (
   );
 });
 
-test('keeps a failure of which any one of two steps is enough', async () => {
+test('keeps one step if either of two causes the failure', async () => {
   const kept = await fewestSteps(8, (steps) =>
     Promise.resolve(steps.includes(1) || steps.includes(6)),
   );
   expect(kept).toHaveLength(1);
 });
 
-test('leaves steps out of a scenario file and nothing else, comments included', () => {
+test('removes only steps from a scenario file and preserves comments', () => {
   const file = new URL('../../../../scenarios/paused-holder-resumes.yaml', import.meta.url);
   const text = readFileSync(file, 'utf8');
   const fewer = withSteps(text, [0, 4]);

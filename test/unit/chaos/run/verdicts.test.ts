@@ -46,8 +46,8 @@ function execution(...invariants: readonly InvariantReport[]): ExecutionReport {
 
 const red: ControlReport = { mutate: 'resource-accepts-any', result: 'went-red', note: '' };
 
-describe('the outcome of a cell', () => {
-  test('is a pass only when every invariant held and nothing is missing', () => {
+describe('cell outcome', () => {
+  test('is passed only when every invariant held and no evidence is missing', () => {
     expect(cellOutcome(execution(invariant('held')), [])).toBe('passed');
     expect(cellOutcome(execution(invariant('held')), ['the pause is not proven'])).toBe(
       'inconclusive',
@@ -56,11 +56,11 @@ describe('the outcome of a cell', () => {
     expect(cellOutcome(execution(invariant('inconclusive')), [])).toBe('inconclusive');
   });
 
-  test('is a failure for a violation, also when evidence is missing', () => {
+  test('is failed on a violation even if evidence is missing', () => {
     expect(cellOutcome(execution(invariant('violated')), ['a fault is not proven'])).toBe('failed');
   });
 
-  test('proves nothing, not even a violation, when the clock was set by which leases end', () => {
+  test('is inconclusive after a clock step, even with a violation', () => {
     const problems = ['the clock of ci-7 was shifted by 936 ms'];
     const set = (main: ExecutionReport): ExecutionReport => ({
       ...main,
@@ -78,7 +78,7 @@ describe('the outcome of a cell', () => {
     });
   });
 
-  test('turns round for a protocol known to break', () => {
+  test('is inverted when a violation is expected', () => {
     expect(cellOutcome(execution(invariant('violated', 'violated')), [])).toBe('passed');
     expect(cellOutcome(execution(invariant('held', 'violated')), [])).toBe('failed');
     const unproven = {
@@ -89,7 +89,7 @@ describe('the outcome of a cell', () => {
     expect(cellOutcome(execution(invariant('inconclusive', 'violated')), [])).toBe('inconclusive');
   });
 
-  test('that was ended early is no pass, and keeps a violation that was proven before', () => {
+  test('is never passed after an early stop, but keeps an earlier violation', () => {
     const deadline = { outcome: 'inconclusive', problem: 'the deadline was over' } as const;
     const cut = { ...execution(), problems: [deadline.problem], cutShort: deadline.problem };
     expect(judgeCell(cut, [], deadline)).toEqual({
@@ -104,7 +104,7 @@ describe('the outcome of a cell', () => {
     expect(judgeCell(violated, [], pressed).outcome).toBe('interrupted');
   });
 
-  test('does not count what is for the report only', () => {
+  test('ignores report-only invariants', () => {
     const told = { ...invariant('violated'), reportOnly: true };
     expect(cellOutcome(execution(invariant('held'), told), [])).toBe('passed');
   });
@@ -116,7 +116,7 @@ describe('controls', () => {
     expect: { 'no-stale-write-accepted': 'violated' },
   } as const;
 
-  test('are red by the name they declared, or the judge saw nothing', () => {
+  test('fail as expected only if their declared invariant is violated', () => {
     expect(judgeControl(spec, execution(invariant('violated'))).result).toBe('went-red');
     expect(judgeControl(spec, execution(invariant('held'))).result).toBe('stayed-green');
     expect(judgeControl(spec, execution(invariant('inconclusive'))).result).toBe('inconclusive');
@@ -124,7 +124,7 @@ describe('controls', () => {
     expect(judgeControl(spec, execution(other)).result).toBe('inconclusive');
   });
 
-  test('must show one red in every cell', () => {
+  test('must include at least one expected failure per cell', () => {
     const prevented: ControlReport = { mutate: 'x', result: 'prevented', note: 'lock node' };
     const main = execution(invariant('held'));
     expect(controlProblems(main, [red, prevented])).toEqual([]);
@@ -140,7 +140,7 @@ describe('controls', () => {
 });
 
 describe('the exit code', () => {
-  test('follows violated before undo before unreachable before inconclusive', () => {
+  test('ranks violation, failed undo, unreachable and inconclusive in that order', () => {
     expect(runExitCode('failed', true)).toBe(1);
     expect(runExitCode('interrupted', true)).toBe(7);
     expect(runExitCode('unreachable', true)).toBe(7);

@@ -1,4 +1,4 @@
-/** The list of scenarios, and what every shipped scenario must be to stand in it. */
+/** Tests the scenario list and the requirements for built-in scenarios. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { listScenarios } from '../../../../src/chaos/scenario/list.ts';
@@ -25,8 +25,8 @@ async function listed(name: string) {
   return one;
 }
 
-describe('the list of scenarios', () => {
-  test('tells faults, invariants, controls and where one runs', async () => {
+describe('listScenarios', () => {
+  test('reports faults, controls and supported backends', async () => {
     expect(await listed('paused-holder-resumes')).toMatchObject({
       protocol: 'fenced',
       faults: ['pause'],
@@ -36,7 +36,7 @@ describe('the list of scenarios', () => {
     });
   });
 
-  test('tells what a fault on servers needs, and that it is not had on those of others', async () => {
+  test('reports the servers that a lab-only scenario requires', async () => {
     const one = await listed('primary-lost-unreplicated');
     expect(one).toMatchObject({
       lab: ['redis', 'redis-sentinel', 'redis-cluster'],
@@ -47,7 +47,7 @@ describe('the list of scenarios', () => {
     expect(waiting).toMatchObject({ servers: 3 });
   });
 
-  test('tells which faults must be allowed on servers of others', async () => {
+  test('reports the faults that require --allow on a target', async () => {
     const one = await listed('failover-clean');
     expect(one).toMatchObject({
       target: ['redis-cluster'],
@@ -56,7 +56,7 @@ describe('the list of scenarios', () => {
     expect(await listed('paused-holder-resumes')).toMatchObject({ allow: [] });
   });
 
-  test('takes a longer time for a longer lease', async () => {
+  test('estimates a longer duration for a longer lease', async () => {
     const classic = scenario('paused-holder-resumes');
     const slow = { ...classic, lock: { ...classic.lock, leaseMs: 60_000 } };
     const [first, second] = await listScenarios([classic, slow], catalog);
@@ -71,13 +71,15 @@ const redOf = ({ controls }: Scenario, role: string): readonly string[] =>
     .flatMap(({ expect: wanted }) => Object.keys(wanted).filter((id) => wanted[id] === 'violated'));
 
 test.each([...mutationRoles, ...workerMutations])(
-  'a client that is broken by %s is caught by a shipped scenario',
+  'a built-in scenario detects the mutation %s',
   (role) => {
     expect(shipped.flatMap((one) => redOf(one, role))).not.toEqual([]);
   },
 );
 
-/** What lock protocols get wrong, and which scenario sees it, as a control or as it is. */
+/**
+ * Common lock protocol bugs, and the scenario that detects each in a control or its main execution.
+ */
 test.each([
   [
     'no owner check on release',
@@ -124,7 +126,7 @@ test.each([
   expect(red).toBe(true);
 });
 
-test('each declared policy that can be broken is seen broken by a shipped scenario', () => {
+test('each policy is violated by a control of a built-in scenario', () => {
   const red = shipped.flatMap(({ controls }) =>
     controls.flatMap(({ expect: wanted }) =>
       Object.keys(wanted).filter((id) => wanted[id] === 'violated'),
@@ -134,11 +136,11 @@ test('each declared policy that can be broken is seen broken by a shipped scenar
   expect(red).toContain('fairness');
 });
 
-describe.each(files)('the shipped scenario %s', (file) => {
+describe.each(files)('built-in scenario %s', (file) => {
   const text = textOf(file);
   const name = file.replace('.yaml', '');
 
-  test('fits on a screen, and says in two lines what happens and what it proves', () => {
+  test('has at most 50 lines and starts with a two-line summary', () => {
     const lines = text.trimEnd().split('\n');
     const comment = lines.slice(
       0,
@@ -151,7 +153,7 @@ describe.each(files)('the shipped scenario %s', (file) => {
     ]);
   });
 
-  test('is named as its file, runs somewhere in a lab, and must show a violation', async () => {
+  test('matches its file name, runs in a lab and expects a violation', async () => {
     const parsed = scenario(name);
     expect(parsed.name).toBe(name);
     expect((await listed(name)).lab).not.toEqual([]);

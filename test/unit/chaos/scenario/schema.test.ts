@@ -32,7 +32,7 @@ function parse(text: string): Scenario {
   return parseScenario(text, 's.yaml', known, catalog);
 }
 
-/** Message and hint of the refusal. */
+/** Returns the message and hint of the parse error. */
 function refusal(text: string): { readonly message: string; readonly hint: string | undefined } {
   try {
     parse(text);
@@ -44,7 +44,7 @@ function refusal(text: string): { readonly message: string; readonly hint: strin
 }
 
 describe('a scenario file', () => {
-  test('gives steps in order, with ids and lines that a person finds again', () => {
+  test('yields steps in order, with IDs and line numbers', () => {
     const { steps } = parse(classic);
     expect(steps.slice(0, 4).map(({ id }) => id)).toEqual([
       'A-acquire',
@@ -57,7 +57,7 @@ describe('a scenario file', () => {
     expect(steps[3]).toMatchObject({ cause: 'expired', within: { leaseFactor: 2, addMs: 0 } });
   });
 
-  test('takes a worker of the user, which runs in the folder of the file', () => {
+  test("accepts a custom worker that runs in the file's folder", () => {
     const text = `${small}worker: { command: [python3, my_worker.py] }\n`;
     const { worker } = parseScenario(text, 'mine/s.yaml', known, catalog);
     expect(worker).toEqual({ command: ['python3', 'my_worker.py'], folder: 'mine' });
@@ -73,14 +73,14 @@ describe('a scenario file', () => {
     expect(invariants).toContainEqual({ name: 'mutual-exclusion', level: 'service', options: {} });
   });
 
-  test('takes an invariant as reports write it, too', () => {
+  test('accepts an invariant in the name:level form used by reports', () => {
     const short = classic.replace(/mutual-exclusion: service/, 'mutual-exclusion:service');
     expect(short).not.toBe(classic);
     expect(parse(short).invariants).toEqual(parse(classic).invariants);
   });
 });
 
-describe('a scenario file is refused with file, line and column', () => {
+describe('scenario validation', () => {
   test.each([
     {
       what: 'an unknown key, naming the nearest known one',
@@ -184,25 +184,25 @@ describe('a scenario file is refused with file, line and column', () => {
     },
     { what: 'an empty file', text: '', says: 's.yaml:1:1: ' },
     { what: 'a file that is not YAML', text: 'a: [', says: 's.yaml:1:' },
-  ])('for $what', ({ text, says }) => {
+  ])('reports the position of $what', ({ text, says }) => {
     const { message, hint } = refusal(text);
     expect(`${message}${hint === undefined ? '' : ` (${hint})`}`).toContain(says);
   });
 
-  test('with every error at once, each on its line', () => {
+  test('reports all errors together, one per line', () => {
     const broken = small.replace('- A: acquire', '- A: aquire').replace('pause: A', 'pause: Z');
     const { message, hint } = refusal(broken);
     expect(message.split('\n')).toHaveLength(2);
     expect(hint).toBe('2 errors; nothing was run');
   });
 
-  test('when it is larger than a scenario can be, or has too many steps', () => {
+  test('rejects an oversized file and too many steps', () => {
     expect(refusal(`# ${'x'.repeat(300_000)}\n${small}`).message).toContain('larger than 256 KiB');
     const many = small.replace('  - pause: A\n', '  - A: renew\n'.repeat(300));
     expect(refusal(many).message).toContain('s.yaml:9:3');
   });
 
-  test('turns each word of a policy into an invariant with its value', () => {
+  test('converts each policy key to an invariant with its value', () => {
     const policy = 'policy: { onBusy: skip, wait: 2x lease, callerDeadline: 3s, workP99: 200ms }';
     expect(parse(`${small}${policy}\n`).invariants.slice(1)).toEqual([
       { name: 'policy', level: 'onBusy', options: { value: 'skip' } },
@@ -219,7 +219,7 @@ describe('a scenario file is refused with file, line and column', () => {
     expect(refusal(`${small}  - policy: wait\n`).message).toContain('unknown invariant');
   });
 
-  test('names another lock only where one is taken or released', () => {
+  test('allows `lock` only on acquire and release, and `wait` only on acquire', () => {
     const step = (text: string) => small.replace('  - B: acquire\n', `  - B: ${text}\n`);
     expect(parse(step('{ do: acquire, lock: stock/s-1 }')).steps.at(-1)).toMatchObject({
       kind: 'acquire',
@@ -245,7 +245,7 @@ test.each(['false', 'no', 'none', 'Off', 'never'])('renew: %s is the same as off
 test.each([
   ['true', '"renew" must be "off" or a duration such as 30s, but is true'],
   ['5', 'duration "5" has no unit'],
-])('renew: %s is explained', (word, message) => {
+])('renew: %s is rejected with an explanation', (word, message) => {
   expect(refusal(small.replace('lease: 2s', `lease: 2s, renew: ${word}`)).message).toContain(
     message,
   );

@@ -1,4 +1,4 @@
-/** What is asked of a protocol that lets several in at once, and what cannot be. */
+/** Tests scenario selection for protocols without mutual exclusion. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { chooseCells } from '../../../../src/chaos/run/cells.ts';
@@ -16,7 +16,7 @@ const none = { name: 'none', kind: 'sql', protocol: 'none' } as const;
 const chosen = (name: string) =>
   chooseCells({ catalog, scenarios: [shipped(name)], columns: [none], repeat: 1 });
 
-test('a scenario is left out where its own worker has no client', async () => {
+test('a scenario is skipped on backends that its custom worker does not support', async () => {
   const columns = (['redis', 'redis-sentinel'] as const).map((kind) => ({
     ...{ name: kind, kind },
     protocol: undefined,
@@ -28,7 +28,7 @@ test('a scenario is left out where its own worker has no client', async () => {
 });
 
 describe('a scenario on the column without a lock', () => {
-  test('reports who was alone, and judges the business', async () => {
+  test('checks business invariants and only reports mutual exclusion', async () => {
     const { cells } = await chosen('paused-holder-resumes');
     const names = (list: Scenario['invariants'] = []) => list.map(({ name }) => name);
     expect(names(cells[0]?.scenario.invariants)).not.toContain('mutual-exclusion');
@@ -44,7 +44,7 @@ describe('a scenario on the column without a lock', () => {
     ['retry-herd', 'this protocol never refuses an acquire'],
     ['wait-confirmed-elsewhere', 'no primary with replicas'],
     ['redis-py-paused-holder', 'does not support sql'],
-  ])('cannot be had where it needs one: %s', async (name, why) => {
+  ])('is rejected if it requires a lock: %s', async (name, why) => {
     await expect(chosen(name)).rejects.toThrow(why);
   });
 });

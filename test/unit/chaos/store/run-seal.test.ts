@@ -12,7 +12,7 @@ let out: string;
 let folder: string;
 const inRun = (path: string): string => join(folder, path);
 
-/** Every arm that the report of this test has. */
+/** All executions in the test report. */
 const executions = hostileReport.cells.flatMap(({ main, controls }) =>
   [main, ...controls.map(({ arm: execution }) => execution)].flatMap((execution) =>
     execution === undefined ? [] : [execution],
@@ -49,15 +49,15 @@ function refusal(): unknown {
   }
 }
 
-describe('a stored run', () => {
-  test('is read again while all is as the run left it', () => {
+describe('a saved run', () => {
+  test('is readable while its files are unchanged', () => {
     expect(readRun('r1', out)).toMatchObject({
       report: { seal: { files: files.map((path) => ({ path })) } },
     });
     expect(readRuns(out)).toHaveLength(1);
   });
 
-  describe.each(files)('shows nothing any more when its %s', (path) => {
+  describe.each(files)('is rejected when its %s', (path) => {
     const cases: Readonly<Record<string, () => void>> = {
       'is missing': () => {
         rmSync(inRun(path));
@@ -70,7 +70,7 @@ describe('a stored run', () => {
         writeFileSync(inRun(path), text.replace('what', 'that'));
       },
     };
-    test.each(Object.keys(cases))('%s: exit 3, naming it', (how) => {
+    test.each(Object.keys(cases))('%s: exits 3 and names the file', (how) => {
       cases[how]?.();
       const error = refusal();
       expect(error).toBeInstanceOf(EvidenceLost);
@@ -83,7 +83,7 @@ describe('a stored run', () => {
     });
   });
 
-  test('shows nothing when its report was changed, lost its digests, or never had any', () => {
+  test('is rejected if its report was modified or has no digests', () => {
     const sealed = sealRun(folder, hostileReport);
     const { seal } = sealed;
     for (const changed of [

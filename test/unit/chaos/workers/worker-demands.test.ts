@@ -11,8 +11,8 @@ const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, level
 const scenario = parseScenario(readFileSync(file, 'utf8'), 'classic.yaml', known, catalog);
 const all = ['before-send', 'close-order', 'write', 'renew', 'fence', 'mutation'];
 
-describe('a scenario with a worker of the user', () => {
-  test('may run when the worker honours every step, the fence and the controls', async () => {
+describe('a scenario with a custom worker', () => {
+  test('is accepted if the worker supports every step, the fence and the controls', async () => {
     const protocol = await openProtocol('redis-fenced', 'redis');
     expect(() => {
       requireCapabilities(scenario, protocol, all, true, catalog.findFault);
@@ -24,7 +24,7 @@ describe('a scenario with a worker of the user', () => {
     ['renew', /line \d+, step A-renew needs "renew", which the worker does not support/],
     ['fence', /protocol redis-fenced needs "fence"/],
     ['mutation', /control release-without-owner-check needs "mutation"/],
-  ])('is refused with step and reason without "%s"', async (capability, says) => {
+  ])('is rejected with the reason if the worker lacks "%s"', async (capability, says) => {
     const protocol = await openProtocol('redis-fenced', 'redis');
     const capabilities = all.filter((each) => each !== capability);
     expect(() => {
@@ -32,7 +32,7 @@ describe('a scenario with a worker of the user', () => {
     }).toThrow(says);
   });
 
-  test('is refused when each grant needs a token from the resource and the worker draws none', async () => {
+  test('is rejected if the worker does not support resource-issued tokens', async () => {
     const protocol = await openProtocol('redis-set-nx', 'redis');
     const drawn = { ...scenario, lock: { ...scenario.lock, fence: 'resource' as const } };
     expect(() => {
@@ -40,7 +40,7 @@ describe('a scenario with a worker of the user', () => {
     }).toThrow(/lock\.fence needs "drawn-fence", which the worker does not support/);
   });
 
-  test('needs no broken variant without controls, nor where the layout has none', async () => {
+  test('does not require mutations if controls are off or the protocol has none', async () => {
     const capabilities = all.filter((each) => each !== 'mutation');
     const redis = await openProtocol('redis-fenced', 'redis');
     expect(() => {

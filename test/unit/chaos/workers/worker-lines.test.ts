@@ -1,9 +1,11 @@
-/** Lines of workers of any making: each fault is named, so that its writer can mend it. */
+/**
+ * Tests parsing of worker output. Errors must be specific enough for the worker's author to fix.
+ */
 import { describe, expect, test } from 'vitest';
 import { readMessage, workerJsonSchema } from '../../../../src/chaos/workers/worker-lines.ts';
 
-describe('a line of a worker', () => {
-  test('that fits is the message', () => {
+describe('readMessage', () => {
+  test('parses a valid line', () => {
     const pong = { type: 'pong', nonce: 1, atNs: '12' };
     expect(readMessage(JSON.stringify(pong))).toEqual(pong);
   });
@@ -22,16 +24,16 @@ describe('a line of a worker', () => {
       'a message of type "ready": item 1 of "honours" must be a string, but is 7 (in honours)',
     ],
     ['[]', 'a message of type null: the top level must be a map, but is a list'],
-  ])('%s is refused by what is wrong with it', (line, words) => {
+  ])('rejects %s with a specific error', (line, words) => {
     expect(readMessage(line)).toBe(words);
   });
 
-  test('with control characters is told escaped', () => {
+  test('escapes control characters in errors', () => {
     expect(readMessage('\u001b[2J')).toBe('a line is not JSON: "\\x1b[2J"');
     expect(readMessage('{"type":"\\u001b[2J"}')).not.toContain('\u001b');
   });
 
-  test('the schema knows every message, both ways, and those of the resource', () => {
+  test('the schema covers worker and resource messages in both directions', () => {
     const schema = JSON.stringify(workerJsonSchema());
     for (const type of [
       'init',

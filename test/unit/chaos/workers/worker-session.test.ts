@@ -11,7 +11,7 @@ import { until } from '../../../helpers/until.ts';
 
 const init = { workerId: 'A', lock: 'own', leaseMs: 9000, renewEveryMs: null } as InitMessage;
 
-test('a worker that loses another lock still has its own', async () => {
+test('a worker reports the loss of its main lock only', async () => {
   const messages: WorkerMessage[] = [];
   let lose: (lock: string, reason: string) => void = () => undefined;
   const client = {
@@ -35,7 +35,7 @@ test('a worker that loses another lock still has its own', async () => {
   expect(messages.filter(({ type }) => type === 'lost')).toMatchObject([{ lock: 'own' }]);
 });
 
-test('a renewal that is asked for waits for the one by the timer', async () => {
+test('a requested renewal waits for an automatic renewal in progress', async () => {
   const messages: WorkerMessage[] = [];
   const answers: (() => void)[] = [];
   const client = {

@@ -16,7 +16,7 @@ const answer: Answer = {
   satisfied: true,
 };
 
-describe('a draft of a checklist', () => {
+describe('a checklist draft', () => {
   const draft = {
     service: 'orders: "west"',
     system: { kind: 'etcd', suite },
@@ -27,7 +27,7 @@ describe('a draft of a checklist', () => {
     seen: ['redis://h:1: 2 locks'],
   };
 
-  test('is a valid checklist with all points, and keeps answers as they were given', () => {
+  test('is valid, includes all points and preserves answers', () => {
     const { service, points } = parse(draftChecklist(draft));
     expect(service).toBe(draft.service);
     expect([...points.keys()]).toEqual(pointIds);
@@ -36,7 +36,7 @@ describe('a draft of a checklist', () => {
     expect(points.get('fault-tests')?.scenarios).toContain('leader-changed');
   });
 
-  test('without answers is valid too', () => {
+  test('is valid without answers', () => {
     expect(parse(draftChecklist({ ...draft, answers: new Map() })).points.size).toBe(12);
   });
 });
@@ -50,7 +50,7 @@ describe('a checklist', () => {
     [`writers: { answer: { ${signed.replace('2026-12-01', '2026-12-24')} } }`, /is in the future/],
     [`writers: { answer: { ${signed.replace('2027-06-01', '2026-11-01')} } }`, /is not after/],
     ['writers: { answer: { who: Ana } }', /"expires" is missing/],
-  ])('names line and value of %j', (text, message) => {
+  ])('rejects %j with a specific error', (text, message) => {
     expect(() => parse(`version: 1\nservice: s\npoints:\n  ${text}\n`)).toThrow(message);
   });
 });

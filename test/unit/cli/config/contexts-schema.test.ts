@@ -1,4 +1,4 @@
-/** `config.yaml`: what it means, and how precisely it is refused. */
+/** Tests validation of `config.yaml`. */
 import { expect, test } from 'vitest';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
 import { InputFileError } from '../../../../src/domain/errors.ts';
@@ -45,7 +45,7 @@ test.each([
     '  a: { target: "redis://h" }\ncurrent: b',
     /^c.yaml:4:\d+: the current context "b" is not defined/,
   ],
-])('%s is refused with its place, and no password is shown', (body, told) => {
+])('rejects %s with a specific error that reveals no password', (body, told) => {
   expect(refusal(body)).toMatch(told);
   expect(refusal(body)).not.toContain('secret');
 });

@@ -1,4 +1,4 @@
-/** `conventions.yaml`: what it means, and how precisely it is refused. */
+/** Tests parsing and validation of `conventions.yaml`. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
@@ -25,7 +25,7 @@ function load(body: string) {
   };
 }
 
-/** Message and hint of the refusal. */
+/** Returns the message and hint of the parse error. */
 function refusal(body: string): { readonly message: string; readonly hint: string | undefined } {
   try {
     load(body);
@@ -69,11 +69,11 @@ function hash(key: string, fields: Readonly<Record<string, string>>, fence?: str
   };
 }
 
-describe('a convention of your own on Redis', () => {
+describe('a custom Redis convention', () => {
   const [own] = load(acme).redis;
   const record = hash('acme:a:lock', { holder: 'web-1/42/t9', since: '2030', beat: '7' }, '41');
 
-  test('reads the owner, where it runs, and the fence', () => {
+  test('decodes the owner, host, PID and fence', () => {
     expect(own?.matches(record)).toBe('high');
     const decoded = own?.decode(record);
     expect(decoded?.holders).toMatchObject({
@@ -84,7 +84,7 @@ describe('a convention of your own on Redis', () => {
     expect(own?.grantFields).toEqual(['holder', 'since']);
   });
 
-  test('wakes with what its library would send, and raises its fence', () => {
+  test('plans the configured wake-ups and fence increment on release', () => {
     const decoded = own?.decode(record);
     expect(decoded && own?.release(record, decoded)).toMatchObject({
       fenceKey: 'acme:a:fence',
@@ -94,13 +94,13 @@ describe('a convention of your own on Redis', () => {
     });
   });
 
-  test('does not claim another key, a hash without its field, or an owner of another form', () => {
+  test('does not match another key, a missing field or a different owner format', () => {
     expect(own?.matches(hash('acme:a:cache', { holder: 'w/1/t' }))).toBeUndefined();
     expect(own?.matches(hash('acme:a:lock', { other: 'w/1/t' }))).toBeUndefined();
     expect(own?.matches(hash('acme:a:lock', { holder: 'w' }))).toBeUndefined();
   });
 
-  test('folds its helpers, and is found by the capture in its key', () => {
+  test('maps auxiliary keys and short names to the lock key', () => {
     expect(own?.helperOf(parseText('acme:a:fence'))).toBe('acme:a:lock');
     expect(own?.helperOf(parseText('acme:a:lock:wait'))).toBe('acme:a:lock');
     expect(own?.helperOf(parseText('other:wait'))).toBeUndefined();
@@ -108,7 +108,7 @@ describe('a convention of your own on Redis', () => {
     expect(own?.keyOf?.(parseText('acme:a:lock'))).toBe('acme:a:lock');
   });
 
-  test('an owner in a JSON document is found by its path', () => {
+  test('reads the owner from a JSON path', () => {
     const [json] = load(`
   - name: acme-json
     system: redis
@@ -135,8 +135,8 @@ describe('a convention of your own on Redis', () => {
   });
 });
 
-describe('a convention of your own elsewhere', () => {
-  test('on etcd it is one key, or a queue on leases, with the owner in its value', () => {
+describe('a custom etcd or ZooKeeper convention', () => {
+  test('decodes a single etcd key and an etcd lease queue', () => {
     const [key, queue] = load(`
   - { name: acme-key, system: etcd, type: key, key: "/acme/<n>", owner: { pattern: "<host>#<owner>" } }
   - { name: acme-queue, system: etcd, type: queue, key: "/q/<n>" }
@@ -163,7 +163,7 @@ describe('a convention of your own elsewhere', () => {
     expect(queue?.decode(queued).holders).toMatchObject({ value: [{ owner: '694d7a1b2c3d4e01' }] });
   });
 
-  test('on ZooKeeper it is one node, or sequential children whose names begin as it says', () => {
+  test('matches sequential ZooKeeper children by their name prefix', () => {
     const [queue] = load(`
   - { name: acme-zk, system: zookeeper, type: queue, key: "/acme/<n>", contender: "job-<host>-" }
 `).zookeeper;
@@ -176,7 +176,7 @@ describe('a convention of your own elsewhere', () => {
   });
 });
 
-describe('a file with errors is refused with line, column and what to do', () => {
+describe('errors in a conventions file', () => {
   const head = '  - { name: a, system: redis, type: string, key: ';
   test.each([
     [
@@ -244,7 +244,7 @@ describe('a file with errors is refused with line, column and what to do', () =>
     if (hint !== undefined) expect(refused.hint).toContain(hint);
   });
 
-  test('several errors come together, in the order of their lines', () => {
+  test('are reported together in line order', () => {
     const { message, hint } = refusal(`
   - { name: a, system: etcd, type: key, key: l }
   - { name: a, system: etcd, type: key, key: m }
@@ -260,7 +260,7 @@ describe('a file with errors is refused with line, column and what to do', () =>
 });
 
 test.each(['etcd', 'zookeeper'] as const)(
-  'every built-in convention on %s says what it recognises',
+  'every built-in convention on %s describes what it recognizes',
   (system) => {
     for (const one of {
       redis: redisConventions,
@@ -271,7 +271,7 @@ test.each(['etcd', 'zookeeper'] as const)(
   },
 );
 
-test('no convention of your own throws on arbitrary records', () => {
+test('custom conventions never throw on arbitrary records', () => {
   const { redis, etcd, zookeeper } = load(`${acme}
   - { name: j, system: redis, type: string, key: "<a>:<b>", owner: { json: a.b, pattern: "<pid>-<any>" } }
   - { name: e, system: etcd, type: queue, key: "<a>/<b>" }

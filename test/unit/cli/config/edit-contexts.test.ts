@@ -1,4 +1,4 @@
-/** What `context` commands write: one entry changes, all else stays, and the file is never half there. */
+/** Tests that `context` commands change one entry, preserve the rest and write atomically. */
 import { chmod, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +42,7 @@ async function refusal(work: Promise<unknown>): Promise<string> {
   throw new Error('it was not refused', { cause: error });
 }
 
-test('a first context makes a file for its owner alone, and nothing else is left beside it', async () => {
+test('the first context creates a 0600 file and leaves no temporary files', async () => {
   await addContext(
     file,
     'prod',
@@ -58,7 +58,7 @@ test('a first context makes a file for its owner alone, and nothing else is left
   expect((await loadContexts(file, {})).exposure).toBe('private');
 });
 
-test('comments and other contexts stay as they were written', async () => {
+test('preserves comments and other contexts', async () => {
   await written(teamFile);
   await addContext(file, 'zoo', { target: 'zk://z' }, plainly);
   await useContext(file, 'jobs');
@@ -75,7 +75,7 @@ test('comments and other contexts stay as they were written', async () => {
   expect([...(await loadContexts(file, {})).byName.keys()]).toEqual(['shop']);
 });
 
-test('the last context can go, and another can come after it', async () => {
+test('can remove the last context and then add another', async () => {
   await written('version: 1\ncontexts: { only: { target: "zk://h" } }\n');
   await removeContext(file, 'only');
   expect((await loadContexts(file, {})).byName.size).toBe(0);
@@ -83,7 +83,7 @@ test('the last context can go, and another can come after it', async () => {
   expect(await readFile(file, 'utf8')).toBe('version: 1\ncontexts:\n  next:\n    target: zk://h\n');
 });
 
-test('a file that others could read is for its owner alone afterwards, behind its link too', async () => {
+test('an edit follows a symlink and restricts the file to mode 0600', async () => {
   await written(teamFile);
   await chmod(file, 0o644);
   expect((await loadContexts(file, {})).exposure).toBe('readable');
@@ -95,13 +95,13 @@ test('a file that others could read is for its owner alone afterwards, behind it
   expect(await readFile(link, 'utf8')).toContain('current: shop');
 });
 
-test('a file that a group may write is told apart', async () => {
+test('detects a group-writable file', async () => {
   await written(teamFile);
   await chmod(file, 0o660);
   expect((await loadContexts(file, {})).exposure).toBe('writable');
 });
 
-test('twenty changes at once all come in', async () => {
+test('saves all of twenty concurrent changes', async () => {
   const names = Array.from({ length: 20 }, (_, at) => `c${at}`);
   await Promise.all(names.map((name) => addContext(file, name, { target: 'zk://h' }, plainly)));
   const { byName } = await loadContexts(file, {});
@@ -118,7 +118,7 @@ test.each([
     { target: 'redis://h', ownerLinks: { l: 'https://{host}/' } },
     /" has a placeholder or an @ in its host name/,
   ],
-])('%s %j is refused, and the file stays byte for byte', async (name, entry, told) => {
+])('rejects %s %j and leaves the file unchanged', async (name, entry, told) => {
   await written(teamFile);
   const sentence = await refusal(addContext(file, name, entry, plainly));
   expect(sentence).toMatch(told);
@@ -126,7 +126,7 @@ test.each([
   expect(await readFile(file, 'utf8')).toBe(teamFile);
 });
 
-test('--force replaces one, and only that', async () => {
+test('--force replaces only the named context', async () => {
   await written(teamFile);
   await addContext(file, 'shop', { target: 'zk://new' }, { replace: true, use: false });
   const { byName } = await loadContexts(file, {});
@@ -134,7 +134,7 @@ test('--force replaces one, and only that', async () => {
   expect(byName.get('jobs')?.password).toEqual({ env: 'JOBS' });
 });
 
-test('a file with errors is not touched', async () => {
+test('refuses to edit an invalid file', async () => {
   await written('version: 1\ncontexts:\n  a: { target: "redis://h", typo: 1 }\n');
   expect(await refusal(useContext(file, 'a'))).toMatch(/config.yaml:3:\d+: unknown key "typo"/);
 });

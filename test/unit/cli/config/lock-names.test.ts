@@ -4,7 +4,7 @@ import { lockOfResource, problemOf } from '../../../../src/cli/config/lock-names
 
 const digest = (kind: string, name: string): string => createHash(kind).update(name).digest('hex');
 
-describe('the lock of a resource', () => {
+describe('lockOfResource', () => {
   const names = [
     { resources: 'order/*', lock: 'lock:{sha256:32}' },
     { resources: 'account/alice', lock: 'a:{md5}:{name}' },
@@ -15,11 +15,11 @@ describe('the lock of a resource', () => {
     ['order/42', `lock:${digest('sha256', 'order/42').slice(0, 32)}`],
     ['account/alice', `a:${digest('md5', 'account/alice')}:account/alice`],
     ['nightly', 'jobs/report'],
-  ])('%s is called %s', (resource, lock) => {
+  ])('maps %s to %s', (resource, lock) => {
     expect(lockOfResource(resource, names)).toBe(lock);
   });
 
-  test('of which nothing is said keeps its name, and so does what is such a name already', () => {
+  test('returns undefined for an unmapped resource or an already mapped name', () => {
     expect(lockOfResource('stock/7', names)).toBeUndefined();
     const all = [{ resources: '*', lock: 'lock:{sha1}' }];
     const lock = lockOfResource('order/42', all) ?? '';
@@ -28,7 +28,7 @@ describe('the lock of a resource', () => {
   });
 });
 
-test('a template that cannot be meant is a problem', () => {
+test('reports an invalid lock name template', () => {
   expect(problemOf({ resources: 'order/*', lock: 'lock:{sha512}' })).toMatch(/unknown/);
   expect(problemOf({ resources: 'order/*', lock: 'lock' })).toMatch(/would share one lock/);
   expect(problemOf({ resources: 'order/42', lock: 'lock' })).toBeUndefined();

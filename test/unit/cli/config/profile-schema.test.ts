@@ -10,7 +10,7 @@ const threshold = (id: string, name: string) => {
 };
 
 describe('a profile', () => {
-  test('says what locks are for, and moves thresholds in their own unit', () => {
+  test('declares lock purposes and overrides thresholds in their own units', () => {
     const profile = parse(`version: 1
 lease: 30s
 thresholds:
@@ -43,7 +43,7 @@ locks:
     ['thresholds:\n  R21: { oldest: new }', /p\.yaml:3:18: "new" is not a version/],
     ['locks: [{ names: [a], purpose: corectness, fenceSource: none }]', /cannot be "corectness"/],
     ['locks: [{ names: [a], purpose: efficiency }]', /"fenceSource" is missing/],
-  ])('names line, value and remedy of %j', (text, message) => {
+  ])('rejects %j with a specific error', (text, message) => {
     expect(() => parse(`version: 1\n${text}\n`)).toThrow(message);
   });
 });

@@ -1,4 +1,4 @@
-/** YAML as people type it. All file formats share the reader. */
+/** Tests common variations and mistakes in YAML input. All file formats share the reader. */
 import { expect, test } from 'vitest';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
 import { parseProfile } from '../../../../src/cli/config/profile-schema.ts';

@@ -19,7 +19,7 @@ const entry = (change: Readonly<Record<string, string>> = {}): string => {
 const parse = (text: string) => parseWaivers(text, 'w.yaml', allChecks, nowMs);
 
 describe('a waiver file', () => {
-  test('tells who answers for what, where, and until when', () => {
+  test('yields the check, scope, reason, owner and expiry date', () => {
     expect(parse(entry({ id: 'R04' }))).toEqual([
       {
         id: 'R04',
@@ -37,11 +37,11 @@ describe('a waiver file', () => {
     [{ id: 'R04', expires: '2027-02-30' }, /"2027-02-30" is not a date/],
     [{ id: 'R404' }, /w\.yaml:3:9: unknown check "R404"/],
     [{ id: 'R04', reason: '' }, /w\.yaml:5:13: "reason" must have at least 3 characters/],
-  ])('names line and value of %j', (change, message) => {
+  ])('rejects %j with a specific error', (change, message) => {
     expect(() => parse(entry(change))).toThrow(message);
   });
 
-  test('that has an ended waiver is no error: what it waived fails again', () => {
+  test('may contain an expired waiver', () => {
     expect(parse(entry({ id: 'R04', expires: '2026-11-30' }))).toHaveLength(1);
   });
 });

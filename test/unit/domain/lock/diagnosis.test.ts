@@ -9,7 +9,7 @@ import {
   needsAttention,
 } from '../../../../src/domain/lock/diagnosis.ts';
 
-test('a weak owner value needs nobody now, a state or a warning about it does', () => {
+test('a weak owner value alone needs no attention, but a missing TTL or dead waiter does', () => {
   expect(needsAttention({ ...lockOf({}), notes: [weakNote('is short')] })).toBe(false);
   expect(needsAttention({ ...lockOf({ state: 'no-ttl' }), notes: [weakNote('is short')] })).toBe(
     true,

@@ -12,19 +12,19 @@ function ttl(ttlMs: number): Lease {
   return { kind: 'ttl', ttlMs, grantedMs: known(30_000) };
 }
 
-/** The lock, read with these facts, 20 s later. */
+/** Returns the lock, with `change` applied, as of 20 s after it was read. */
 function later(change: Partial<LockDetail>, seen?: RenewalSample): LockDetail {
   const lock = { ...guardInput().detail, lease: ttl(29_000), ...change };
   return lockNow(lock, seen, readAtMs, readAtMs + 20_000);
 }
 
-/** A watch whose last look was 100 ms ago. */
+/** Returns a renewal sample whose last poll was 100 ms ago. */
 function watched(ttlMs: number | undefined, outcome: RenewalSample['outcome']): RenewalSample {
   const observations = [{ atMs: readAtMs + 19_900, ttlMs, incarnation: 'a', epoch: 'e' }];
   return sample({ observations, outcome, note: 'what was seen' });
 }
 
-describe('what is left of a lease 20 s after it was read', () => {
+describe('remaining TTL 20 s after the read', () => {
   test.each([
     ['unwatched: less the time gone', undefined, 9_000],
     ['watched: what the last look saw, less the time since', watched(9_700, 'not-renewed'), 9_600],
@@ -35,17 +35,17 @@ describe('what is left of a lease 20 s after it was read', () => {
     expect(later({}, seen).lease).toEqual(ttl(ttlMs));
   });
 
-  test('never less than nothing', () => {
+  test('is never negative', () => {
     expect(later({ lease: ttl(5_000) }).lease).toEqual(ttl(0));
   });
 
-  test('is unknown where it lost its end while it was watched', () => {
+  test('is unknown if the TTL was removed during observation', () => {
     const { lease } = later({}, watched(undefined, 'not-applicable'));
     expect(lease).toEqual({ kind: 'unknown', reason: 'what was seen' });
   });
 });
 
-test('each server that has the lock was renewed with it; who waits was not', () => {
+test("an observed renewal applies to each server's copy but not to waiters", () => {
   const copy = { endpoint: 'a:1', clockOffsetMs: known(0) };
   const waiter = { position: 1, owner: undefined };
   const { copies, waiters, heldForMs } = later(
@@ -61,7 +61,7 @@ test('each server that has the lock was renewed with it; who waits was not', () 
   expect(heldForMs).toEqual(known(21_000));
 });
 
-test('of holders with leases of their own, the one that was watched has what was seen', () => {
+test('with per-holder leases, only the observed holder gets the observed TTL', () => {
   const other = { ...holder, lease: ttl(28_000) };
   const change = { ref: { name: owner, holder: owner }, lease: ttl(29_000) };
   const holders = known([

@@ -1,4 +1,4 @@
-/** Links to an owner: what a template may be, and that no value of a server gets out of its place. */
+/** Tests owner link templates and the escaping of server values in them. */
 import { expect, test } from 'vitest';
 import { UsageError } from '../../../../src/domain/errors.ts';
 import type { Holder } from '../../../../src/domain/lock/holder.ts';
@@ -22,7 +22,7 @@ function holder(owner: string | Uint8Array, host?: string, pid?: number): Holder
 }
 const link = (template: string) => ({ name: 'log', template });
 
-test('host, pid and owner go into the link, percent-encoded', () => {
+test('percent-encodes host, PID and owner', () => {
   const filled = fillOwnerLink(
     link('https://logs/search?q={host}&pid={pid}#{owner}'),
     holder('a/b&c=#d é', 'batch-7', 41),
@@ -33,7 +33,7 @@ test('host, pid and owner go into the link, percent-encoded', () => {
   });
 });
 
-test('bytes that are no text go in as the bytes they are, and so does a backslash', () => {
+test('encodes non-text bytes and backslashes as raw bytes', () => {
   const bytes = Uint8Array.of(0xff, 0x0a, 0x5c, 0x7b);
   expect(fillOwnerLink(link('https://l/{owner}'), holder(bytes))).toEqual({
     name: 'log',
@@ -41,7 +41,7 @@ test('bytes that are no text go in as the bytes they are, and so does a backslas
   });
 });
 
-test('a link whose value is not known is none, and says which', () => {
+test('reports the missing value instead of a URL', () => {
   expect(fillOwnerLink(link('https://l/{host}'), holder('x'))).toEqual({
     name: 'log',
     missing: 'host',
@@ -67,7 +67,7 @@ test.each([
   ['https://l/{hots}', 'unknown placeholder {hots}'],
   ['https://l/{host', 'unknown placeholder {host'],
   ['https://l/}', 'unknown placeholder }'],
-])('%s is refused', (template, told) => {
+])('rejects %s', (template, told) => {
   const check = (): void => {
     checkOwnerLink(link(template));
   };

@@ -25,7 +25,7 @@ function errorOf(content: string): InputFileError {
 }
 
 describe('history files', () => {
-  test('every history comes back from its text, and its text from it', () => {
+  test('every history round-trips through text', () => {
     fc.assert(
       fc.property(anyHistory, (history) => {
         const written = writeHistory(history);
@@ -38,7 +38,7 @@ describe('history files', () => {
     );
   });
 
-  test('a history in pieces, cut anywhere, is the history as a whole', () => {
+  test('parsing is independent of chunk boundaries', () => {
     fc.assert(
       fc.property(anyHistory, fc.array(fc.nat({ max: 400 })), (history, lengths) => {
         const written = Buffer.from(writeHistory(history).replaceAll('\n', '\r\n'));
@@ -54,7 +54,7 @@ describe('history files', () => {
     );
   });
 
-  test('a stored history is judged as the one in memory', () => {
+  test('a saved history gets the same verdicts as the one in memory', () => {
     const history = new HistoryBuilder({ accept: 'greater-or-equal' })
       .granted('A', [0, 5], 1n)
       .fault('pause', 'A', 10, 2000)
@@ -69,7 +69,7 @@ describe('history files', () => {
     expect(judgeTable(parsed, defaultInvariants())).toEqual(judge(history, defaultInvariants()));
   });
 
-  test('without seq, events are numbered by time and in file order where equal', () => {
+  test('without seq, events are ordered by time and then by file position', () => {
     const at = (ns: number, op: string) =>
       invoke.replace('"1"', `"${ns}"`).replace('"op":"1"', `"op":"${op}"`);
     const text = [header, at(5, 'c'), at(1, 'a'), at(1, 'b')].join('\n');
@@ -101,7 +101,7 @@ describe('history files', () => {
     [`${header}\n${invoke.replace('"worker"', '"wroker"')}\n`, 'unknown-field', 2, 71],
     [`${header}\n${invoke.replace('"atNs":"1"', '"atNs":"1.5"')}\n`, 'bad-history-line', 2, 18],
     [`${header}\n${invoke}\n${invoke.replace('{', '{"seq":0,')}\n`, 'bad-history-line', 2, 1],
-  ])('%j is refused at its place', (content, code, line, column) => {
+  ])('rejects %j with its position', (content, code, line, column) => {
     const error = errorOf(content);
     expect(error).toMatchObject({ code, position: { line, column } });
     expect(error.message).toContain(`h.jsonl:${line}:${column}: `);
@@ -110,11 +110,11 @@ describe('history files', () => {
   test.each([
     [invoke.replace('"worker"', '"wroker"'), 'did you mean "worker"?'],
     ['{"kind":"observaton","atNs":"1"}', 'did you mean "observation"?'],
-  ])('%j gets the nearest known name', (line, hint) => {
+  ])('suggests the nearest known name for %j', (line, hint) => {
     expect(errorOf(`${header}\n${line}\n`).hint).toBe(hint);
   });
 
-  test.each([2 ** 20, 2 ** 24])('a line is too long in pieces of %i bytes as in any', (size) => {
+  test.each([2 ** 20, 2 ** 24])('rejects an oversized line read in chunks of %i bytes', (size) => {
     const text = `{"schemaVersion":1,"kind":"header","clock":"c"${' '.repeat(2 ** 24)}}\n`;
     const bytes = Buffer.from(text);
     const parser = new HistoryParser('h.jsonl');
@@ -123,7 +123,7 @@ describe('history files', () => {
     }).toThrow('longer than 16 MiB');
   });
 
-  test('a file in UTF-16 is told so, not only that it is no UTF-8', () => {
+  test('rejects a UTF-16 file', () => {
     const parser = new HistoryParser('h.jsonl');
     const bytes = Buffer.from('\uFEFF{"schemaVersion":1,"kind":"header"}\n', 'utf16le');
     expect(() => {
@@ -131,7 +131,7 @@ describe('history files', () => {
     }).toThrow('this file is not UTF-8');
   });
 
-  test('the schema names every kind of line', () => {
+  test('the schema includes every kind of line', () => {
     const text = JSON.stringify(historyJsonSchema());
     for (const kind of ['header', 'invoke', 'complete', 'notice', 'fault', 'observation']) {
       expect(text).toContain(`"const":"${kind}"`);

@@ -9,7 +9,7 @@ import { putInOrder } from '../../../../src/history/model/row-order.ts';
 import { writeHistory } from '../../../../src/history/format/write-history.ts';
 import { plainHistory } from '../../../helpers/plain-history.ts';
 
-/** Good and bad values of every kind of field, the borders of each among them. */
+/** Valid, invalid and boundary values for every field type. */
 const values = fc.oneof(
   fc.constantFrom<unknown>('', '0', '-1', '-', '1.5', ' 1', '1\n', '0x1', '99999999999999999999'),
   fc.constantFrom<unknown>('123456789012345', '-12345678901234', '1234567890123456', '-0', '007'),
@@ -75,14 +75,14 @@ const optional: Fields = {
 
 const kinds = ['invoke', 'complete', 'observation'] as const;
 
-/** A line as JSON.parse gives it: these of its kind's fields, and up to two changes of any sort. */
+/** Generates a JSON line with the given optional fields and up to two arbitrary changes. */
 function lineWith(optionalFields: fc.Arbitrary<readonly string[]>): fc.Arbitrary<string> {
   return fc
     .record({
       kind: fc.constantFrom(...kinds),
       kept: optionalFields,
       changes: fc.array(fc.tuple(fc.nat(), values), { maxLength: 2 }),
-      /** Mostly past the end: nothing is dropped. */
+      /** Usually out of range, so that no field is dropped. */
       dropped: fc.nat({ max: 80 }),
       stranger: fc.oneof(
         { weight: 6, arbitrary: fc.constant(null) },
@@ -102,13 +102,13 @@ function lineWith(optionalFields: fc.Arbitrary<readonly string[]>): fc.Arbitrary
 
 const anyLine = lineWith(fc.subarray(Object.keys(optional)));
 
-/** A text may say 1e999, which parses as Infinity; and -0. */
+/** Like JSON.stringify, but preserves -0 and writes Infinity as 1e999. */
 function json(value: unknown): string {
   if (value === Infinity) return '1e999';
   return Object.is(value, -0) ? '-0' : JSON.stringify(value);
 }
 
-/** What the reader makes of a line; undefined where it leaves it to the schema. */
+/** Returns the event that LineReader parses, or undefined if it defers to the schema. */
 function readLine(line: string): object | undefined {
   const table = new EventTable();
   const reader = new LineReader(table);
@@ -128,7 +128,7 @@ function readLine(line: string): object | undefined {
   };
 }
 
-/** The fields of a row, and what each holds. */
+/** Returns the names and values of a row's fields. */
 function valuesOf(table: EventTable, row: number): readonly unknown[] {
   return fieldNames.flatMap((name, field): readonly (readonly unknown[])[] => {
     if (!table.has(field, row)) return [];
@@ -146,8 +146,8 @@ function schemaOf(value: unknown): (typeof lineSchemas)[(typeof kinds)[number]] 
   return kind === undefined ? undefined : lineSchemas[kind];
 }
 
-describe('reading a line without the schema', () => {
-  test('accepts only what the schema accepts, and makes the same value of it', () => {
+describe('LineReader', () => {
+  test('accepts the same lines as the schema and returns the same values', () => {
     let accepted = 0;
     fc.assert(
       fc.property(anyLine, (text) => {
@@ -161,7 +161,7 @@ describe('reading a line without the schema', () => {
     expect(accepted).toBeGreaterThan(50);
   });
 
-  test('reads a line like those before it as it would read it alone', () => {
+  test('parses a line independently of similar preceding lines', () => {
     const alike = lineWith(fc.constantFrom(['seq', 'source', 'owner', 'fence'], ['leaseMs']));
     fc.assert(
       fc.property(fc.array(alike, { maxLength: 30 }), (texts) => {
@@ -186,13 +186,13 @@ describe('reading a line without the schema', () => {
     expect(readLine(JSON.stringify(line))).toStrictEqual(lineSchemas[kind].parse(line));
   });
 
-  test.each(['fault', 'notice', 'header', 'else'])('leaves %s to the schema', (kind) => {
+  test.each(['fault', 'notice', 'header', 'else'])('defers %s to the schema', (kind) => {
     expect(readLine(JSON.stringify({ kind, atNs: '1', process: 'A' }))).toBeUndefined();
   });
 
   const plain = '{"kind":"complete","atNs":"1","process":"A","op":"1","outcome":"ok"}';
 
-  test('texts that nearly repeat are read as they stand', () => {
+  test('distinguishes nearly identical strings', () => {
     const nearly = fc.constantFrom(
       ...['a', 'a"', 'a\\', 'a\\"', '"a', 'ab', 'aaaaaaaaa', 'aaaaaaaab', 'é', '\n', '\ud800'],
       ...['0', '1', '01', '10', '123456789', '1234567890', '-1', ' 1', 'worker', 'ok'],
@@ -226,7 +226,7 @@ describe('reading a line without the schema', () => {
     ['with half a surrogate pair', plain.replace('"A"', '"\\ud800"')],
     ['with an escaped key', plain.replace('"op"', '"\\u006fp"')],
     ['with a key twice', plain.replace('"op":"1"', '"op":"2","op":"1"')],
-  ])('a line %s is read or left, never read wrong', (_, text) => {
+  ])('parses a line %s correctly or defers it', (_, text) => {
     const read = readLine(text);
     if (read !== undefined) {
       expect(read).toStrictEqual(lineSchemas.complete.parse(JSON.parse(text)));
@@ -243,12 +243,12 @@ describe('reading a line without the schema', () => {
     ['a number that begins with 0', plain.replace('"1"', '01')],
     ['a string that does not end', plain.replace('"ok"}', '"ok')],
     ['nothing', ''],
-  ])('a line with %s is left to JSON.parse, which refuses it', (_, text) => {
+  ])('defers a line with %s to the full parser, which rejects it', (_, text) => {
     expect(readLine(text)).toBeUndefined();
     expect(() => lineSchemas.complete.parse(JSON.parse(text))).toThrow();
   });
 
-  test('bytes that are no UTF-8 are left', () => {
+  test('defers invalid UTF-8', () => {
     const table = new EventTable();
     const bytes = Buffer.from(`${plain.replace('"A"', '"\u00e9"')}\n`, 'latin1');
     expect(new LineReader(table).read(bytes, 0)).toBe(-1);

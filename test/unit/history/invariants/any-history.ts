@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { History } from '../../../../src/domain/run/event.ts';
 
-/** Any text, 64-bit numbers at their limits, and optional fields there or not. */
+/** Generates histories with arbitrary text, full-range 64-bit numbers and optional fields. */
 export const anyHistory: fc.Arbitrary<History> = fc
   .array(
     fc.record(

@@ -6,8 +6,8 @@ import { resultOf } from './verdicts.ts';
 const handedOver = () =>
   new HistoryBuilder().granted('A', [0, 5], 1n).granted('B', [1100, 1105], 2n);
 
-describe('stale writes', () => {
-  test('hold when the older write arrived after the newer one and was refused', () => {
+describe('no-stale-write-accepted', () => {
+  test('holds when a stale write arrives after a newer one and is refused', () => {
     const history = handedOver()
       .write('B', [1110, 1120], 2n, 'accepted')
       .write('A', [1200, 1210], 1n, 'refused');
@@ -17,7 +17,7 @@ describe('stale writes', () => {
     });
   });
 
-  test('are violated by an older write accepted afterwards', () => {
+  test('is violated when a stale write is accepted after a newer one', () => {
     const history = handedOver()
       .write('B', [1110, 1120], 2n, 'accepted')
       .write('A', [1200, 1210], 1n, 'accepted');
@@ -27,7 +27,7 @@ describe('stale writes', () => {
     });
   });
 
-  test("the resource's versions convict where real time cannot", () => {
+  test('orders concurrent writes by resource version', () => {
     const history = (versionOfA: bigint) =>
       handedOver()
         .write('A', [900, 1300], 1n, 'accepted', { complete: { version: versionOfA } })
@@ -43,7 +43,7 @@ describe('stale writes', () => {
     expect(resultOf(history, 'no-stale-write-accepted').verdict).toBe('violated');
   });
 
-  test('an older write without a reply is settled by the ledger, or stays open', () => {
+  test('a stale write without a reply is inconclusive unless the ledger resolves it', () => {
     const lost = () =>
       handedOver()
         .write('B', [1110, 1120], 2n, 'accepted', { complete: { version: 1n } })
@@ -58,7 +58,7 @@ describe('stale writes', () => {
     expect(verdict(lost().row(1400, 2n, rowOfA))).toBe('violated');
   });
 
-  test('are not exercised when the old owner never tried, or nobody has a token', () => {
+  test('is not exercised without a stale write attempt or without tokens', () => {
     const untried = handedOver().write('B', [1110, 1120], 2n, 'accepted');
     expect(resultOf(untried, 'no-stale-write-accepted').verdict).toBe('not-exercised');
     const unfenced = new HistoryBuilder()
@@ -70,7 +70,7 @@ describe('stale writes', () => {
     });
   });
 
-  test('a refusal that no newer write explains is a remark, not a violation', () => {
+  test('a refusal without a newer write is noted but is not a violation', () => {
     const history = handedOver().write('A', [900, 910], 1n, 'refused');
     expect(resultOf(history, 'no-stale-write-accepted')).toMatchObject({
       verdict: 'not-exercised',
@@ -78,7 +78,7 @@ describe('stale writes', () => {
     });
   });
 
-  test('writes on different subjects are different registers', () => {
+  test('checks each subject separately', () => {
     const history = handedOver()
       .write('B', [1110, 1120], 2n, 'accepted')
       .write('A', [1200, 1210], 1n, 'accepted', { invoke: { subject: 'o-2' } });
@@ -98,7 +98,7 @@ describe('mutual exclusion of effects', () => {
     });
   });
 
-  test('is judged by the grants where writes carry no token', () => {
+  test('uses grant order when writes have no token', () => {
     const history = new HistoryBuilder()
       .op('acquire', 'A', [0, 5], 'ok', { complete: { grantedTtlMs: 1000 } })
       .op('acquire', 'B', [1100, 1105], 'ok', { complete: { grantedTtlMs: 1000 } })
@@ -147,7 +147,7 @@ describe.each(['effect-at-most-once', 'order-closed-once'])('%s', (invariant) =>
     expect(resultOf(history, invariant).verdict).toBe('held');
   });
 
-  test('rows without an order are told apart by the reading they belong to', () => {
+  test('distinguishes unordered rows by the ledger read that returned them', () => {
     const unordered = (history: HistoryBuilder, atMs: number) =>
       history.observe(atMs, 'effect-row', {
         resource: 'orders',
@@ -171,7 +171,7 @@ describe.each(['effect-at-most-once', 'order-closed-once'])('%s', (invariant) =>
     expect(resultOf(history, invariant).verdict).toBe('held');
   });
 
-  test('a command in an outbox is no effect, nor is the note that it was sent', () => {
+  test('outbox enqueue and mark-sent rows are not effects', () => {
     const history = twoTries('refused')
       .row(1400, 1n, { business: 'enqueue' })
       .row(1401, 2n)
@@ -180,7 +180,7 @@ describe.each(['effect-at-most-once', 'order-closed-once'])('%s', (invariant) =>
     expect(resultOf(history, invariant).verdict).toBe('held');
   });
 
-  test('is inconclusive without a reading of the ledger, and not exercised by one attempt', () => {
+  test('is inconclusive without a ledger read, and not exercised by one attempt', () => {
     expect(resultOf(twoTries('refused'), invariant).verdict).toBe('inconclusive');
     const one = handedOver()
       .write('B', [1110, 1120], 2n, 'accepted')
@@ -191,7 +191,7 @@ describe.each(['effect-at-most-once', 'order-closed-once'])('%s', (invariant) =>
 });
 
 describe('stock released once', () => {
-  test('counts by item, whatever the effect ids', () => {
+  test('counts by item regardless of effect IDs', () => {
     const released = (worker: string) => ({
       invoke: { business: 'release-stock', subject: 'sku-1', effectId: `by-${worker}` },
     });
@@ -219,7 +219,7 @@ describe('paid orders', () => {
     expect(resultOf(paidThen(close), 'paid-order-never-closed').verdict).toBe(verdict);
   });
 
-  test('are not exercised when nobody pays', () => {
+  test('are not exercised without a payment', () => {
     const history = handedOver().write('B', [1110, 1120], 2n, 'accepted');
     expect(resultOf(history, 'paid-order-never-closed').verdict).toBe('not-exercised');
   });
@@ -241,7 +241,7 @@ describe('checkpoints', () => {
     ['fail', 'held'],
     ['ok', 'violated'],
     ['unknown', 'inconclusive'],
-  ] as const)('of an older attempt answered %s: %s', (first, verdict) => {
+  ] as const)('from an older attempt with outcome %s: %s', (first, verdict) => {
     expect(resultOf(secondThenFirst(first), 'stale-checkpoint-refused').verdict).toBe(verdict);
   });
 
@@ -276,7 +276,7 @@ describe('work without a grant', () => {
     expect(resultOf(handedOver(), 'no-effect-without-grant').verdict).toBe('not-exercised');
   });
 
-  test("the service's own list of grants, read to its end, settles an acquire without a reply", () => {
+  test('a complete grant log from the service resolves an acquire without a reply', () => {
     const entered = () =>
       new HistoryBuilder()
         .op('acquire', 'A', [0, 10], 'unknown')
@@ -300,7 +300,7 @@ describe('work without a grant', () => {
 });
 
 describe('work after a known loss', () => {
-  test('holds when a holder that was told goes on and begins nothing', () => {
+  test('holds when a notified holder starts no new work', () => {
     const history = handedOver().lost('A', 1110).release('A', [1200, 1201], 'fail', 'not-owner');
     expect(resultOf(history, 'no-work-after-known-loss')).toMatchObject({
       verdict: 'held',
@@ -321,7 +321,7 @@ describe('work after a known loss', () => {
     });
   });
 
-  test('a worker that refuses by itself began nothing', () => {
+  test("a write stopped by the worker's self-check does not count as work", () => {
     const history = handedOver()
       .lost('A', 1110)
       .op('write', 'A', [1200, 1200], 'fail', { complete: { code: 'self-check' } });

@@ -1,4 +1,6 @@
-/** Releases that matched nothing: why, and whether their work was done again for it. */
+/**
+ * Tests releases that match no record: the reported cause, and whether work is repeated afterward.
+ */
 import { expect, test } from 'vitest';
 import { HistoryBuilder } from '../../../helpers/history-builder.ts';
 import { resultOf } from './verdicts.ts';
@@ -23,18 +25,18 @@ test.each([
       .observe(500, 'removal', { owner, cause: 'removed-early' }),
   ],
   ['unknown', worked()],
-])('a release that matched nothing is told with its cause: %s', (cause, history) => {
+])('reports the cause of an empty release: %s', (cause, history) => {
   const result = resultOf(history.release('A', [2000, 2010], 'fail', 'not-owner'), name);
   expect(result).toMatchObject({ verdict: 'held', exercised: 1 });
   expect(result.note).toContain(`causes: 1 ${cause}`);
 });
 
-test('a release by an owner that never had a grant is one of a wrong owner', () => {
+test('classifies a release without a prior grant as wrong owner', () => {
   const history = worked().release('C', [200, 210], 'fail', 'not-owner');
   expect(resultOf(history, name).note).toContain('1 wrong owner');
 });
 
-test('work that is done again because its release matched nothing is a violation', () => {
+test('repeating work after an empty release is a violation', () => {
   const history = worked()
     .release('A', [2000, 2010], 'fail', 'not-owner')
     .op('acquire', 'A', [2100, 2110], 'ok', {
@@ -47,6 +49,6 @@ test('work that is done again because its release matched nothing is a violation
   expect(result.note).toContain('A repeated operation close-o-1');
 });
 
-test('is not put to the test where every release found its record', () => {
+test('is not exercised if every release finds its record', () => {
   expect(resultOf(worked().release('A', [500, 510]), name).verdict).toBe('not-exercised');
 });

@@ -1,7 +1,7 @@
 /**
- * The slow and obvious judge of one fenced lock without leases: tries every order of the operations
- * that real time allows. A lost operation may never have happened; a lost acquire's grant may end
- * by itself at any time. For histories of about eight operations.
+ * Brute-force reference checker for one fenced lock without leases. Tries every operation order
+ * consistent with real time. An operation without a reply may not have happened, and its grant may
+ * end at any time. Suitable for about eight operations.
  */
 import type { History, HistoryEvent } from '../../../../src/domain/run/event.ts';
 
@@ -18,7 +18,7 @@ interface Op {
 
 interface State {
   readonly holder: string | undefined;
-  /** The holder's acquire was lost: its grant may end by itself. */
+  /** True if the acquire's reply was lost, so the grant may end without a release. */
   readonly mayEnd: boolean;
   readonly fence: bigint;
 }
@@ -52,7 +52,7 @@ function search(left: readonly Op[], state: State, dead: Set<string>): boolean {
   if (left.every(({ outcome }) => outcome === 'unknown')) return true;
   const key = `${left.map(({ start }) => start).join()} ${state.holder} ${state.fence}`;
   if (dead.has(key)) return false;
-  // Whatever comes next must have begun before the first remaining reply.
+  // The next operation must have started before the earliest remaining reply.
   const horizon = Math.min(...left.map(({ reply }) => reply));
   for (const op of left) {
     if (op.start > horizon) continue;

@@ -7,19 +7,19 @@ import { compareWithSearch, lockHistory } from './lock-histories.ts';
 import { compareShared } from './shared-search.ts';
 import { simulate } from './simulated-runs.ts';
 
-/** The simulated workers ignore their deadlines on purpose: that rule is about workers. */
+/** Excludes the worker invariant, because simulated workers deliberately ignore their deadlines. */
 const serviceRules = ({ name }: { readonly name: string }): boolean =>
   name !== 'no-work-after-known-loss';
 const everything = [...defaultInvariants(), parseInvariant('no-false-busy')];
 
-describe('the judge against an exhaustive search', () => {
-  test('both find the same histories explainable, lost replies and busy replies included', () => {
+describe('the checker and an exhaustive search', () => {
+  test('agree on histories with lost and busy replies', () => {
     const seen = compareWithSearch(4000);
     expect(Math.min(seen.explainable, seen.not)).toBeGreaterThan(400);
   });
 
   test.each([undefined, 1, 2])(
-    'both find the same histories of read/write locks and semaphores explainable (limit %s)',
+    'agree on histories of read/write locks and semaphores (limit %s)',
     (limit) => {
       const seen = compareShared(limit, 2000);
       expect(Math.min(seen.sound, seen.not)).toBeGreaterThan(100);
@@ -30,7 +30,7 @@ describe('the judge against an exhaustive search', () => {
 describe('runs of a correct service and resource', () => {
   const seed = fc.integer();
 
-  test('are never violated, whichever lost replies took effect and whether they are told', () => {
+  test('have no violations, with or without lost replies', () => {
     fc.assert(
       fc.property(seed, (draw) => {
         const { told, lost } = simulate(draw);
@@ -45,7 +45,7 @@ describe('runs of a correct service and resource', () => {
     );
   });
 
-  test('assumptions hold for them', () => {
+  test('satisfy the assumptions', () => {
     fc.assert(
       fc.property(seed, (draw) => {
         expect(judge(simulate(draw).lost, [])[0]).toMatchObject({ verdict: 'held' });

@@ -17,7 +17,7 @@ function altered(change: (events: HistoryEvent[]) => HistoryEvent[]): History {
 }
 
 describe('assumptions', () => {
-  test('hold for a sound history and come first', () => {
+  test('hold for a well-formed history and are reported first', () => {
     const [first, second] = judge(violated().build(), exclusion);
     expect(first).toMatchObject({ invariant: 'assumptions', verdict: 'held' });
     expect(second).toMatchObject({ invariant: 'mutual-exclusion:service', verdict: 'violated' });
@@ -51,7 +51,7 @@ describe('assumptions', () => {
     expect(second?.witness).toEqual([]);
   });
 
-  test('a scenario worker that goes on after an unknown outcome is told, and verdicts stand', () => {
+  test('a scenario worker that continues after an unknown outcome is reported without changing verdicts', () => {
     const history = violated()
       .op('write', 'A', [100, 110], 'unknown')
       .op('write', 'A', [120, 130], 'ok')
@@ -62,7 +62,7 @@ describe('assumptions', () => {
     expect(second?.verdict).toBe('violated');
   });
 
-  test('a renewal may run beside another operation', () => {
+  test('a renewal may overlap another operation', () => {
     const history = violated()
       .write('A', [10, 50], 1n, 'accepted')
       .op('renew', 'A', [20, 21], 'ok');
@@ -70,8 +70,8 @@ describe('assumptions', () => {
   });
 });
 
-describe('the judge', () => {
-  test('passes nothing on a history without events', () => {
+describe('judge', () => {
+  test('reports every invariant as not exercised for an empty history', () => {
     const results = judge(new HistoryBuilder().build(), defaultInvariants());
     for (const result of results.slice(1)) expect(result.verdict).toBe('not-exercised');
   });
@@ -87,7 +87,7 @@ describe('the judge', () => {
     ]);
   });
 
-  test('a lease given from outside serves grants that name none', () => {
+  test('applies the leaseMs option to grants without a lease', () => {
     const history = new HistoryBuilder()
       .op('acquire', 'A', [0, 5], 'ok')
       .op('acquire', 'B', [60, 65], 'ok')
@@ -114,7 +114,7 @@ describe('invariant names', () => {
   });
 
   test.each(['mutual-exclusoin', 'mutual-exclusion:efect', 'no-foriegn-release'])(
-    '%s is refused with the nearest name',
+    'rejects %s and suggests the nearest name',
     (name) => {
       expect(() => parseInvariant(name)).toThrow(
         expect.objectContaining({

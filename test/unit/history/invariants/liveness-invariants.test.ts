@@ -14,7 +14,7 @@ describe('takeover', () => {
       .granted('B', [1010, grantedMs], 2n)
       .write('B', [grantedMs + 5, grantedMs + 15], 2n, 'accepted');
 
-  test('holds within its bound and is told in three parts', () => {
+  test('holds within its bound and reports three phases', () => {
     expect(resultOf(takenOver(1020), 'takeover', leasePlus(500))).toMatchObject({
       verdict: 'held',
       exercised: 1,
@@ -22,7 +22,7 @@ describe('takeover', () => {
     });
   });
 
-  test('is violated by a later grant; the bound counts from the lease granted', () => {
+  test('is violated by a grant after a bound based on the granted lease', () => {
     expect(resultOf(takenOver(1700), 'takeover', leasePlus(500))).toMatchObject({
       verdict: 'violated',
       witness: [2, 4, 5],
@@ -35,7 +35,7 @@ describe('takeover', () => {
     expect(resultOf(takenOver(1200), 'takeover', fromExpiry).verdict).toBe('violated');
   });
 
-  test('is not exercised when nobody was stopped, nobody asked, or no bound was given', () => {
+  test('is not exercised without a fault, a contender or a bound', () => {
     const quiet = new HistoryBuilder().granted('A', [0, 5], 1n);
     expect(resultOf(quiet, 'takeover', leasePlus(500)).verdict).toBe('not-exercised');
     const unasked = new HistoryBuilder().granted('A', [0, 5], 1n).fault('pause', 'A', 100, 9000);
@@ -65,7 +65,7 @@ describe('progress', () => {
     new HistoryBuilder().granted('A', [0, 5], 1n).fault('cut', 'A', 100, toMs);
   const busy = { complete: { code: 'busy' } };
 
-  test('holds when somebody gets on within the bound', () => {
+  test('holds when a worker succeeds within the bound', () => {
     const history = after(2000).granted('B', [2100, 2110], 2n);
     expect(resultOf(history, 'progress', leasePlus(0))).toMatchObject({
       verdict: 'held',
@@ -73,7 +73,7 @@ describe('progress', () => {
     });
   });
 
-  test('is violated when all who asked were refused until after the bound', () => {
+  test('is violated when every attempt within the bound is refused', () => {
     const history = after(2000)
       .op('acquire', 'B', [2100, 2110], 'fail', busy)
       .observe(3500, 'lock-state', { absent: true });
@@ -83,7 +83,7 @@ describe('progress', () => {
     });
   });
 
-  test('a stale holder that is refused is no lack of progress', () => {
+  test('ignores a refused write by a stale holder', () => {
     const history = after(2000)
       .write('A', [2100, 2110], 1n, 'refused')
       .observe(3500, 'lock-state', { absent: true });

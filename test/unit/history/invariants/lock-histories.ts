@@ -1,4 +1,4 @@
-/** Random histories of one fenced lock, and the judge's word on them beside an exhaustive search's. */
+/** Generates histories of one fenced lock and compares the checker with an exhaustive search. */
 import fc from 'fast-check';
 import { judge } from '../../../../src/history/invariants/judge.ts';
 import { parseInvariant } from '../../../../src/history/invariants/registry.ts';
@@ -10,7 +10,7 @@ const lockRules = ['mutual-exclusion:service', 'fence-strictly-grows', 'no-false
   parseInvariant,
 );
 
-/** Three lanes of workers; each step begins or ends the lane's operation at a time of its own. */
+/** Three lanes of workers. Each step starts or ends one lane's operation at a distinct time. */
 export const lockHistory: fc.Arbitrary<History> = fc
   .array(
     fc.record({
@@ -60,7 +60,7 @@ function buildLockHistory(
       const busy = { complete: { code: 'busy' } };
       builder.op('acquire', lane.id, times, reply === 'busy' ? 'fail' : 'unknown', busy);
     }
-    // A new id for each attempt, as owners are: the same one never holds twice.
+    // Use a new ID for each attempt, so that no owner holds the lock twice.
     if (!lane.holding) {
       lane.generation += 1;
       lane.id = `w${number}.${lane.generation}`;
@@ -73,9 +73,9 @@ function buildLockHistory(
 }
 
 /**
- * Judges `runs` random histories both ways.
- * @returns how many of each kind there were
- * @throws with the smallest history found on which the two disagree
+ * Checks `runs` random histories with both methods.
+ * @returns the counts of explainable and unexplainable histories
+ * @throws with the smallest history found on which the methods disagree
  */
 export function compareWithSearch(runs: number): { explainable: number; not: number } {
   const seen = { explainable: 0, not: 0 };

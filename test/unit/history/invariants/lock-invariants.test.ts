@@ -13,7 +13,7 @@ describe('mutual exclusion of the service', () => {
     expect(resultOf(history, 'mutual-exclusion')).toMatchObject({ verdict: 'held', exercised: 1 });
   });
 
-  test('is violated by a grant inside another lease, shown by the two replies', () => {
+  test('is violated by a grant during another lease, with both replies as the witness', () => {
     const history = start().granted('A', [0, 5], 1n).granted('B', [60, 65], 2n);
     expect(resultOf(history, 'mutual-exclusion')).toMatchObject({
       verdict: 'violated',
@@ -22,7 +22,7 @@ describe('mutual exclusion of the service', () => {
     });
   });
 
-  test('a lease that a renewal prolonged is shown with that renewal', () => {
+  test('includes the renewal that extended the lease in the witness', () => {
     const history = start()
       .granted('A', [0, 5], 1n)
       .op('renew', 'A', [800, 805], 'ok', { complete: { grantedTtlMs: 1000 } })
@@ -33,13 +33,13 @@ describe('mutual exclusion of the service', () => {
     });
   });
 
-  test('is not exercised while nobody competes', () => {
+  test('is not exercised without contention', () => {
     expect(resultOf(start().granted('A', [0, 5], 1n), 'mutual-exclusion').verdict).toBe(
       'not-exercised',
     );
   });
 
-  test('is inconclusive when a record nobody was told of was seen inside a grant', () => {
+  test('is inconclusive when an unacknowledged record is observed during another grant', () => {
     const history = start()
       .op('acquire', 'A', [0, 10], 'unknown')
       .granted('B', [20, 25], 2n)
@@ -51,7 +51,7 @@ describe('mutual exclusion of the service', () => {
     expect(resultOf(history, 'mutual-exclusion').verdict).toBe('inconclusive');
   });
 
-  test('a lost acquire reply alone breaks nothing', () => {
+  test('a lost acquire reply alone is not a violation', () => {
     const history = start()
       .op('acquire', 'A', [0, 10], 'unknown')
       .granted('B', [1100, 1105], 2n)
@@ -60,7 +60,7 @@ describe('mutual exclusion of the service', () => {
     expect(resultOf(history, 'mutual-exclusion').verdict).toBe('held');
   });
 
-  test('a lease counts from before the acquire was sent, and as granted, not as asked', () => {
+  test('a lease starts when the acquire is sent and uses the granted TTL', () => {
     const history = start()
       .op('acquire', 'A', [0, 300], 'ok', {
         invoke: { leaseMs: 5000 },
@@ -77,7 +77,7 @@ describe('belief', () => {
     .granted('B', [1100, 1105], 2n)
     .op('release', 'A', [2000, 2001], 'fail', { complete: { code: 'not-owner' } });
 
-  test('is violated by a frozen holder although the service kept its promise', () => {
+  test('is violated by a paused holder even though service-level exclusion holds', () => {
     expect(resultOf(paused, 'mutual-exclusion:belief').verdict).toBe('violated');
     expect(resultOf(paused, 'mutual-exclusion:service').verdict).toBe('held');
   });
@@ -103,7 +103,7 @@ describe('fencing tokens', () => {
     });
   });
 
-  test('a token given twice is a violation', () => {
+  test('a token issued twice is a violation', () => {
     const history = start().granted('A', [0, 5], 1n).granted('B', [4, 6], 1n);
     expect(resultOf(history, 'fence-strictly-grows').verdict).toBe('violated');
   });
@@ -118,7 +118,7 @@ describe('fencing tokens', () => {
     expect(resultOf(history, 'mutual-exclusion').verdict).toBe('held');
   });
 
-  test("the service's own order convicts although no worker saw the grants", () => {
+  test("are checked in the service's grant order even if no worker saw the grants", () => {
     const history = start()
       .observe(1, 'grant', { owner: 'x', order: 1n, fence: 5n })
       .observe(2, 'grant', { owner: 'y', order: 2n, fence: 4n });
@@ -148,7 +148,7 @@ describe('fencing tokens', () => {
 });
 
 describe('foreign release', () => {
-  /** A's lease is over, B holds, A releases by name. */
+  /** A's lease has expired and B holds the lock. */
   const taken = () =>
     start()
       .granted('A', [0, 5], 1n)
@@ -165,7 +165,7 @@ describe('foreign release', () => {
     });
   });
 
-  test('is violated when the record was seen gone after an accepted release', () => {
+  test('is violated when the record is observed absent after an accepted release', () => {
     const history = taken()
       .release('A', [1200, 1201])
       .observe(1210, 'lock-state', { absent: true });
@@ -175,7 +175,7 @@ describe('foreign release', () => {
     });
   });
 
-  test('is violated when the victim was told of its loss before anybody else saw it', () => {
+  test('is violated when the holder is notified of the loss before the removal is observed', () => {
     const history = taken()
       .release('A', [1200, 1201])
       .lost('B', 1205)
@@ -183,7 +183,7 @@ describe('foreign release', () => {
     expect(resultOf(history, 'no-foreign-release').verdict).toBe('violated');
   });
 
-  test('is violated by an early removal that was read after the lease', () => {
+  test('is violated by an early removal that is observed after the lease ends', () => {
     const history = taken()
       .release('A', [1200, 1201])
       .observe(2300, 'removal', { owner: 'B-owner', fence: 2n, cause: 'removed-early' });
@@ -195,17 +195,17 @@ describe('foreign release', () => {
 
   test.each([
     ['unknown', 'inconclusive'],
-    // These end the hold at an instant that nobody knows: it may have been over before.
+    // These end the hold at an unknown time, possibly before the release.
     ['session-ended', 'not-exercised'],
     ['force-released', 'not-exercised'],
-  ])('a removal that was read after the lease and is %s proves nothing', (cause, verdict) => {
+  ])('a removal with cause %s observed after the lease ends is not a violation', (cause, verdict) => {
     const history = taken()
       .release('A', [1200, 1201])
       .observe(2300, 'removal', { owner: 'B-owner', fence: 2n, cause });
     expect(resultOf(history, 'no-foreign-release').verdict).toBe(verdict);
   });
 
-  test('an early removal of a later hold with the same owner token says nothing of this one', () => {
+  test('ignores the early removal of a later grant with the same owner', () => {
     const history = taken()
       .release('A', [1200, 1201])
       .granted('B', [2200, 2205], 3n)
@@ -213,13 +213,13 @@ describe('foreign release', () => {
     expect(resultOf(history, 'no-foreign-release').verdict).toBe('inconclusive');
   });
 
-  test('a release that said ok is no evidence by itself', () => {
+  test('a successful release reply alone is inconclusive', () => {
     expect(resultOf(taken().release('A', [1200, 1201]), 'no-foreign-release').verdict).toBe(
       'inconclusive',
     );
   });
 
-  test('a failover that may explain the loss leaves it open', () => {
+  test('is inconclusive when a failover may explain the loss', () => {
     const history = taken()
       .release('A', [1200, 1201])
       .fault('failover', 'primary', 1150, 1190)
@@ -227,14 +227,14 @@ describe('foreign release', () => {
     expect(resultOf(history, 'no-foreign-release').verdict).toBe('inconclusive');
   });
 
-  test('a release without a reply leaves a lost record open', () => {
+  test('is inconclusive when the record disappears after a release without a reply', () => {
     const history = taken()
       .release('A', [1200, 1201], 'unknown')
       .observe(1210, 'lock-state', { absent: true });
     expect(resultOf(history, 'no-foreign-release').verdict).toBe('inconclusive');
   });
 
-  test('a release without a reply missed the holder that was seen later and found its own record', () => {
+  test('holds after a release without a reply only if the holder later releases successfully', () => {
     const seen = () =>
       taken()
         .release('A', [1200, 1201], 'unknown')
@@ -245,7 +245,7 @@ describe('foreign release', () => {
     expect(resultOf(failed, 'no-foreign-release').verdict).not.toBe('held');
   });
 
-  test('is not exercised when everybody releases his own', () => {
+  test('is not exercised when workers release only their own grants', () => {
     const history = start()
       .granted('A', [0, 5], 1n)
       .release('A', [50, 55])
@@ -278,7 +278,7 @@ describe('foreign renewal', () => {
     );
   });
 
-  test("is violated when the holder's remaining time rose with somebody else's renewal", () => {
+  test("is violated when another worker's renewal increases the holder's TTL", () => {
     const history = start()
       .granted('A', [0, 5], 1n)
       .granted('B', [1100, 1105], 2n)
@@ -291,7 +291,7 @@ describe('foreign renewal', () => {
     });
   });
 
-  test('is violated when a renewal brought a gone record back', () => {
+  test('is violated when a renewal re-creates a missing record', () => {
     const history = start()
       .granted('A', [0, 5], 1n)
       .observe(100, 'lock-state', { owner: 'A-owner' })
@@ -302,15 +302,15 @@ describe('foreign renewal', () => {
   });
 });
 
-describe('false busy replies', () => {
+describe('no-false-busy', () => {
   const busy = { complete: { code: 'busy' } };
 
-  test('hold while somebody may hold the lock', () => {
+  test('holds while another worker may hold the lock', () => {
     const history = start().granted('A', [0, 5], 1n).op('acquire', 'B', [10, 11], 'fail', busy);
     expect(resultOf(history, 'no-false-busy').verdict).toBe('held');
   });
 
-  test('are violated when nobody can', () => {
+  test('is violated when the lock must be free', () => {
     const history = start()
       .granted('A', [0, 5], 1n)
       .release('A', [6, 7])
@@ -330,7 +330,7 @@ describe('false busy replies', () => {
   });
 
   test.each(['too-few-replicas', 'place-given-up'])(
-    'one that gave it back explains: %s',
+    'an acquire rolled back with %s explains only a concurrent busy reply',
     (code) => {
       const history = start()
         .op('acquire', 'A', [0, 9], 'fail', { complete: { code } })
@@ -341,7 +341,7 @@ describe('false busy replies', () => {
     },
   );
 
-  test('are inconclusive after a lease that must have ended, and not exercised without refusals', () => {
+  test('is inconclusive after the lease must have expired, and not exercised without refusals', () => {
     const late = start().granted('A', [0, 5], 1n).op('acquire', 'B', [1500, 1501], 'fail', busy);
     expect(resultOf(late, 'no-false-busy').verdict).toBe('inconclusive');
     expect(resultOf(start().granted('A', [0, 5], 1n), 'no-false-busy').verdict).toBe(

@@ -1,6 +1,6 @@
 /**
- * Random histories with lost replies, and the same ones as they would read had each reply come: the
- * operation took effect at once, later or at the very end, or never did.
+ * Generates histories with lost replies, and variants in which each such operation took effect
+ * immediately, later, at the end or never.
  */
 import fc from 'fast-check';
 import { judge } from '../../../../src/history/invariants/judge.ts';
@@ -29,11 +29,11 @@ const step = fc.record({
   subject: fc.constantFrom('a', 'a', 'b'),
   code: fc.constantFrom('stale-token', 'duplicate'),
   attempt: fc.integer({ min: 1, max: 2 }),
-  /** Begun before the step before it had ended. */
+  /** Starts before the previous step completes. */
   early: fc.boolean(),
 });
 
-/** Neither service nor resource need be right. One to three replies are lost. */
+/** Operations with one to three lost replies. The service and the resource may misbehave. */
 const drawn = fc
   .array(step, { minLength: 3, maxLength: 9 })
   .map((steps) => {
@@ -79,7 +79,7 @@ function historyOf(ops: readonly Op[]): History {
   return builder.build();
 }
 
-/** All histories in which the fate of every operation is known. */
+/** Returns every variant in which all operations have a known outcome. */
 function worldsOf(ops: readonly Op[]): readonly (readonly Op[])[] {
   const place = ops.findIndex(({ outcome }) => outcome === 'unknown');
   const lost = ops[place];
@@ -99,17 +99,14 @@ function worldsOf(ops: readonly Op[]): readonly (readonly Op[])[] {
 
 const notSent = { code: 'connect-failed' };
 
-/**
- * Without those that need a fault to judge (takeover, progress), and the one that judges what was begun, not
- * what became of it.
- */
+/** Excluded invariants: two require a fault, and one checks the start of work, not its outcome. */
 const left: readonly string[] = ['takeover', 'progress', 'no-work-after-known-loss'];
 const rules = [
   ...defaultInvariants().filter(({ name }) => !left.includes(name)),
   ...['hold-count', 'no-rerun-after-empty-release'].map(parseInvariant),
 ];
 
-/** A lost acquire is a grant that its holder knows nothing of: these leave it out until somebody sees it. */
+/** These invariants ignore a grant whose reply was lost until it is observed. */
 const leavesOutLostGrants: readonly string[] = [
   ...['mutual-exclusion:service', 'fence-strictly-grows', 'no-foreign-release'],
   ...['no-foreign-renewal', 'no-rerun-after-empty-release'],
@@ -120,9 +117,9 @@ function isGreen(verdict: Verdict | undefined): boolean {
 }
 
 /**
- * Judges `runs` random histories, and each of them again for every fate of its lost replies.
- * @returns how often a verdict was violated whatever had happened, and how often that depended on it
- * @throws with the smallest history in which one verdict does not follow from the others
+ * Checks `runs` random histories, and each again for every outcome of its lost replies.
+ * @returns how many violations occurred with every outcome, and how many with only some
+ * @throws with the smallest history whose verdicts are inconsistent
  */
 export function compareWithWorlds(runs: number): { always: number; depends: number } {
   const seen = { always: 0, depends: 0 };

@@ -1,15 +1,15 @@
-/** Steps begun past the deadline, as the judge counts it from requests and leases. */
+/** Tests steps started after the deadline, which the checker derives from requests and leases. */
 import { describe, expect, test } from 'vitest';
 import { HistoryBuilder } from '../../../helpers/history-builder.ts';
 import { resultOf } from './verdicts.ts';
 
 const name = 'no-step-past-deadline';
-/** Asked at 0, told at 600; the lease of 1000 ms ends at 1000, not at 1600. */
+/** Requested at 0 and acknowledged at 600, so the 1000 ms lease ends at 1000, not 1600. */
 const reportedLate = () => new HistoryBuilder().granted('A', [0, 600], 1n);
 const keptBack = { complete: { code: 'self-check', accepted: undefined } } as const;
 
 describe('no step past the deadline', () => {
-  test('is violated by a step that a client begins which counts from the reply', () => {
+  test('is violated by a client that counts its lease from the reply', () => {
     const history = reportedLate().write('A', [1300, 1310], 1n, 'accepted', {
       complete: { validUntilNs: 1_600_000_000n },
     });
@@ -19,7 +19,7 @@ describe('no step past the deadline', () => {
     );
   });
 
-  test('does not believe the deadline that a worker tells', () => {
+  test('ignores the deadline reported by the worker', () => {
     const history = new HistoryBuilder()
       .op('acquire', 'A', [0, 600], 'ok', {
         complete: { fence: 1n, grantedTtlMs: 1000, validUntilNs: 1_600_000_000n },
@@ -29,19 +29,19 @@ describe('no step past the deadline', () => {
     expect(resultOf(history, 'no-work-after-known-loss').verdict).not.toBe('violated');
   });
 
-  test('holds where the step that was due was not begun', () => {
+  test('holds when the worker skips an overdue step', () => {
     const history = reportedLate()
       .write('A', [900, 910], 1n, 'accepted')
       .op('write', 'A', [1300, 1300], 'fail', keptBack);
     expect(resultOf(history, name)).toMatchObject({ verdict: 'held', exercised: 1 });
   });
 
-  test('is not put to the test by steps on time', () => {
+  test('is not exercised by steps within the deadline', () => {
     const history = reportedLate().write('A', [1000, 1010], 1n, 'accepted');
     expect(resultOf(history, name).verdict).toBe('not-exercised');
   });
 
-  test('counts from the last renewal that was answered by then', () => {
+  test('counts from the last renewal acknowledged before the step', () => {
     const renewed = (replyMs: number) =>
       reportedLate()
         .op('renew', 'A', [800, replyMs], 'ok', { complete: { grantedTtlMs: 1000 } })
@@ -50,7 +50,7 @@ describe('no step past the deadline', () => {
     expect(resultOf(renewed(1400), name).verdict).toBe('violated');
   });
 
-  test('takes the margin off', () => {
+  test('subtracts the margin', () => {
     const history = reportedLate().write('A', [900, 910], 1n, 'accepted');
     const options = { marginMs: 200 };
     expect(resultOf(history, name, { options }).verdict).toBe('violated');

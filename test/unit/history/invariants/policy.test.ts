@@ -1,4 +1,4 @@
-/** What a team declares about its use of a lock, held against what its workers did. */
+/** Checks declared lock policies against worker behavior. */
 import { describe, expect, test } from 'vitest';
 import { judge } from '../../../../src/history/invariants/judge.ts';
 import { parseInvariant } from '../../../../src/history/invariants/registry.ts';
@@ -30,17 +30,17 @@ describe('policy onServiceDown', () => {
     ['counts', 'accepted', 'violated'],
     ['is refused', 'refused', 'held'],
     ['is in doubt', 'unknown', 'inconclusive'],
-  ] as const)('refuse: a step without a grant in force that %s is %s: %s', (_, fate, verdict) => {
+  ] as const)('refuse: a step without a valid grant that %s (%s) gives %s', (_, fate, verdict) => {
     const history = cutOff().write('A', [2000, 2010], 1n, fate);
     expect(judged(history, 'onServiceDown', 'refuse').verdict).toBe(verdict);
   });
 
-  test('refuse: work under a lease that still runs is no breach, and no test either', () => {
+  test('refuse: is not exercised by work under a valid lease', () => {
     const history = cutOff().write('A', [600, 610], 1n, 'accepted');
     expect(judged(history, 'onServiceDown', 'refuse').verdict).toBe('not-exercised');
   });
 
-  test('refuse: what another worker does has nothing to do with it', () => {
+  test('refuse: ignores workers that are not affected by the fault', () => {
     const history = cutOff()
       .granted('B', [1500, 1510], 2n)
       .release('B', [1600, 1610])
@@ -48,7 +48,7 @@ describe('policy onServiceDown', () => {
     expect(judged(history, 'onServiceDown', 'refuse').verdict).toBe('not-exercised');
   });
 
-  test('degrade: work goes on, and the time is told', () => {
+  test('degrade: allows work to continue and reports the degraded time', () => {
     const history = cutOff().write('A', [2000, 2010], 1n, 'accepted');
     const result = judged(history, 'onServiceDown', 'degrade');
     expect(result).toMatchObject({ verdict: 'held', exercised: 1 });
@@ -89,7 +89,7 @@ describe('policy onBusy', () => {
     expect(judged(history(), 'onBusy', declared).verdict).toBe(verdict);
   });
 
-  test('tells how many attempts a grant took', () => {
+  test('reports the number of attempts per grant', () => {
     const history = refusedTwice().release('A', [300, 310]).granted('B', [400, 410], 2n);
     expect(judged(history, 'onBusy', 'retry').note).toContain('at most 3 attempts for a grant');
   });
@@ -104,25 +104,25 @@ describe('policy wait, maxWaiters and workP99', () => {
       .release('B', [3100, 3110])
       .granted('C', [200, 3120], 3n, 9000);
 
-  test('a wait past what is declared is violated', () => {
+  test('a wait longer than declared is a violation', () => {
     expect(judged(queue(), 'wait', 3000).verdict).toBe('held');
     const result = judged(queue(), 'wait', 900);
     expect(result.verdict).toBe('violated');
     expect(result.note).toContain('B waited 2920 ms; the declared limit is 900 ms');
   });
 
-  test('a wait that one slow request explains is in doubt, and so is one whose end nobody saw', () => {
+  test('a wait is inconclusive if one slow request explains it or it never completes', () => {
     expect(judged(queue(), 'wait', 2000).verdict).toBe('inconclusive');
     const open = queue().op('acquire', 'D', [200, 0], undefined).lost('C', 9000);
     expect(judged(open, 'wait', 3000).verdict).toBe('inconclusive');
   });
 
-  test('a wait that ended without an answer is a wait', () => {
+  test('counts a wait that ends with an unknown outcome', () => {
     const history = queue().op('acquire', 'D', [200, 6000], 'unknown');
     expect(judged(history, 'wait', 3000).verdict).toBe('violated');
   });
 
-  test('slow answers about a free lock are no waits', () => {
+  test('slow replies on a free lock do not count as waits', () => {
     const slow = () =>
       new HistoryBuilder()
         .granted('A', [0, 900], 1n)
@@ -132,7 +132,7 @@ describe('policy wait, maxWaiters and workP99', () => {
     expect(judged(slow(), 'maxWaiters', 0).verdict).toBe('not-exercised');
   });
 
-  test('a release without an answer is none that a herd could follow', () => {
+  test('maxWaiters holds after a release without a reply', () => {
     const history = new HistoryBuilder()
       .granted('A', [0, 10], 1n)
       .release('A', [600, 2600], 'unknown')
@@ -140,7 +140,7 @@ describe('policy wait, maxWaiters and workP99', () => {
     expect(judged(history, 'maxWaiters', 1).verdict).toBe('held');
   });
 
-  test('a lock that nobody was granted hides no breach on another one', () => {
+  test('a lock that was never granted does not hide a violation on another lock', () => {
     const other = { invoke: { lock: 'lock:other' }, ...busy };
     const history = queue().op('acquire', 'D', [0, 10], 'fail', other).build();
     const wait = { ...parseInvariant('policy:wait'), within: { leaseFactor: 0.01, addMs: 0 } };
@@ -150,14 +150,14 @@ describe('policy wait, maxWaiters and workP99', () => {
     ]);
   });
 
-  test('one waiter more than declared is violated, and the herd after a release is told', () => {
+  test('maxWaiters enforces its limit and reports the herd after a release', () => {
     expect(judged(queue(), 'maxWaiters', 2).verdict).toBe('held');
     expect(judged(queue(), 'maxWaiters', 1).verdict).toBe('violated');
     const herd = queue().op('acquire', 'D', [3050, 3060], 'fail', busy);
     expect(judged(herd, 'maxWaiters', 2).note).toContain('1 acquire within 100 ms');
   });
 
-  test('more acquires right after a release than declared are violated', () => {
+  test('maxHerd limits the acquires immediately after a release', () => {
     const herd = ['D', 'E', 'F'].reduce(
       (history, worker) => history.op('acquire', worker, [3050, 3060], 'fail', busy),
       queue(),
@@ -172,25 +172,25 @@ describe('policy wait, maxWaiters and workP99', () => {
     expect(judged(alone, 'maxHerd', 2).verdict).toBe('not-exercised');
   });
 
-  test('who tried once and was answered slowly did not wait', () => {
+  test('a slow non-blocking acquire does not count as a waiter', () => {
     const tried = (waitMs: number) =>
       queue().op('acquire', 'D', [200, 900], 'fail', { invoke: { waitMs }, ...busy });
     expect(judged(tried(0), 'maxWaiters', 2).verdict).toBe('held');
     expect(judged(tried(500), 'maxWaiters', 2).verdict).toBe('inconclusive');
   });
 
-  test('the longest hold of few counts as the 99th of 100', () => {
+  test('uses the longest hold as the p99 of a small sample', () => {
     expect(judged(queue(), 'workP99', 3000).verdict).toBe('held');
     expect(judged(queue(), 'workP99', 1000).verdict).toBe('violated');
   });
 });
 
 describe('policy callerDeadline', () => {
-  /** B asks at 100 and has the lock at 2500. */
+  /** B requests the lock at 100 and acquires it at 2500. */
   const late = () =>
     new HistoryBuilder().granted('A', [0, 10], 1n, 2400).granted('B', [100, 2500], 2n);
 
-  test('who gets the lock with too little time left for the work does not begin it', () => {
+  test('is violated by work started with too little time left', () => {
     expect(judged(late(), 'callerDeadline', 2500, { workMs: 500 }).verdict).toBe('held');
     const begun = late().write('B', [2510, 2520], 2n, 'accepted');
     const result = judged(begun, 'callerDeadline', 2500, { workMs: 500 });
@@ -199,19 +199,19 @@ describe('policy callerDeadline', () => {
     expect(judged(begun, 'callerDeadline', 5000, { workMs: 500 }).verdict).toBe('held');
   });
 
-  test('the time runs from the first try', () => {
+  test('counts from the first attempt', () => {
     const history = new HistoryBuilder()
       .op('acquire', 'B', [0, 10], 'fail', busy)
       .granted('B', [2000, 2010], 1n)
       .write('B', [2020, 2030], 1n, 'accepted');
     expect(judged(history, 'callerDeadline', 1000).verdict).toBe('violated');
-    // What is skipped is not tried again: the next acquire is for other work.
+    // Skipped work is not retried, so the next acquire has a new deadline.
     const skipped = judged(history, 'callerDeadline', 1000, { onBusy: 'skip' });
     expect(skipped.verdict).toBe('held');
   });
 });
 
-test('a policy without its value is not judged', () => {
+test('a policy without a value is inconclusive', () => {
   const result = resultOf(new HistoryBuilder().granted('A', [0, 10], 1n), 'policy:wait');
   expect(result.verdict).toBe('inconclusive');
 });

@@ -10,7 +10,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
   const results = judgeTable(parsed, defaultInvariants());
   const of = (name: string) => results.find(({ invariant }) => invariant === name);
 
-  test('the foreign release is shown by Y, X and Z', () => {
+  test('reports the foreign release with a witness from Y, X and Z', () => {
     expect(of('no-foreign-release')).toMatchObject({
       verdict: 'violated',
       witness: [3, 5, 7],
@@ -30,7 +30,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
     expect(of('effect-at-most-once')).toMatchObject({ verdict: 'violated', witness: [9, 11] });
   });
 
-  test('the time X worked without a lease is told, and nothing was begun in it', () => {
+  test('reports how long X outlived its lease without starting work', () => {
     expect(of('no-work-after-known-loss')).toMatchObject({
       verdict: 'not-exercised',
       note: 'no work was begun or committed outside a lease; X outlived its lease by 2000 ms: 50 ms without a lease, then 1950 ms concurrently with Y',
@@ -47,7 +47,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
     expect(results.filter(({ verdict }) => verdict === 'inconclusive')).toEqual([]);
   });
 
-  test('the numbering by time is said', () => {
+  test('notes that events were numbered by time', () => {
     expect(parsed.notes).toEqual([
       "events carry no seq: numbered by their time on the header's clock",
     ]);

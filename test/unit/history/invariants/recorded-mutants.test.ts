@@ -1,4 +1,4 @@
-/** Histories that broken adapters and resources leave behind, as files: each is caught by name. */
+/** Checks that saved histories of broken adapters and resources violate the expected invariants. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { judgeTable } from '../../../../src/history/invariants/judge.ts';
@@ -43,8 +43,8 @@ describe('a broken adapter or resource', () => {
   });
 });
 
-describe('what is no violation', () => {
-  test('a resource that refuses the same token again costs availability: a remark', () => {
+describe('histories without a violation', () => {
+  test('a refusal of a repeated token is only noted', () => {
     const results = judged('same-token-refused');
     expect(results.filter(({ verdict }) => verdict === 'violated')).toEqual([]);
     const write = results.find(({ invariant }) => invariant === 'no-stale-write-accepted');

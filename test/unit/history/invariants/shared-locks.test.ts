@@ -7,13 +7,13 @@ const start = () => new HistoryBuilder();
 const reader = { invoke: { mode: 'shared' } } as const;
 const busy = { complete: { code: 'busy' } };
 
-/** One permit of a semaphore of two, under an owner of its own. */
+/** Fields for one permit of a two-permit semaphore. Each permit needs a distinct owner. */
 function permit(owner: string, more: Partial<InvokeEvent> = {}) {
   return { invoke: { owner, limit: 2, ...more } };
 }
 
 describe('a read/write lock', () => {
-  test('lets readers be together, and a writer after them', () => {
+  test('allows concurrent readers followed by a writer', () => {
     const history = start()
       .op('acquire', 'A', [0, 5], 'ok', reader)
       .op('acquire', 'B', [6, 8], 'ok', reader)
@@ -30,7 +30,7 @@ describe('a read/write lock', () => {
     }
   });
 
-  test('is violated by a writer beside a reader, whichever came first', () => {
+  test('is violated when a writer overlaps a reader, in either order', () => {
     const history = start()
       .op('acquire', 'A', [0, 5], 'ok', reader)
       .op('acquire', 'B', [6, 8], 'ok', reader)
@@ -44,7 +44,7 @@ describe('a read/write lock', () => {
     expect(resultOf(late, 'mutual-exclusion')).toMatchObject({ verdict: 'violated' });
   });
 
-  test('a writer may read beside itself (downgrade), and releases both apart', () => {
+  test('allows a writer to downgrade and release each mode separately', () => {
     const history = start()
       .op('acquire', 'A', [0, 5], 'ok')
       .op('acquire', 'A', [6, 8], 'ok', reader)
@@ -57,7 +57,7 @@ describe('a read/write lock', () => {
     expect(resultOf(history, 'no-foreign-release').verdict).toBe('not-exercised');
   });
 
-  test('of which only writers got in, is told of as what it is', () => {
+  test('is reported as a read/write lock even if only writers were granted', () => {
     const history = start()
       .op('acquire', 'A', [0, 5], 'ok')
       .op('acquire', 'B', [6, 8], 'fail', { ...reader, ...busy });
@@ -80,7 +80,7 @@ describe('a read/write lock', () => {
     });
   });
 
-  test('a reader is refused only for a writer', () => {
+  test('refusing a reader without a writer is a violation', () => {
     const history = start()
       .op('acquire', 'A', [0, 5], 'ok', reader)
       .op('acquire', 'B', [6, 8], 'fail', { ...reader, ...busy });
@@ -89,17 +89,17 @@ describe('a read/write lock', () => {
 
   const lost = () => start().op('acquire', 'W', [0, 1], 'unknown');
 
-  test('a lost writer explains a refused reader only where it can have held the lock', () => {
+  test('a writer with a lost reply explains a refusal only while it could hold the lock', () => {
     const free = lost().op('acquire', 'B', [6, 8], 'fail', { ...reader, ...busy });
     expect(resultOf(free, 'no-false-busy').verdict).toBe('held');
     free.op('acquire', 'C', [10, 12], 'ok', reader);
     expect(resultOf(free, 'no-false-busy').verdict).toBe('held');
-    // Between two readers it would have to come back.
+    // The writer would have to reacquire the lock while C reads.
     free.op('acquire', 'B', [20, 21], 'fail', { ...reader, ...busy });
     expect(resultOf(free, 'no-false-busy')).toMatchObject({ verdict: 'violated', witness: [6, 7] });
   });
 
-  test('a writer that waits beside a refused reader may stand before it in a queue', () => {
+  test('refusing a reader is inconclusive if a writer may be queued ahead of it', () => {
     const history = start()
       .op('acquire', 'A', [0, 5], 'ok', reader)
       .op('acquire', 'W', [1, 9], 'unknown')
@@ -110,7 +110,7 @@ describe('a read/write lock', () => {
     });
   });
 
-  test('where more may have happened than can be searched, refusals are inconclusive', () => {
+  test('refusals are inconclusive if too many operations overlap to search', () => {
     const history = lost();
     for (let at = 0; at < 16; at += 1) {
       history.op('acquire', `R${at}`, [2, 100 + at], 'ok', reader);
@@ -125,7 +125,7 @@ describe('a read/write lock', () => {
 });
 
 describe('a semaphore', () => {
-  test('holds while no more permits are out than there are', () => {
+  test('holds while granted permits do not exceed the limit', () => {
     const history = start()
       .op('acquire', 'A', [0, 1], 'ok', permit('p1'))
       .op('acquire', 'A', [2, 3], 'ok', permit('p2'))
@@ -138,7 +138,7 @@ describe('a semaphore', () => {
     });
   });
 
-  test('is violated by one permit too many, shown by the fewest grants', () => {
+  test('is violated by excess permits, with a minimal witness', () => {
     const history = start()
       .op('acquire', 'A', [0, 1], 'ok', permit('p1'))
       .op('acquire', 'B', [2, 3], 'ok', permit('p2'))
@@ -155,7 +155,7 @@ describe('a semaphore', () => {
     expect(resultOf(history, 'mutual-exclusion').verdict).toBe('not-exercised');
   });
 
-  test('cannot be judged when two permits have one owner', () => {
+  test('is inconclusive when two permits share an owner', () => {
     const history = start()
       .op('acquire', 'A', [0, 1], 'ok', permit('p'))
       .op('acquire', 'A', [2, 3], 'ok', permit('p'));
@@ -184,14 +184,14 @@ describe('a reentrant lock', () => {
     expect(resultOf(waited, 'hold-count')).toMatchObject({ verdict: 'held', exercised: 3 });
   });
 
-  test('a release without a reply may have been the last one or not', () => {
+  test('a release without a reply may be the final release', () => {
     const lost = nested()
       .op('release', 'A', [6, 7], 'unknown')
       .op('acquire', 'B', [8, 9], 'ok', held(1));
     expect(resultOf(lost, 'mutual-exclusion').verdict).toBe('held');
   });
 
-  test('is violated by a count that its operations do not add up to', () => {
+  test('is violated by a hold count that does not match the operations', () => {
     const history = nested().op('release', 'A', [6, 7], 'ok', held(1));
     expect(resultOf(history, 'hold-count')).toMatchObject({
       verdict: 'violated',
@@ -217,7 +217,7 @@ describe('fairness', () => {
       .granted('D', [400, 410], 3n)
       .release('D', [420, 421]);
 
-  test('is violated by later comers that were granted first', () => {
+  test('is violated when later requests are granted first', () => {
     expect(resultOf(overtaken(), 'fairness')).toMatchObject({
       verdict: 'violated',
       witness: [2, 5, 6],
@@ -227,22 +227,22 @@ describe('fairness', () => {
     expect(bounded).toMatchObject({ verdict: 'held', exercised: 1 });
   });
 
-  test('those who asked within the grace may have been first', () => {
+  test('ignores overtaking within the grace period', () => {
     const result = resultOf(overtaken(), 'fairness', { options: { graceMs: 350 } });
     expect(result.note).toContain('overtaken 1 time');
     expect(resultOf(overtaken(), 'fairness', { options: { graceMs: 500 } }).verdict).toBe('held');
   });
 
-  test('is open when a fault may have held up the request', () => {
+  test('is inconclusive when a fault may have delayed the request', () => {
     const history = overtaken().fault('cut', 'B', 9, 200);
     expect(resultOf(history, 'fairness').verdict).toBe('inconclusive');
   });
 
-  test('is not exercised when nobody waits', () => {
+  test('is not exercised without waiters', () => {
     expect(resultOf(start().granted('A', [0, 5], 1n), 'fairness').verdict).toBe('not-exercised');
   });
 
-  test('refuses an option that is no number', () => {
+  test('is inconclusive with a non-numeric option', () => {
     const result = resultOf(overtaken(), 'fairness', { options: { bound: 'few' } });
     expect(result).toMatchObject({ verdict: 'inconclusive' });
     expect(result.note).toContain('bound is few');

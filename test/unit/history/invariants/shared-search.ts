@@ -1,6 +1,6 @@
 /**
- * Random histories of a read/write lock or a semaphore without leases, and the slow and obvious
- * judge of them: tries every order that real time allows. A lost acquire's grant may end by itself.
+ * Random histories of a read/write lock or semaphore without leases, and a brute-force checker that
+ * tries every order consistent with real time. A grant whose reply was lost may end at any time.
  */
 import fc from 'fast-check';
 import { judge } from '../../../../src/history/invariants/judge.ts';
@@ -8,7 +8,7 @@ import { parseInvariant } from '../../../../src/history/invariants/registry.ts';
 import type { History } from '../../../../src/domain/run/event.ts';
 import { HistoryBuilder } from '../../../helpers/history-builder.ts';
 
-/** What an acquire takes: the whole lock, a read lock, or one of so many permits. */
+/** A write lock, a read lock, or one permit of a semaphore with this limit. */
 type Kind = 'write' | 'read' | number;
 
 interface Op {
@@ -84,7 +84,7 @@ interface Lane {
   turn: number;
 }
 
-/** Three lanes; each step begins or ends the lane's operation. Permits of a semaphore of `limit`. */
+/** Three lanes; each step starts or ends one lane's operation. `limit` is the semaphore size. */
 function drawn(limit: number | undefined): fc.Arbitrary<Drawn> {
   return fc.array(step, { minLength: 4, maxLength: 16 }).map((steps) => {
     const builder = new HistoryBuilder();
@@ -143,11 +143,11 @@ function writeOp(builder: HistoryBuilder, op: Op, times: readonly [number, numbe
 const rules = ['mutual-exclusion:service', 'no-false-busy'].map(parseInvariant);
 
 /**
- * Judges `runs` random histories both ways: some order explains a history exactly if nothing is called
- * violated or possibly so. What is called violated has no explanation at all.
- * @param limit permits of a semaphore; undefined for a read/write lock
- * @returns how many of each kind there were, and of those without an explanation how many are called possible
- * @throws with the smallest history found on which the two disagree
+ * Checks `runs` random histories with both methods. The search must find a valid order if and only
+ * if no verdict is violated or inconclusive.
+ * @param limit semaphore size, or undefined for a read/write lock
+ * @returns the counts of explainable, unexplainable and inconclusive histories
+ * @throws with the smallest history found on which the methods disagree
  */
 export function compareShared(
   limit: number | undefined,

@@ -20,7 +20,7 @@ interface Done {
 const leaseMs = 200;
 const lanes = 3;
 
-/** One run twice: with the replies as they were, and with the lost ones lost. */
+/** Returns two histories of one run: `told` has all replies and `lost` lacks some. */
 export function simulate(seed: number): { readonly told: History; readonly lost: History } {
   const random = generator(seed);
   const told = new HistoryBuilder({ accept: 'greater-or-equal' });
@@ -32,7 +32,7 @@ export function simulate(seed: number): { readonly told: History; readonly lost:
   const freeAt = workers.map(() => 0);
   let nowMs = 0;
   for (let round = 0; round < 14; round += 1) {
-    // The world must be told one thing after the other: the earliest effect of all is next.
+    // Apply operations one at a time, earliest effect first.
     const [earliest] = workers
       .map((worker) => {
         const startMs = (freeAt[worker.lane] ?? 0) + 1 + Math.floor(random() * 60);
@@ -139,7 +139,7 @@ function learn(worker: Worker, action: Action, done: Done | undefined): void {
   worker.fence = undefined;
 }
 
-/** A small seeded generator (mulberry32): runs repeat. */
+/** Returns a seeded generator (mulberry32), so that runs are reproducible. */
 function generator(seed: number): () => number {
   let state = seed | 0;
   return () => {

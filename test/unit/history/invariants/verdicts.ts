@@ -1,4 +1,4 @@
-/** Judges one invariant of a built history, for tests. */
+/** Test helper for checking a single invariant. */
 import { judge } from '../../../../src/history/invariants/judge.ts';
 import { parseInvariant } from '../../../../src/history/invariants/registry.ts';
 import type { History } from '../../../../src/domain/run/event.ts';

@@ -14,7 +14,7 @@ function told(...events: readonly object[]): LockTimeline {
   return reportedWith({}, [], ...events);
 }
 
-/** The events, and rows in the log of the resource. */
+/** Builds the timeline from events and resource log rows. */
 function reportedWith(
   more: object,
   rows: readonly ResourceRow[],
@@ -57,7 +57,7 @@ function operation(
   ];
 }
 
-test('two holders that worked at once are told with the interval, and what was refused in it', () => {
+test('reports the interval and refused writes of overlapping holders', () => {
   const { entries, overlaps } = told(
     ...operation('A', 'acquire', 0, 20, { leaseMs: 2000 }, { fence: '41' }),
     ...operation('B', 'acquire', 30, 2060, { leaseMs: 2000 }, { fence: '42' }),
@@ -95,7 +95,7 @@ test('two holders that worked at once are told with the interval, and what was r
   expect(words).toContain('A: write o-42 with fence 41 REFUSED stale-token');
 });
 
-test('holders one after the other are no overlap', () => {
+test('consecutive holders do not overlap', () => {
   const { overlaps } = told(
     ...operation('A', 'acquire', 0, 20, { leaseMs: 2000 }, { fence: '41' }),
     ...operation('A', 'release', 100, 120),
@@ -105,7 +105,7 @@ test('holders one after the other are no overlap', () => {
   expect(overlaps).toEqual([]);
 });
 
-test('grants that nobody ended overlap for as long as their leases last', () => {
+test('unreleased grants overlap until a lease expires', () => {
   const { overlaps } = told(
     ...operation('B', 'acquire', 0, 10, { leaseMs: 1000 }, { fence: '2' }),
     ...operation('C', 'acquire', 20, 50, { leaseMs: 1000 }, { fence: '3' }),
@@ -113,7 +113,7 @@ test('grants that nobody ended overlap for as long as their leases last', () => 
   expect(overlaps).toMatchObject([{ first: 'B (fence 2)', fromNs: 50e6, toNs: 1000e6 }]);
 });
 
-test('a holder that died works no longer than its lease, whoever comes after', () => {
+test('a crashed holder does not overlap a grant after its lease', () => {
   const { overlaps } = told(
     ...operation('A', 'acquire', 0, 10, { leaseMs: 1000 }, { fence: '1' }),
     ...operation('B', 'acquire', 1500, 1510, { leaseMs: 1000 }, { fence: '2' }),
@@ -122,7 +122,7 @@ test('a holder that died works no longer than its lease, whoever comes after', (
   expect(overlaps).toEqual([]);
 });
 
-describe('the log of the resource', () => {
+describe('the resource log', () => {
   const startedAt = '2026-12-17T02:54:10.000Z';
   const startedMs = Date.parse(startedAt);
   const row = (atMs: number, more: object): ResourceRow =>
@@ -138,7 +138,7 @@ describe('the log of the resource', () => {
     row(4000, { accepted: false, fence: 1n, owner: 'o-A', cause: 'stale-token' }),
   ];
 
-  test('settles a lost reply, and shows the work of which its worker wrote nothing', () => {
+  test('resolves a lost reply and shows work that the worker did not log', () => {
     const { entries, overlaps } = reportedWith({ startedAt }, rows, ...events);
     expect(overlaps).toMatchObject([{ fromNs: 1510e6, toNs: 4000e6, counted: 0, refused: 1 }]);
     expect(entries).toContainEqual({
@@ -154,7 +154,7 @@ describe('the log of the resource', () => {
   test.each([
     ['the log tells no fence', { fence: '2' }, { owner: 'o-B' }],
     ['the events tell none', {}, { fence: 2n, owner: 'o-B' }],
-  ])('tells an attempt once where %s', (_, fenced, logged) => {
+  ])('reports an attempt once when %s', (_, fenced, logged) => {
     const { entries } = reportedWith(
       { startedAt },
       [row(1700, { accepted: true, ...logged })],
@@ -164,13 +164,13 @@ describe('the log of the resource', () => {
     expect(entries.filter(({ what }) => what.includes('accepted'))).toHaveLength(1);
   });
 
-  test('has no place among events that tell no time of day', () => {
+  test('is untimed if the events have no wall-clock time', () => {
     const { entries, overlaps } = reportedWith({}, rows, ...events);
     expect(entries.at(-1)).toMatchObject({ atNs: undefined, flag: true });
     expect(overlaps).toEqual([]);
   });
 
-  test('events since 1970 tell the time of day by themselves', () => {
+  test('Unix timestamps provide the wall-clock time without startedAt', () => {
     const since = (atMs: number): string => `${startedMs + atMs}000000`;
     const at = { kind: 'notice', notice: 'lost', worker: 'A', process: 'A', lock };
     const text = [

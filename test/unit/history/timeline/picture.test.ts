@@ -29,7 +29,7 @@ const classic = (late: 'accepted' | 'refused') =>
     .write('A', [1320, 1325], 1n, late)
     .release('B', [1400, 1405]);
 
-describe('the picture of a history', () => {
+describe('drawPicture', () => {
   const picture = draw(classic('refused'));
   const lane = (kind: string, title: string): number =>
     picture.lanes.findIndex((one) => one.kind === kind && one.title === title);
@@ -43,7 +43,7 @@ describe('the picture of a history', () => {
     ]);
   });
 
-  test('shows what was held, what was only believed, and what the service saw', () => {
+  test('draws bars for requested, held and believed grants and for service records', () => {
     const bars = picture.bars.map(({ kind, lane: at, fromMs, toMs }) => [kind, at, fromMs, toMs]);
     expect(bars).toEqual([
       ['asked', lane('worker', 'A'), 0, 5],
@@ -64,11 +64,11 @@ describe('the picture of a history', () => {
     ]);
   });
 
-  test('a fault lies over the worker it hit, with its evidence', () => {
+  test('draws a fault as a band on the affected worker', () => {
     expect(picture.bands).toMatchObject([{ lane: lane('worker', 'A'), fromMs: 10, toMs: 1300 }]);
   });
 
-  test('marks what the resource refused, and how each record ended', () => {
+  test('marks refused writes and how each record ended', () => {
     const told = picture.marks.map(({ lane: at, tone, text }) => [at, tone, text]);
     expect(told).toContainEqual([lane('resource', 'orders'), 'refused', '1 refused']);
     expect(told).toContainEqual([lane('service', 'lock:o'), 'gone', 'expired']);
@@ -76,7 +76,7 @@ describe('the picture of a history', () => {
     expect(picture.leftOut).toEqual([]);
   });
 
-  test('an arrow joins the two events that show a violation, for all invariants they show', () => {
+  test('joins the witness events with one arrow labeled with all violated invariants', () => {
     const { arrows, lanes } = draw(
       classic('accepted'),
       'no-stale-write-accepted',
@@ -92,7 +92,7 @@ describe('the picture of a history', () => {
     ]);
   });
 
-  test('of thousands of operations the telling ones are marked, and the rest is counted', () => {
+  test('samples a long history, keeps notable operations and reports the count', () => {
     const long = new HistoryBuilder().granted('A', [0, 5], 1n, 10_000_000);
     for (let at = 10; at < 3000; at += 1) {
       long.op('renew', 'A', [at, at + 0.5], at === 2900 ? 'unknown' : 'ok');

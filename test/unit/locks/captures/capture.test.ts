@@ -70,7 +70,7 @@ async function read(file: string): Promise<readonly LockSnapshot[]> {
 }
 
 describe('a capture', () => {
-  test('gives back every lock as it was, 64-bit numbers and holes included', async () => {
+  test('round-trips locks, including 64-bit numbers and unknown values', async () => {
     const file = join(folder, 'a.jsonl');
     await save(file, [lock, { ...lock, ref: { name: parseText('x\u001b[31m') } }]);
     const [first, second] = await read(file);
@@ -79,7 +79,7 @@ describe('a capture', () => {
     expect(await readdir(folder)).toEqual(['a.jsonl']);
   });
 
-  test('keeps what `show` prints of an identity, and nothing that a release compares', async () => {
+  test('saves the --expect value of an identity but not its raw record', async () => {
     const file = join(folder, 'a.jsonl');
     const identity = { expect: 'r1.5be2c07d', record: '{"owner":"secret"}' };
     await save(file, [{ ...lock, identity: identity as LockSnapshot['identity'] }]);
@@ -87,7 +87,7 @@ describe('a capture', () => {
     expect((await read(file))[0]?.identity?.expect).toBe('r1.5be2c07d');
   });
 
-  test('replaces a file only when asked, and leaves no draft behind', async () => {
+  test('overwrites a file only on request and leaves no temporary file', async () => {
     const file = join(folder, 'a.jsonl');
     await save(file, [lock]);
     await expect(save(file, [])).rejects.toMatchObject({ code: 'capture-exists', exitCode: 2 });
@@ -98,7 +98,7 @@ describe('a capture', () => {
   });
 });
 
-describe('a file that is no whole capture is one sentence', () => {
+describe('an invalid capture', () => {
   const damaged: readonly (readonly [string, string, (text: string) => string])[] = [
     ['empty', 'not-a-capture', () => ''],
     ['another program’s', 'not-a-capture', () => '{"locks":[]}\n'],
@@ -115,14 +115,14 @@ describe('a file that is no whole capture is one sentence', () => {
     ['with half a number', 'bad-capture', (text) => text.replace('"9223372036854775807"', '"9e3"')],
   ];
 
-  test.each(damaged)('%s', async (_, code, damage) => {
+  test.each(damaged)('is rejected: %s', async (_, code, damage) => {
     const file = join(folder, 'a.jsonl');
     await save(file, [lock, lock]);
     await writeFile(file, damage(await readFile(file, 'utf8')));
     await expect(read(file)).rejects.toMatchObject({ code, exitCode: 2 });
   });
 
-  test('words of a hostile file are escaped before they are shown', async () => {
+  test('has its control characters escaped', async () => {
     const file = join(folder, 'a.jsonl');
     await save(file, [lock]);
     const text = await readFile(file, 'utf8');

@@ -1,4 +1,4 @@
-/** What a context's restriction of the layouts does, and what it must not do. */
+/** Tests the restriction of conventions by a context. */
 import { expect, test } from 'vitest';
 import { ownerOfHelper, recognise } from '../../../../src/systems/redis/backend/recognise.ts';
 import { recognise as recogniseEtcd } from '../../../../src/systems/etcd/backend/recognise.ts';
@@ -11,7 +11,7 @@ import { parseText, stringToText } from '../../../../src/domain/text.ts';
 const isLockName = (): boolean => true;
 const uuid1 = '5f1d3a2ab0c211eea1b20242ac120002';
 
-test('records are read in the layouts that fit a glob, and in no other', () => {
+test('recognizes records only with conventions that match a glob', () => {
   const string = {
     system: 'redis',
     key: parseText('lock:a'),
@@ -28,14 +28,14 @@ test('records are read in the layouts that fit a glob, and in no other', () => {
   expect(found(['redisson*'])).toBeUndefined();
 });
 
-test('whoever names a layout gets it, and helpers stay helpers', () => {
+test('a restriction does not affect lookup by ID or auxiliary keys', () => {
   const set = new ConventionSet([], redisConventions, ['plain']);
   expect(set.byId('redis-py').id).toBe('redis-py');
   const token = parseText('redisson_lock_token:{lock:a}');
   expect(ownerOfHelper(token, set)?.lock).toBe('lock:a');
 });
 
-test('what must never be released does not pass for a layout that may be', () => {
+test('a protected lock keeps its convention despite a restriction', () => {
   const key = parseText('/service/pg/leader');
   const value = parseText('member-1');
   const leader = { key, value, createRevision: 1n, modRevision: 1n, version: 1n, lease: 7n };
@@ -47,7 +47,7 @@ test('what must never be released does not pass for a layout that may be', () =>
   expect(found?.convention.id).toBe('patroni');
 });
 
-test('a fencing counter beside the locks has no lock name', () => {
+test('a fencing counter key is not a lock name', () => {
   const { isLockName } = new ConventionSet([], redisConventions);
   expect(isLockName(stringToText('@simple-redis-mutex:lock-invoice'))).toBe(true);
   expect(isLockName(stringToText('@simple-redis-mutex:fencing-tokens'))).toBe(false);

@@ -1,4 +1,4 @@
-/** An owner value is judged by its payload, whatever serializer wrapped it. */
+/** An owner value is classified by its payload, regardless of the serializer. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { serialize } from 'node:v8';
@@ -50,7 +50,7 @@ test.each(fixtures)('$format: distinct is $distinct', ({ hex, distinct }) => {
   expect(isDistinct(Buffer.from(hex, 'hex'))).toBe(distinct);
 });
 
-test('raw random tokens of 16 bytes are rarely taken for constants', () => {
+test('raw random 16-byte tokens are rarely mistaken for constants', () => {
   const tokens = Array.from({ length: 5000 }, (_, seed) =>
     createHash('md5').update(String(seed)).digest(),
   );

@@ -48,7 +48,7 @@ function inLetters(value: number): string {
   return String(value).replace(/\d/g, (digit) => 'ghijklmnop'[Number(digit)] ?? '');
 }
 
-/** Series without help, type and comments. */
+/** Returns the sample lines, without HELP, TYPE and comments. */
 function series(text: string): readonly string[] {
   return text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
 }
@@ -62,11 +62,11 @@ describe('groups', () => {
     ['{user:77}:lock', '{user:*}:lock'],
     ['report:eod', 'report:*'],
     ['import', 'import'],
-  ])('%s counts in %s', (name, group) => {
+  ])('%s belongs to %s', (name, group) => {
     expect(groups.of(stringToText(name))).toBe(group);
   });
 
-  test('are never more than a hundred, whatever the names', () => {
+  test('are limited to 100 plus an overflow group', () => {
     const found = new LockGroups([]);
     const all = new Set(
       Array.from({ length: 500 }, (_, at) => found.of(stringToText(inLetters(at)))),
@@ -76,12 +76,12 @@ describe('groups', () => {
   });
 });
 
-describe('what a watch sees', () => {
-  test('before the first look there is no series at all', async () => {
+describe('WatchMetrics', () => {
+  test('exports no series before the first poll', async () => {
     expect(series(await scrape())).toEqual([]);
   });
 
-  test('holds, leases, waiters and fences are told by group, and never an owner', async () => {
+  test('exports holds, leases, waiters and fences by group, without owners', async () => {
     look(0, { name: 'orders:1', owners: ['secret-1'], fence: 7n, ttlMs: 30_000, waiters: 2 });
     look(
       5000,
@@ -108,7 +108,7 @@ describe('what a watch sees', () => {
     }
   });
 
-  test('what nothing feeds is absent, never 0', async () => {
+  test('omits metrics without data instead of exporting 0', async () => {
     look(0, { name: 'lock:a', ttlMs: 'session' });
     const text = series(await scrape()).join('\n');
     for (const name of [
@@ -123,7 +123,7 @@ describe('what a watch sees', () => {
     }
   });
 
-  test('of a target that is away nothing is told but that', async () => {
+  test('exports only the up and poll age gauges for an unreachable target', async () => {
     look(0, { name: 'lock:a' });
     watched.reachable(target, false);
     const gauges = series(await scrape(9000)).filter((line) => !line.includes('_total'));
@@ -133,7 +133,7 @@ describe('what a watch sees', () => {
     ]);
   });
 
-  test('a late renewal, a fence that fell and releases of an operator are counted', async () => {
+  test('counts renewals, handovers, fence decreases and forced releases', async () => {
     look(0, { name: 'lock:a', fence: 9n });
     look(21_000, { name: 'lock:a', fence: 9n, ttlMs: 9123 });
     look(22_000, { name: 'lock:a', fence: 9n, ttlMs: 30_123 });
@@ -155,7 +155,7 @@ describe('what a watch sees', () => {
   });
 });
 
-describe('what applications tell', () => {
+describe('EventMetrics', () => {
   const event = (fields: object): string =>
     JSON.stringify({ attempt: 1, worker: 'A', process: 'A', lock: 'orders:1', ...fields });
   const invoke = (
@@ -176,11 +176,11 @@ describe('what applications tell', () => {
     return registry.metrics();
   }
 
-  test('nothing told, no series', async () => {
+  test('exports no series without events', async () => {
     expect(series(await told())).toEqual([]);
   });
 
-  test('acquires, waits, holds, two attempts at once, and stale work refused', async () => {
+  test('counts acquires, waits, holds, overlapping attempts and stale refusals', async () => {
     const found = series(
       await told(
         '{"schemaVersion":1,"kind":"header","clock":"app"}',
@@ -216,7 +216,7 @@ describe('what applications tell', () => {
     }
   });
 
-  test('the resource most waited for is told by name, and no other', async () => {
+  test('exports only the most contended resource by name', async () => {
     const at = (lock: string): object => ({ lock });
     const found = series(
       await told(
@@ -238,7 +238,7 @@ describe('what applications tell', () => {
     ]);
   });
 
-  test('a code of an application’s own is no label: they may be endless', async () => {
+  test('labels custom error codes as "other" to bound cardinality', async () => {
     const text = await told(
       invoke('1', 'renew', 0),
       complete('1', 1, 'fail', { code: 'user-4711-said-no' }),
@@ -248,8 +248,8 @@ describe('what applications tell', () => {
   });
 });
 
-describe('what the resource tells', () => {
-  test('is absent until it refused something, and a resource that is away is no 0', async () => {
+describe('ResourceMetrics', () => {
+  test('exports refusals once they occur and keeps the count while the resource is down', async () => {
     let answer: () => ReadonlyMap<string, number> = () => new Map();
     const metrics = new ResourceMetrics(registry, new LockGroups([]), () =>
       Promise.resolve().then(() => answer()),
@@ -269,8 +269,8 @@ describe('what the resource tells', () => {
   });
 });
 
-describe('Prometheus itself', () => {
-  test('reads the metrics without a complaint', async () => {
+describe('promtool', () => {
+  test('accepts the metrics without warnings', async () => {
     const events = new EventMetrics(registry, new LockGroups([]), 1);
     events.line('nothing');
     look(0, { name: 'lock:"a\\', fence: 9n, waiters: 1 });
@@ -279,7 +279,7 @@ describe('Prometheus itself', () => {
     expect(execFileSync('promtool', ['check', 'metrics'], { input }).toString()).toBe('');
   });
 
-  test('takes the rules, and every metric in them is one that we serve', async () => {
+  test('accepts the rules, which use only exported metrics', async () => {
     const said = execFileSync('promtool', ['check', 'rules', rulesFile]).toString();
     expect(said).toContain('SUCCESS: 5 rules found');
     new EventMetrics(registry, new LockGroups([]), 1);
@@ -291,7 +291,7 @@ describe('Prometheus itself', () => {
     expect(served).toEqual(expect.arrayContaining([...new Set(named)]));
   });
 
-  test('rings each alert for what it is for, and for nothing else', () => {
+  test('passes the rule tests, which cover every alert', () => {
     const said = execFileSync('promtool', ['test', 'rules', alertsFile], { stdio: 'pipe' });
     expect(said.toString()).toContain('SUCCESS');
     const tested = readFileSync(alertsFile, 'utf8');

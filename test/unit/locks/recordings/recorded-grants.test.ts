@@ -27,7 +27,7 @@ function record(owner: string, token: bigint, ended: FenceRecord['ended']): Fenc
   };
 }
 
-test('the server’s records get what was seen of them from the recording, and what it forgot comes before', () => {
+test("merges the recording into the server's grants and prepends older grants", () => {
   const server = [
     record('B', 8n, { how: 'lease-ended-or-deleted' }),
     record('C', 9n, { how: 'holding' }),
@@ -50,7 +50,7 @@ test('the server’s records get what was seen of them from the recording, and w
   ]);
 });
 
-test('one token under two owners stays two grants', () => {
+test('the same token with two owners gives two grants', () => {
   const joined = withRecorded([record('B', 8n, { how: 'holding' })], {
     holds: [hold('A', 8n, 0, 2), hold('B', 8n, 2)],
     anomalies: [],
@@ -58,7 +58,7 @@ test('one token under two owners stays two grants', () => {
   expect(joined.map(({ owner }) => valueOf(owner))).toEqual(['A', 'B']);
 });
 
-test('a late renewal and a fence that fell are flags of their grant', () => {
+test('flags a grant with a late renewal and a decreased token', () => {
   const late = { at: time(3), ttlMs: 3000, fullMs: 30_000, late: true };
   const joined = withRecorded([], {
     holds: [hold('A', 9n, 0, 2), { ...hold('B', 3n, 2), lowest: late }],
@@ -79,7 +79,7 @@ test('a late renewal and a fence that fell are flags of their grant', () => {
   ]);
 });
 
-test('one that nobody saw end is not said to be held still', () => {
+test('reports an unobserved end of a grant as unknown', () => {
   const [only] = withRecorded([], { holds: [hold('A', 7n, 0)], anomalies: [] });
   expect(only?.ended).toEqual({
     how: 'unknown',
@@ -87,7 +87,7 @@ test('one that nobody saw end is not said to be held still', () => {
   });
 });
 
-test('a time of the grant that the server knows stays, beside that of the look', () => {
+test("keeps both the server's grant time and the poll time", () => {
   const known8 = { ...record('B', 8n, { how: 'holding' }), grantedAt: known(time(1)) };
   const [joined] = withRecorded([known8], { holds: [hold('B', 8n, 2)], anomalies: [] });
   expect(joined?.grantedAt).toEqual(known(time(1)));
@@ -100,7 +100,7 @@ test.each([
   ['continued', [...beforeReset, hold('C', 1n, 6, 8), hold('D', 2n, 8)]],
   ['missed a grant', [...beforeReset, hold('D', 2n, 8)]],
   ['stopped', beforeReset],
-])('grants stay in time order when tokens fall and the recording %s', (_name, holds) => {
+])('grants stay in time order when tokens decrease and the recording %s', (_name, holds) => {
   const server = [record('C', 1n, { how: 'deleted' }), record('D', 2n, { how: 'holding' })];
   const joined = withRecorded(server, { holds, anomalies: [] });
   expect(joined.map(({ owner }) => valueOf(owner))).toEqual(['A', 'B', 'C', 'D']);

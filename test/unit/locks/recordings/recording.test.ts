@@ -37,7 +37,7 @@ async function record(options?: RecorderOptions): Promise<Recorder> {
   return recorder;
 }
 
-/** One look a second at one lock. */
+/** Returns the changes from polling one lock once per second. */
 function changesOver(...sights: readonly (LockFacts | 'gone')[]): readonly Change[] {
   return changesFrom(nothingSeen, 0, ...sights);
 }
@@ -64,7 +64,7 @@ function add(recorder: Recorder, changes: readonly Change[]): void {
 }
 
 describe('one recorder', () => {
-  test('tells each grant with its owner, its fence, its times and how it ended', async () => {
+  test('records the owner, fence, times and end of each grant', async () => {
     const recorder = await record();
     add(
       recorder,
@@ -92,7 +92,7 @@ describe('one recorder', () => {
     ]);
   });
 
-  test('of a grant’s renewals the latest in its lease stays, and one under a third is late', async () => {
+  test('keeps the renewal with the lowest TTL and marks it late below a third of the lease', async () => {
     const recorder = await record();
     const renewedFrom = (lowMs: number): readonly LockFacts[] => [
       { ttlMs: 30_123 },
@@ -107,7 +107,7 @@ describe('one recorder', () => {
     expect(hold?.lowest).toMatchObject({ ttlMs: 9_000, fullMs: 30_123, late: true });
   });
 
-  test('a fence that fell is told, and a gap is told without being a fault', async () => {
+  test('records a fence decrease as an anomaly, and a gap separately', async () => {
     const recorder = await record();
     add(recorder, changesOver({ fence: 9n }, { owners: ['B'], fence: 3n }));
     const gap = inspect(5000, [], { gap: { sinceMs: 2000, reason: 'it was down' } });
@@ -126,12 +126,12 @@ describe('one recorder', () => {
     expect(await readFile(file, 'utf8')).toBe('{"kind":"header"}\n');
   });
 
-  test('keeps the file to its owner: owner tokens stand in it', async () => {
+  test('creates the file with mode 0600 because it contains owner tokens', async () => {
     await record();
     expect((await stat(file)).mode & 0o777).toBe(0o600);
   });
 
-  test('what a full disk refused is written when there is room, or told as lost', async () => {
+  test('reports a write failure and writes the pending lines after recovery', async () => {
     const problems: (string | undefined)[] = [];
     const recorder = await record({ onProblem: (problem) => problems.push(problem) });
     await rm(folder, { recursive: true });
@@ -144,8 +144,8 @@ describe('one recorder', () => {
   });
 });
 
-describe('a file that something happened to', () => {
-  test('a cut last line is passed over, and the next line begins on one of its own', async () => {
+describe('a damaged recording', () => {
+  test('skips a truncated last line and appends on a new line', async () => {
     const first = await record();
     add(first, changesOver({ fence: 1n }));
     await first.close();
@@ -160,7 +160,7 @@ describe('a file that something happened to', () => {
     expect(recordedLock(recording).holds.map(({ owner }) => owner)).toEqual(['A', 'B']);
   });
 
-  test('a file that is none is refused, and so is one of a newer version', async () => {
+  test('rejects a missing file, another format and a newer version', async () => {
     await expect(read()).rejects.toMatchObject({ code: 'unreadable-recording' });
     await writeFile(file, '{"kind":"header","format":"fencepost-capture"}\n');
     await expect(read()).rejects.toMatchObject({ code: 'not-a-recording' });
@@ -169,7 +169,7 @@ describe('a file that something happened to', () => {
     await expect(read()).rejects.toMatchObject({ code: 'newer-recording' });
   });
 
-  test('terminal commands in it are escaped', async () => {
+  test('escapes terminal control sequences', async () => {
     const recorder = await record();
     await recorder.close();
     const text = await readFile(file, 'utf8');
@@ -179,7 +179,7 @@ describe('a file that something happened to', () => {
 });
 
 describe('bounded size', () => {
-  test('both files together stay under the limit, and the last word of each lock survives', async () => {
+  test('both files together stay within the limit and keep the last state of each lock', async () => {
     const limitBytes = 64 * 1024;
     const recorder = await record({ limitBytes });
     const quiet = lockOf({ name: 'quiet', owners: ['Q'], fence: 5n });
@@ -198,7 +198,7 @@ describe('bounded size', () => {
 });
 
 describe('several recorders of one file', () => {
-  test('write whole lines side by side, and one grant seen by both is one hold', async () => {
+  test('write complete lines concurrently, and a grant seen by both counts once', async () => {
     const [one, two] = [await record(), await record()];
     const changes = changesOver({ fence: 7n }, { owners: ['B'], fence: 8n });
     for (const change of changes) {
@@ -216,7 +216,7 @@ describe('several recorders of one file', () => {
     ]);
   });
 
-  test('one that another’s rotation moved away from goes on in the new file, under its own header', async () => {
+  test('continue in the new file after another recorder rotates it', async () => {
     const limitBytes = 32 * 1024;
     const [one, two] = [await record({ limitBytes }), await record({ limitBytes })];
     add(one, changesOver({ owners: ['early'], fence: 1n, name: 'mine' }));
@@ -232,8 +232,8 @@ describe('several recorders of one file', () => {
   });
 });
 
-describe('when nobody looked', () => {
-  test('is told between a recorder that was killed and the next one', async () => {
+describe('recording coverage', () => {
+  test('reports a gap between a killed recorder and the next one', async () => {
     const at = (second: number): string =>
       new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
     const lines = [
@@ -249,7 +249,7 @@ describe('when nobody looked', () => {
     });
   });
 
-  test('a recorder of other names did not look at this one', async () => {
+  test('excludes a recorder whose pattern does not match the lock', async () => {
     await writeFile(
       file,
       `${JSON.stringify({ ...line('one', 0, '2026-01-01T00:00:00Z'), pattern: 'orders:*' })}\n`,
@@ -265,7 +265,7 @@ describe('when nobody looked', () => {
   }
 });
 
-test('a fence put back while no recorder ran is flagged at the first look of the next one', async () => {
+test('a fence reset between recorders is flagged at the next poll', async () => {
   const first = await record();
   add(first, changesOver({ fence: 41n }));
   await first.close();

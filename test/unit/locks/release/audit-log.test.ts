@@ -20,7 +20,7 @@ const outcome = (lock: string, word = 'released') =>
   ({ kind: 'outcome', lock, clusterId: 'c1', outcome: word }) as const;
 
 describe('the audit log', () => {
-  test('each line has the hash of the line before, and its place in the day', async () => {
+  test('chains lines by hash and numbers them per day', async () => {
     const log = await AuditLog.open(file);
     const places = [
       await log.append({
@@ -41,7 +41,7 @@ describe('the audit log', () => {
     expect((await AuditLog.open(file)).brokenAt).toBeUndefined();
   });
 
-  test('many writers at once leave one whole chain', async () => {
+  test('keeps the chain intact with concurrent writers', async () => {
     const logs = await Promise.all(Array.from({ length: 12 }, () => AuditLog.open(file)));
     const places = await Promise.all(
       logs.map((log, index) => log.append(outcome(`lock-${index}`))),
@@ -50,7 +50,7 @@ describe('the audit log', () => {
     expect((await AuditLog.open(file)).brokenAt).toBeUndefined();
   });
 
-  test('writers that take turns continue each other’s lines', async () => {
+  test('keeps the chain and numbering with alternating writers', async () => {
     const [a, b] = [await AuditLog.open(file), await AuditLog.open(file)];
     const numbers = [];
     for (const log of [a, a, b, a, b]) numbers.push((await log.append(outcome('x'))).number);
@@ -58,7 +58,7 @@ describe('the audit log', () => {
     expect((await AuditLog.open(file)).brokenAt).toBeUndefined();
   });
 
-  test('an edited line is named, and appending goes on', async () => {
+  test('reports where an edit broke the chain and still appends', async () => {
     const log = await AuditLog.open(file);
     for (const lock of ['a', 'b', 'c']) await log.append(outcome(lock));
     const text = await readFile(file, 'utf8');
@@ -69,7 +69,7 @@ describe('the audit log', () => {
     expect((await AuditLog.open(file)).brokenAt).toBe(2);
   });
 
-  test('a line that a crash cut off spoils only itself', async () => {
+  test('reads lines appended after a truncated line', async () => {
     const log = await AuditLog.open(file);
     await log.append(outcome('a'));
     await writeFile(file, '{"at":"2026', { flag: 'a' });
@@ -79,7 +79,7 @@ describe('the audit log', () => {
     expect(reopened.lastReleaseAgoMs('b', 'c1')).toBeLessThan(60_000);
   });
 
-  test('remembers releases of this lock on this cluster, and attempts that deleted nothing not', async () => {
+  test('tracks releases per lock and cluster, ignoring attempts that deleted nothing', async () => {
     const log = await AuditLog.open(file);
     await log.append(outcome('a'));
     await log.append(outcome('b', 'changed-hands'));
@@ -91,14 +91,14 @@ describe('the audit log', () => {
     expect(memory.lastReleaseAgoMs('c', 'c1')).toBeGreaterThanOrEqual(0);
   });
 
-  test('a place that cannot be written is a problem with its path, not an error', async () => {
+  test('reports an unwritable path on open and throws on append', async () => {
     await writeFile(join(folder, 'file'), '');
     const log = await AuditLog.open(join(folder, 'file', 'log'));
     expect(log.problem).toMatch(/file.*log: E/);
     await expect(log.append(outcome('a'))).rejects.toThrow();
   });
 
-  test('an intent that was not copied is ended by its own outcome', async () => {
+  test('records a refused outcome for an intent that could not be copied', async () => {
     const facts = { lock: 'a', clusterId: 'c1' };
     await (await AuditLog.open(file)).append({ kind: 'intent', ...facts });
     const deaf = await AuditLog.open(file, 'cat > /dev/null; exit 1');
@@ -108,7 +108,7 @@ describe('the audit log', () => {
     expect(own?.place).not.toBe(other?.place);
   });
 
-  test('its default place follows XDG_STATE_HOME, and an empty one is none', () => {
+  test('defaults to XDG_STATE_HOME unless it is empty', () => {
     expect(auditLogFile({ XDG_STATE_HOME: '/s' })).toBe('/s/fencepost/releases.jsonl');
     expect(auditLogFile({ XDG_STATE_HOME: '' })).toMatch(
       /\.local\/state\/fencepost\/releases\.jsonl$/,
@@ -119,13 +119,13 @@ describe('the audit log', () => {
 describe('a lock file', () => {
   const lockFile = (): string => join(folder, 'some.lock');
 
-  test('is given back when the work fails', async () => {
+  test('is released when the callback fails', async () => {
     const failing = withFileLock(lockFile(), () => Promise.reject(new Error('no')));
     await expect(failing).rejects.toThrow('no');
     await expect(withFileLock(lockFile(), () => Promise.resolve(7))).resolves.toBe(7);
   });
 
-  test('of a dead process is taken over at once', async () => {
+  test('of a dead process is taken over immediately', async () => {
     const dead = spawn(process.execPath, ['-e', '']);
     await new Promise((resolve) => dead.once('close', resolve));
     await writeFile(lockFile(), `${hostname()} ${dead.pid ?? 0}`);
@@ -135,13 +135,13 @@ describe('a lock file', () => {
     );
   });
 
-  test('of a living process is waited for, then told', async () => {
+  test('of a live process causes an error after the timeout', async () => {
     await writeFile(lockFile(), `${hostname()} ${process.ppid}`);
     const waiting = withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 100 });
     await expect(waiting).rejects.toThrow('another process has locked ');
   });
 
-  test('that names nobody is left alone while it is young, and taken when it is old', async () => {
+  test('without an owner is taken over only when it is old', async () => {
     await mkdir(folder, { recursive: true });
     await writeFile(lockFile(), '');
     await expect(

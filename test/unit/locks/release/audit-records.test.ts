@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { readChain } from '../../../../src/locks/release/audit-log.ts';
 import { auditRecords } from '../../../../src/locks/release/audit-records.ts';
 
-/** A log's text; its chain does not matter here. */
+/** Returns the text of a log, without a valid hash chain. */
 function logOf(...lines: readonly object[]): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 }
@@ -29,7 +29,7 @@ const intent = {
 const outcome = { ...intent, kind: 'outcome', outcome: 'released', intent: `${day}#1` };
 
 describe('recorded releases', () => {
-  test('are an intent with its outcome, at the line that the release named: whose grant, by whom, why', () => {
+  test("combine an intent with its outcome and use the outcome's position", () => {
     expect(records(intent, outcome)).toEqual([
       {
         place: `${day}#2`,
@@ -47,7 +47,7 @@ describe('recorded releases', () => {
     ]);
   });
 
-  test('whose program was killed have no outcome, and a later one does not lend them its own', () => {
+  test('have no outcome if interrupted, even when a later release has one', () => {
     const second = { ...outcome, intent: `${day}#2` };
     expect(records(intent, intent, second).map((one) => one.outcome)).toEqual([
       undefined,
@@ -55,7 +55,7 @@ describe('recorded releases', () => {
     ]);
   });
 
-  test('of an older version are answered by the next outcome of the same lock', () => {
+  test('without an intent reference are paired by lock name', () => {
     const older = { ...outcome, intent: undefined };
     const other = { ...intent, lock: 'other' };
     expect(records(intent, other, older).map((one) => one.outcome)).toEqual([
@@ -64,7 +64,7 @@ describe('recorded releases', () => {
     ]);
   });
 
-  test('are numbered by the line of their day, lines that are no records included', () => {
+  test('are numbered by line within each day, counting invalid lines', () => {
     const next = { ...intent, at: '2026-12-03T00:00:00.000Z' };
     const text = `${logOf(intent)}{"at":"${day}", cut off\n${logOf(intent, next)}`;
     expect(auditRecords(readChain(text).lines).map((one) => one.place)).toEqual([
@@ -74,7 +74,7 @@ describe('recorded releases', () => {
     ]);
   });
 
-  test('whoever wrote them, print on one line without control characters', () => {
+  test('have control characters escaped and invalid fields dropped', () => {
     const [record] = records({
       ...intent,
       at: '\u001B[2J',

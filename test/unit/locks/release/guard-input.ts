@@ -1,4 +1,4 @@
-/** A lock that may be released without a second thought, to be made worse one fact at a time. */
+/** Guard input that permits a release. Tests change one fact at a time. */
 import { known, unknown } from '../../../../src/domain/known.ts';
 import type { RenewalSample } from '../../../../src/domain/lock/lease.ts';
 import type {
@@ -116,7 +116,7 @@ export interface InputChange {
   readonly auditProblem?: string;
 }
 
-/** The blameless input with some facts changed. */
+/** Returns the default input with `change` applied. */
 export function guardInput(change: InputChange = {}): GuardInput {
   return {
     probe: { ...probe, ...change.probe },

@@ -18,7 +18,7 @@ function judged(change: InputChange, name: string): Pick<Guard, 'level' | 'state
 
 const fenceFloor = stringToText('fences/eod');
 
-/** A floor that the target itself would write. */
+/** Returns a change that requests a fence floor at `key` on the target. */
 function floorAt(key: string): InputChange {
   const record = stringToText(key);
   return {
@@ -27,7 +27,7 @@ function floorAt(key: string): InputChange {
   };
 }
 
-/** What makes each guard refuse: the fact, the level and the state. */
+/** Request fields for an interactive release in a production context. */
 const production = { production: 'prod-redis', interactive: true };
 const refusals: readonly (readonly [string, Guard['level'], Guard['state'], InputChange])[] = [
   ['right-cluster', 'soft', 'unknown', { probe: { clusterId: unknown('INFO was refused') } }],
@@ -153,15 +153,15 @@ const refusals: readonly (readonly [string, Guard['level'], Guard['state'], Inpu
 ];
 
 describe('guards', () => {
-  test('nothing stands in the way of a blameless release', () => {
+  test('none blocks a safe release', () => {
     expect(judgeGuards(guardInput()).filter(blocks)).toEqual([]);
   });
 
-  test.each(refusals)('%s is %s and %s when it must not pass', (name, level, state, change) => {
+  test.each(refusals)('%s blocks with level %s and state %s', (name, level, state, change) => {
     expect(judged(change, name)).toEqual({ level, state });
   });
 
-  test('each fact that refuses is told by its own guard and no other', () => {
+  test('each blocking condition triggers exactly one guard', () => {
     for (const [name, , , change] of refusals) {
       const names = judgeGuards(guardInput(change))
         .filter(blocks)
@@ -170,7 +170,7 @@ describe('guards', () => {
     }
   });
 
-  test('what a reason may override is exactly what can be soft', () => {
+  test('the overridable guards are exactly those that can be soft', () => {
     const soft = refusals.filter(([, level]) => level === 'soft').map(([name]) => name);
     const [account] = withPreflight(
       [{ name: 'account-may-release', level: 'hard', state: 'ok', text: '' }],
@@ -180,52 +180,52 @@ describe('guards', () => {
     expect(new Set(soft)).toEqual(new Set(overridable));
   });
 
-  test('a lease that is renewed is not about to end, however little is left', () => {
+  test('expires-soon passes for a renewed lease with little time left', () => {
     const lease = { kind: 'ttl', ttlMs: 5_000, grantedMs: known(30_000) } as const;
     const change = { detail: { lease }, sample: sample({ outcome: 'renewed' }) };
     expect(judged(change, 'expires-soon').state).toBe('ok');
   });
 
-  test('a holder with a lease of its own frees the lock when that ends', () => {
+  test('expires-soon uses a per-holder lease', () => {
     const lease = { kind: 'ttl', ttlMs: 9_000, grantedMs: known(30_000) } as const;
     const change = { detail: { holders: known([{ ...holder, lease }]) } };
     expect(judged(change, 'expires-soon')).toEqual({ level: 'soft', state: 'refused' });
   });
 
-  test('a lock without a lease is never renewed: that proves nothing and refuses nothing', () => {
+  test('no-renewal only warns for a lock without a lease', () => {
     const change = { sample: sample({ outcome: 'not-applicable' }) };
     expect(judged(change, 'no-renewal')).toEqual({ level: 'soft', state: 'warn' });
   });
 
-  test('a floor beside the lock stands in the way of nothing, and its value is told', () => {
+  test('a fence floor outside the lock is allowed and its value is reported', () => {
     const guards = judgeGuards(guardInput(floorAt('fences/eod')));
     expect(guards.filter(blocks)).toEqual([]);
     const told = guards.find((guard) => guard.name === 'fence');
     expect(told?.text).toContain('the minimum fencing token in fences/eod will be 8 or more');
   });
 
-  test('a lock without a fence is warned of, and may be released', () => {
+  test('a lock without a fence only causes a warning', () => {
     expect(judged({}, 'fence')).toEqual({ level: 'soft', state: 'warn' });
   });
 
-  test('a plan without a terminal lacks no consent yet, but must name its grant', () => {
+  test('a non-interactive plan requires --expect but no confirmation', () => {
     const plan = { execute: false, confirm: undefined };
     expect(judged({ request: plan }, 'name-confirmed').state).toBe('warn');
     expect(judged({ request: { ...plan, expect: undefined } }, 'same-grant').state).toBe('refused');
   });
 
-  test('in production the grant, the reason and the name are all that is wanted', () => {
+  test('production requires only the grant, a reason and the lock name', () => {
     const request = { ...production, reason: 'INC-4711' };
     expect(judgeGuards(guardInput({ request })).filter(blocks)).toEqual([]);
   });
 
-  test('on a terminal the plan itself names the grant', () => {
+  test('an interactive release requires neither --expect nor --confirm', () => {
     const request = { interactive: true, expect: undefined, confirm: undefined };
     expect(judgeGuards(guardInput({ request })).filter(blocks)).toEqual([]);
   });
 });
 
-describe('whether watching the lease can help', () => {
+describe('watchingHelps', () => {
   const noRenewal = ['no-renewal', 'the pod is gone'] as const;
   const expiresSoon = ['expires-soon', 'it cannot wait'] as const;
   const cases: readonly (readonly [
@@ -247,8 +247,8 @@ describe('whether watching the lease can help', () => {
   });
 });
 
-describe('what only informs', () => {
-  /** Each with what makes it otherwise: it refuses nothing either way. */
+describe('informational guards', () => {
+  /** The waiter that would acquire the lock next. */
   const next = { owner: stringToText('pod-2'), position: 1 };
   const cases: readonly (readonly [string, Guard['state'], RegExp, InputChange])[] = [
     ['stuck-work', 'unknown', /making progress/, { request: { reason: undefined } }],

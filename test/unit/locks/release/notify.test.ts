@@ -1,4 +1,4 @@
-/** The command of `--notify`: what it is told, and what counts as a yes. A real shell runs it. */
+/** Tests the input and exit status handling of the `--notify` command, using a real shell. */
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,8 +19,8 @@ function notice(): FloorNotice {
   return made;
 }
 
-describe('the floor that a resource is told of', () => {
-  test('is one above the token of the grant, or what the counter or the floor key will hold', () => {
+describe('the fence floor in a notice', () => {
+  test("is the grant's token plus one, or the new value of the counter or floor key", () => {
     const record = stringToText('fence');
     const raisesFence = { from: 45n, to: 46n, record };
     const floorAt = (preview: object): unknown => {
@@ -38,9 +38,9 @@ describe('the floor that a resource is told of', () => {
   });
 });
 
-describe('the command that tells it', () => {
-  test('gets one JSON document on stdin, its tokens as decimal strings', async () => {
-    // What the command prints is told only when it fails.
+describe('the --notify command', () => {
+  test('receives one JSON document on stdin, with tokens as decimal strings', async () => {
+    // The command's output is reported only on failure.
     const told = await notify('cat; exit 3', notice(), timeoutMs, never);
     if (told.told) throw new Error('exit code 3 is no yes');
     const [why, document = ''] = told.reason.split(/: (.*)/s);
@@ -61,7 +61,7 @@ describe('the command that tells it', () => {
     expect(whole).toMatchObject({ told: false, reason: 'exit code 1: 1 string 41 42 INC-4711' });
   });
 
-  test('says yes by exit code 0, whether it reads its input or not', async () => {
+  test('succeeds with exit code 0, whether or not it reads its input', async () => {
     expect(await notify('cat > /dev/null', notice(), timeoutMs, never)).toEqual({
       told: true,
       floor: 42n,
@@ -71,7 +71,7 @@ describe('the command that tells it', () => {
     });
   });
 
-  test('that fails, is not found or prints control characters is told safely', async () => {
+  test('is reported with its exit code and escaped output if it fails or is missing', async () => {
     const failed = await notify(`printf '\\033[2Jno\\n' >&2; exit 7`, notice(), timeoutMs, never);
     expect(failed).toMatchObject({ told: false, reason: 'exit code 7: \\x1b[2Jno' });
     const missing = await notify('/no/such/command', notice(), timeoutMs, never);
@@ -79,24 +79,24 @@ describe('the command that tells it', () => {
     expect(missing).toHaveProperty('reason', expect.stringContaining('exit code 127'));
   });
 
-  test('that does not end is ended with its children, and is no yes', async () => {
+  test('fails if it times out', async () => {
     const hangs = await notify('sleep 600 | cat', notice(), 50, never);
     expect(hangs).toMatchObject({ told: false, reason: 'no answer within 50ms' });
   });
 
-  test('is not waited for when a daemon of its own keeps the output open', async () => {
+  test('times out even if a detached child keeps its output open', async () => {
     const told = await notify('setsid sleep 30 & wait', notice(), 50, never);
     expect(told).toMatchObject({ told: false, reason: 'no answer within 50ms' });
   }, 20_000);
 
-  test('is not begun after Ctrl-C', async () => {
+  test('is not started after Ctrl-C', async () => {
     const file = join(tmpdir(), `fencepost-told-${process.pid}`);
     const telling = notify(`touch "${file}"`, notice(), timeoutMs, AbortSignal.abort());
     await expect(telling).rejects.toMatchObject({ code: 'interrupted', definite: true });
     expect(existsSync(file)).toBe(false);
   });
 
-  test('is ended by Ctrl-C', async () => {
+  test('is interrupted by Ctrl-C', async () => {
     const abort = new AbortController();
     const telling = notify('sleep 600 | cat', notice(), timeoutMs, abort.signal);
     abort.abort('SIGINT');

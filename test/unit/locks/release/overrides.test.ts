@@ -15,7 +15,7 @@ const soft: Guard = {
 const hard: Guard = { name: 'writable-side', level: 'hard', state: 'refused', text: 'a replica' };
 
 describe('overrides', () => {
-  test('a name and a reason, which may hold further equals signs', () => {
+  test('parses a name and a reason that contains equals signs', () => {
     expect([...parseOverrides(['owner-connection=pod=batch-7 is gone'])]).toEqual([
       ['owner-connection', 'pod=batch-7 is gone'],
     ]);
@@ -28,18 +28,18 @@ describe('overrides', () => {
     },
   );
 
-  test('a printed command that was pasted as it was gives no reason', () => {
+  test('rejects the … placeholder as a reason', () => {
     expect(() => parseOverrides(['owner-connection=…'])).toThrow('gives no reason');
   });
 
   test.each(['no-such-guard=x', 'audit-record=x', 'name-confirmed=x', 'fence=x'])(
-    '`%s` names nothing that can be overridden',
+    'rejects `%s`, which names no overridable guard',
     (text) => {
       expect(() => parseOverrides([text])).toThrow('is not a guard that can be overridden');
     },
   );
 
-  test('a guard that is hard here is not overridden by what would do while it is soft', () => {
+  test('cannot override a guard that is hard for this release', () => {
     const overrides = parseOverrides(['writable-side=x']);
     expect(() => {
       checkOverrides(overrides, [hard]);
@@ -47,7 +47,7 @@ describe('overrides', () => {
     expect(standing([hard], overrides)).toEqual([hard]);
   });
 
-  test('only the soft guard that is named steps aside', () => {
+  test('overrides only the named soft guard', () => {
     expect(standing([soft, hard], parseOverrides(['owner-connection=checked']))).toEqual([hard]);
     expect(standing([soft], parseOverrides(['no-renewal=checked']))).toEqual([soft]);
   });

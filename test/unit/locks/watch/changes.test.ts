@@ -4,7 +4,7 @@ import { comparePolls, type Change } from '../../../../src/locks/watch/changes.t
 import { lockKey, nothingSeen, type Observation } from '../../../../src/locks/watch/observation.ts';
 import { lockOf, inspect, type LockFacts } from '../../../helpers/looks.ts';
 
-/** Changes of every look after the first. */
+/** Returns the changes from every poll after the first. */
 function changesOver(first: Observation, ...looks: readonly Observation[]): readonly Change[] {
   let { memory } = comparePolls(nothingSeen, first);
   return looks.flatMap((look) => {
@@ -14,7 +14,7 @@ function changesOver(first: Observation, ...looks: readonly Observation[]): read
   });
 }
 
-/** What is said of one lock that looks like this, then like that, one look a second. */
+/** Returns the change messages for successive states of one lock, polled once per second. */
 function saidOf(...sights: readonly (LockFacts | 'gone')[]): readonly string[] {
   const [first, ...more] = sights.map((facts, at) =>
     inspect(at * 1000, facts === 'gone' ? [] : [lockOf(facts)]),
@@ -23,11 +23,11 @@ function saidOf(...sights: readonly (LockFacts | 'gone')[]): readonly string[] {
   return changesOver(first, ...more).map(changeSentence);
 }
 
-/** A lease of 30 s that goes on without a renewal. */
+/** Returns the state of a 30 s lease after `seconds` without a renewal. */
 const later = (seconds: number): LockFacts => ({ ttlMs: 30_123 - seconds * 1000 });
 
-describe('the first look', () => {
-  test('tells every lock as it is, and takes nothing for a change', () => {
+describe('the first poll', () => {
+  test('reports every lock as seen, not as changed', () => {
     const look = inspect(0, [
       lockOf({ owners: ['A'], fence: 7n }),
       lockOf({ name: 'b', owners: [] }),
@@ -37,7 +37,7 @@ describe('the first look', () => {
     expect(changes.map(changeSentence)).toEqual(['held by A, fence 7', 'free']);
   });
 
-  test('warns of a lock without a TTL and of one near its end', () => {
+  test('warns about a missing TTL and a lease that is about to expire', () => {
     const look = inspect(0, [
       lockOf({ ttlMs: 'never', state: 'no-ttl' }),
       lockOf({ name: 'b', ttlMs: 9_500, grantedMs: 30_000 }),
@@ -53,24 +53,24 @@ describe('the first look', () => {
 });
 
 describe('holders', () => {
-  test('nothing is said of a lock that did not change', () => {
+  test('reports nothing for an unchanged lock', () => {
     expect(saidOf({ fence: 7n }, { ...later(1), fence: 7n }, { ...later(2), fence: 7n })).toEqual(
       [],
     );
   });
 
-  test('a lock that had nobody, or was not there, was taken', () => {
+  test('reports the acquisition of a free or absent lock', () => {
     expect(saidOf({ owners: [] }, { owners: ['A'], fence: 8n })).toEqual(['taken by A, fence 8']);
     expect(saidOf('gone', { owners: ['A'] })).toEqual(['taken by A']);
   });
 
-  test('a hand-over names both owners, both fences, and that the lease cannot have run out', () => {
+  test('reports an early handover with both owners and fences', () => {
     expect(saidOf({ fence: 7n }, { owners: ['B'], fence: 8n })).toEqual([
       'handed over from A to B, fence 7 → 8; released or deleted before its lease ended',
     ]);
   });
 
-  test('a hold whose time was up may have run out', () => {
+  test('reports a possible expiry if the TTL has elapsed', () => {
     expect(saidOf({ ttlMs: 900 }, { owners: ['B'] })).toEqual([
       'handed over from A to B; released, or its lease ended',
     ]);
@@ -79,15 +79,15 @@ describe('holders', () => {
     ]);
   });
 
-  test('of a session nobody can tell how its hold ended', () => {
+  test('reports no cause for the end of a session lock', () => {
     expect(saidOf({ ttlMs: 'session' }, { owners: [] })).toEqual(['no longer held by A']);
   });
 
-  test('the same owner with a higher fence took it again', () => {
+  test('reports a reacquisition when the same owner has a higher fence', () => {
     expect(saidOf({ fence: 7n }, { fence: 9n })).toContain('taken again by A, fence 7 → 9');
   });
 
-  test('holders that share a lock come and go one by one', () => {
+  test('reports each holder of a shared lock separately', () => {
     const shared = { mode: 'shared', ttlMs: 'session' } as const;
     expect(saidOf({ ...shared, owners: ['A', 'B'] }, { ...shared, owners: ['B', 'C'] })).toEqual([
       'no longer held by A',
@@ -95,18 +95,18 @@ describe('holders', () => {
     ]);
   });
 
-  test('unknown holders are neither gone nor new', () => {
+  test('reports no change for unknown holders', () => {
     expect(saidOf({}, { ...later(1), owners: undefined }, later(2))).toEqual([]);
   });
 
-  test('a lock that an incomplete look missed may still be there', () => {
+  test('does not report a lock missing from an incomplete poll as freed', () => {
     const missed = inspect(1000, [], { complete: false });
     expect(changesOver(inspect(0, [lockOf({})]), missed)).toEqual([]);
     const back = inspect(2000, [lockOf(later(2))]);
     expect(changesOver(inspect(0, [lockOf({})]), missed, back)).toEqual([]);
   });
 
-  test('two layouts under one name are two locks', () => {
+  test('tracks the same name under two conventions as two locks', () => {
     const plain = lockOf({ ttlMs: 'session' });
     const recognition = { ...plain.recognition, convention: 'other' };
     const other = { ...lockOf({ owners: ['B'], ttlMs: 'session' }), recognition };
@@ -115,11 +115,11 @@ describe('holders', () => {
 });
 
 describe('renewals', () => {
-  test('a deadline that moved is a renewal, with the lowest TTL seen before it', () => {
+  test('reports a later deadline as a renewal, with the lowest preceding TTL', () => {
     expect(saidOf({}, later(9), later(10), {})).toEqual(['renewed to 30s from 20s']);
   });
 
-  test('the second renewal tells how often they come', () => {
+  test('reports the interval from the second renewal on', () => {
     const looks = [0, 5, 10, 15, 20].map((s) =>
       inspect(s * 1000, [lockOf({ ttlMs: 30_123 - (s % 10) * 1000 })]),
     );
@@ -129,11 +129,11 @@ describe('renewals', () => {
     ]);
   });
 
-  test('a lease counted in whole seconds is not renewed by its rounding', () => {
+  test('does not mistake whole-second TTL rounding for a renewal', () => {
     expect(saidOf({ ttlMs: 10_000 }, { ttlMs: 10_000 }, { ttlMs: 8_000 })).toEqual([]);
   });
 
-  test('one that stays away longer than half again the usual time is missed, once', () => {
+  test('reports a missed renewal once, after 1.5 times the usual interval', () => {
     const at = (s: number, ttlMs: number): Observation => inspect(s * 1000, [lockOf({ ttlMs })]);
     const renewed = [at(0, 30_123), at(10, 30_123), at(20, 30_123), at(30, 30_123)];
     const silent = [14, 15, 16, 17].map((s) => at(30 + s, 30_123 - s * 1000));
@@ -141,14 +141,14 @@ describe('renewals', () => {
     expect(said.slice(4)).toEqual(['renewal missed: none for 16s, expected every 10s; 14s left']);
   });
 
-  test('a lease without a renewal is told when two thirds of it are gone, once', () => {
+  test('warns once when two thirds of a lease pass without a renewal', () => {
     expect(saidOf({}, later(1), later(21), later(22), later(23)).length).toBe(1);
     expect(saidOf({}, later(21))).toEqual(['lease about to expire: 9.1s left of 30s']);
   });
 });
 
 describe('fences', () => {
-  test('one that fell is told once; the next grants are judged by it', () => {
+  test('reports a decrease once and uses the lower token as the new baseline', () => {
     expect(
       saidOf({ fence: 42n }, { owners: ['B'], fence: 5n }, { owners: ['B'], fence: 5n }),
     ).toContain(
@@ -161,13 +161,13 @@ describe('fences', () => {
     ).toHaveLength(1);
   });
 
-  test('one that fell while the lock was gone is told too', () => {
+  test('reports a decrease across a period when the lock was absent', () => {
     expect(saidOf({ fence: 42n }, 'gone', { owners: ['B'], fence: 41n })).toContain(
       'fencing token decreased from 42 of A to 41 of B: a resource may accept writes from a stale holder',
     );
   });
 
-  test('the same one under another owner is told', () => {
+  test('reports a token reused by another owner', () => {
     expect(
       saidOf({ fence: 42n }, { owners: [], fence: 42n }, { owners: ['B'], fence: 42n }),
     ).toContain(
@@ -175,14 +175,14 @@ describe('fences', () => {
     );
   });
 
-  test('a gap is no fault, a jump of a counter is', () => {
+  test('ignores a small counter gap and reports a large jump', () => {
     expect(saidOf({ fence: 42n }, { owners: ['B'], fence: 900n })).toHaveLength(1);
     expect(saidOf({ fence: 42n }, { owners: ['B'], fence: 1_000_000n })).toContain(
       'fencing token jumped from 42 to 1000000 of B: too large an increase for the elapsed time',
     );
   });
 
-  test('a revision counts other records too: it may rise by any amount', () => {
+  test('allows any increase of a revision, which other records also advance', () => {
     const source = 'create-revision';
     expect(
       saidOf({ fence: 42n, source }, { owners: ['B'], fence: 1_000_000n, source }),
@@ -191,7 +191,7 @@ describe('fences', () => {
 });
 
 describe('queues and states', () => {
-  test('a queue that grew names who came, one that shrank who gave up', () => {
+  test('reports the waiters that joined or left', () => {
     expect(saidOf({ waiters: ['B'] }, { ...later(1), waiters: ['B', 'C'] })).toEqual([
       '1 → 2 waiting, joined: C',
     ]);
@@ -200,13 +200,13 @@ describe('queues and states', () => {
     ]);
   });
 
-  test('a waiter that got the lock did not give up', () => {
+  test('does not report a waiter that acquired the lock as having left', () => {
     expect(
       saidOf({ ttlMs: 'session', waiters: ['B'] }, { ttlMs: 'session', owners: ['B'] }),
     ).toEqual(['handed over from A to B', '1 → 0 waiting']);
   });
 
-  test('a lock whose TTL was taken away is told, and so is another state', () => {
+  test('reports a removed TTL and other state changes', () => {
     expect(saidOf({}, { ttlMs: 'never', state: 'no-ttl' })).toEqual([
       'no TTL, held by A: the lock never expires',
     ]);
@@ -217,7 +217,7 @@ describe('queues and states', () => {
 });
 
 describe('a gap', () => {
-  test('is told first, and what changed meanwhile says that nobody looked', () => {
+  test('is reported first and noted on the changes that occurred during it', () => {
     const after = inspect(9000, [lockOf({ owners: ['B'], ttlMs: 'session' })], {
       gap: { sinceMs: 1000, reason: 'connection refused' },
     });
@@ -229,7 +229,7 @@ describe('a gap', () => {
     ]);
   });
 
-  test('no renewal is missed by a cadence that was learnt before it', () => {
+  test('does not cause a missed-renewal report', () => {
     const at = (s: number, ttlMs: number, gap = false): Observation =>
       inspect(s * 1000, [lockOf({ ttlMs })], gap ? { gap: { sinceMs: 0, reason: 'x' } } : {});
     const said = changesOver(
@@ -241,7 +241,7 @@ describe('a gap', () => {
   });
 });
 
-test('tokens of locks that are gone are remembered, but not without end', () => {
+test('remembers the tokens of at most 10,000 removed locks', () => {
   const many = Array.from({ length: 10_050 }, (_, at) => lockOf({ name: `l${at}`, fence: 1n }));
   const first = comparePolls(nothingSeen, inspect(0, many));
   const { memory } = comparePolls(first.memory, inspect(1000, []));
@@ -249,11 +249,11 @@ test('tokens of locks that are gone are remembered, but not without end', () => 
   expect(memory.gone.size).toBe(10_000);
 });
 
-describe('a look at some of the locks', () => {
+describe('a partial poll', () => {
   const some = { complete: false } as const;
   const [a, b] = [lockOf({ name: 'a' }), lockOf({ name: 'b' })];
 
-  test('leaves the others as they were, and those that were looked for in vain are freed', () => {
+  test('frees only the locks that it queried and did not find', () => {
     const changes = changesOver(
       inspect(0, [a, b]),
       inspect(1000, [], some),
@@ -262,7 +262,7 @@ describe('a look at some of the locks', () => {
     expect(changes).toMatchObject([{ kind: 'freed', lock: 'b' }]);
   });
 
-  test('that did not ask for the lease leaves it as it was', () => {
+  test('keeps the previous lease if it did not query it', () => {
     const unread = { ...a, lease: { kind: 'unknown', reason: 'not queried' } } as const;
     const changes = changesOver(
       inspect(0, [a]),

@@ -4,7 +4,7 @@ import { diffSentence, isReportedInDiff } from '../../../../src/locks/watch/diff
 import { nothingSeen } from '../../../../src/locks/watch/observation.ts';
 import { lockOf, inspect, type LockFacts } from '../../../helpers/looks.ts';
 
-/** What is told of one lock between two looks an hour apart. */
+/** Returns the diff messages for two states of a lock, one hour apart. */
 function told(from: LockFacts, to: LockFacts): readonly string[] {
   const { memory } = comparePolls(nothingSeen, inspect(0, [lockOf(from)]));
   const { changes } = comparePolls(memory, inspect(3_600_000, [lockOf(to)]));
@@ -13,7 +13,7 @@ function told(from: LockFacts, to: LockFacts): readonly string[] {
   );
 }
 
-test('a change of hands is told from owner and fence to owner and fence', () => {
+test('a handover shows the old and new owner and fence', () => {
   const [from, to] = [
     { owners: ['pod-1'], fence: 12n },
     { owners: ['pod-2'], fence: 13n },
@@ -25,6 +25,6 @@ test('a change of hands is told from owner and fence to owner and fence', () => 
   expect(told(from, { owners: [] })).toContain('pod-1 fence 12 → (none)');
 });
 
-test('a renewal between two captures is no change', () => {
+test('a renewal between two captures is not reported', () => {
   expect(told({ ttlMs: 5_000 }, { ttlMs: 29_000 })).toEqual([]);
 });

@@ -8,7 +8,7 @@ import { arranged, LiveLocks } from '../../../../src/locks/watch/live-locks.ts';
 import { nothingSeen, type Observation } from '../../../../src/locks/watch/observation.ts';
 import { lockOf, inspect } from '../../../helpers/looks.ts';
 
-/** What a screen knows after these looks. */
+/** Returns the screen state after these polls. */
 function after(...looks: readonly Observation[]): LiveLocks {
   const live = new LiveLocks(1);
   let memory = nothingSeen;
@@ -66,7 +66,7 @@ describe('a frame', () => {
     ]),
   );
 
-  test('fills the terminal exactly and goes beyond no edge, whatever its size', () => {
+  test('fits the terminal at every size', () => {
     for (const [columns, rows] of [
       [60, 12],
       [80, 24],
@@ -78,7 +78,7 @@ describe('a frame', () => {
     }
   });
 
-  test('of any width has lines within it, and columns that never touch', () => {
+  test('keeps lines within the width and columns separated', () => {
     const many = after(
       inspect(
         0,
@@ -115,13 +115,13 @@ describe('a frame', () => {
     expect(lines[0]).toContain('rows 1–8 of 34');
   });
 
-  test('cuts no name while the owner or the last change can give', () => {
+  test('truncates other columns before the name', () => {
     const name = 'orders:a-long-name-of:42';
     const looks = inspect(0, [lockOf({ name, owners: ['an-owner-of-16ch'] })]);
     expect(frameOf(after(looks), 0, { columns: 80 }).join('\n')).toContain(name);
   });
 
-  test('marks a hand-over and a queue that grew, and counts the TTL down between looks', () => {
+  test('marks handovers and queue growth, and counts the TTL down between polls', () => {
     const lines = frameOf(live, 3000, { columns: 140 });
     expect(lines[0]).toContain('2 locks');
     expect(lines[1]).toContain('most waiters: lock:日本語のとても長い名前 4');
@@ -131,7 +131,7 @@ describe('a frame', () => {
     expect(lines.some((line) => line.includes('2 → 4 waiting'))).toBe(true);
   });
 
-  test('keeps its columns in line under names of wide characters', () => {
+  test('aligns columns when names contain wide characters', () => {
     const [title = '', ...rows] = frameOf(live, 3000).slice(2, 5);
     const column = displayWidth(title.slice(0, title.indexOf('STATE')));
     for (const row of rows) {
@@ -140,7 +140,7 @@ describe('a frame', () => {
     }
   });
 
-  test('lets no control character of a filter or a failure through', () => {
+  test('escapes control characters in filters and errors', () => {
     const text = '\u001b[2J\u202e';
     const lines = frameOf(live, 1000, { typing: true, filter: text });
     const away = frameOf(live, 1000, { troubles: new Map([[0, text]]) });
@@ -148,7 +148,7 @@ describe('a frame', () => {
     expect(away.at(-1)).toContain('is unavailable: \\x1b[2J\\u{202e}; trying again');
   });
 
-  test('says what it does not know yet, and how to use it', () => {
+  test('shows the loading state and help', () => {
     expect(frameOf(live, 1000, { total: undefined })[0]).toContain('loading…');
     expect(frameOf(live, 1000, { help: true }).join('\n')).toContain(
       ', after a plan and a confirmation',
@@ -156,7 +156,7 @@ describe('a frame', () => {
   });
 });
 
-describe('the order of locks', () => {
+describe('the lock list', () => {
   const live = after(
     inspect(0, [
       lockOf({ name: 'c', ttlMs: 9_000, waiters: 1 }),
@@ -167,23 +167,23 @@ describe('the order of locks', () => {
     inspect(1000, [lockOf({ name: 'd', owners: ['X'] })], { complete: false }),
   );
 
-  test('is the one asked for, and the name where nothing else decides', () => {
+  test('sorts by the requested order, then by name', () => {
     expect(names(live, 'name')).toEqual(['B', 'a', 'c', 'd']);
     expect(names(live, 'ttl')).toEqual(['c', 'd', 'B', 'a']);
     expect(names(live, 'waiters')).toEqual(['B', 'c', 'a', 'd']);
     expect(names(live, 'hand-overs')).toEqual(['d', 'B', 'a', 'c']);
   });
 
-  test('by attention puts bad news first while it is news, then what needs a person', () => {
+  test('sorts recent changes and problem locks first in attention order', () => {
     expect(names(live, 'attention', 2000)).toEqual(['a', 'd', 'B', 'c']);
     expect(names(live, 'attention', 60_000)).toEqual(['a', 'B', 'c', 'd']);
   });
 
-  test('holds only names with the filter, in whatever case', () => {
+  test('filters names case-insensitively', () => {
     expect(names(live, 'name', 0, 'b')).toEqual(['B']);
   });
 
-  test('keeps no more than a bounded number of events', () => {
+  test('keeps at most 100 events', () => {
     const looks = Array.from({ length: 300 }, (_, at) =>
       inspect(at * 1000, [lockOf({ owners: [`p${at}`] })]),
     );

@@ -1,4 +1,4 @@
-/** Files as people and Windows save them are read as what they say, or refused with the reason. */
+/** Tests the detection of text encodings and the rejection of unsupported files. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ describe.each([
   ['UTF-16, as Windows writes it', Buffer.from(`\uFEFF${text}`, 'utf16le')],
   ['UTF-16 the other way round', bigEndian(`\uFEFF${text}`)],
 ])('%s', (_, bytes) => {
-  test('gives the text without its mark', async () => {
+  test('is decoded without the byte order mark', async () => {
     writeFileSync(file, bytes);
     expect(readTextSync(file, 1000)).toBe(text);
     expect(await readText(file, 1000)).toBe(text);
@@ -33,21 +33,21 @@ describe.each([
 test.each([
   ['in a line', 'title: a\ntitle: \u00dcbergabe\nlock: b\n', 2],
   ['in the last line, which has no end', 'title: a\nlock: \u00fc', 2],
-])('another encoding is refused %s, never guessed', (_, words, line) => {
+])('rejects invalid UTF-8 %s', (_, words, line) => {
   writeFileSync(file, Buffer.from(words, 'latin1'));
   expect(reasonOf(() => readTextSync(file, 1000))).toBe(
     `line ${line} is not UTF-8: save the file as UTF-8`,
   );
 });
 
-test('a file is not changed whose letters would be lost by it', async () => {
+test('replaceFile leaves a file with invalid UTF-8 unchanged', async () => {
   const bytes = Buffer.from('user: inspekt\u00f6r\n', 'latin1');
   writeFileSync(file, bytes);
   await expect(replaceFile(file, (before = '') => `${before}more: 1\n`)).rejects.toThrow('line 1');
   expect(readFileSync(file)).toEqual(bytes);
 });
 
-test('a file that is too large is refused', () => {
+test('rejects an oversized file', () => {
   writeFileSync(file, 'a'.repeat(2 ** 20 + 1));
   expect(reasonOf(() => readTextSync(file, 2 ** 20))).toBe('it is larger than 1 MiB');
 });

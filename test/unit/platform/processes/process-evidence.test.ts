@@ -10,13 +10,13 @@ import {
 } from '../../../../src/platform/processes/process-evidence.ts';
 import { until } from '../../../helpers/until.ts';
 
-/** macOS has no /proc, and a minimal Debian no ps: each reader is tried where its source is. */
+/** Test only the available readers: macOS has no /proc, and minimal Debian has no ps. */
 const readersHere = [
   ...(existsSync('/proc/self/stat') ? (['linux'] as const) : []),
   ...(findOnPath(process.env, 'ps') === undefined ? [] : (['darwin'] as const)),
 ];
 
-describe('facts about processes', () => {
+describe('process readers', () => {
   test('a command name with spaces and parentheses does not shift the fields of /proc', () => {
     const rest = '1 42 42 0 -1 0 0 0 0 0 7 5 0 0 20 0 1 0 9999 0 0';
     expect(parseProcStat(`42 (a) b (c) T ${rest}`)).toEqual({
@@ -28,7 +28,7 @@ describe('facts about processes', () => {
     });
   });
 
-  test('ps output of macOS is read, also beyond an hour and a day', () => {
+  test('parses macOS ps output, including CPU times over a day', () => {
     const output =
       '  501   501 Ss     0:01.50 Mon Nov 30 09:00:00 2026    \n' +
       '  502   501 T   1-02:00:01 Mon Nov 30 09:00:01 2026\n\n';
@@ -39,7 +39,7 @@ describe('facts about processes', () => {
   });
 
   test.each(readersHere)(
-    'a stopped group is seen as stopped, leader and helper alike, by the reader of %s',
+    'the %s reader reports every member of a stopped group as stopped',
     async (platform) => {
       const child = spawn('sh', ['-c', 'sleep 30 & wait'], { detached: true, stdio: 'ignore' });
       const pid = child.pid ?? 0;
@@ -62,7 +62,7 @@ describe('facts about processes', () => {
     },
   );
 
-  test('a process of the same number that started at another time is not signalled', async () => {
+  test('does not signal a process with the same PID but another start time', async () => {
     const child = spawn('sleep', ['30'], { detached: true, stdio: 'ignore' });
     const pid = child.pid ?? 0;
     try {

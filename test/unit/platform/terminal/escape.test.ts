@@ -4,12 +4,12 @@ import { describe, expect, test } from 'vitest';
 import { redactSecrets } from '../../../../src/domain/redact.ts';
 import { printable, shellQuote } from '../../../../src/platform/terminal/escape.ts';
 
-describe('text that did not come through an adapter', () => {
-  test('control and direction characters become escapes, line breaks stay', () => {
+describe('untrusted text', () => {
+  test('escapes control and bidirectional characters but keeps line breaks', () => {
     expect(printable('a\nb\u001b[31m\u202e\u2028')).toBe('a\nb\\x1b[31m\\u{202e}\\u{2028}');
   });
 
-  test('a password in a URL is blotted out whatever characters it holds', () => {
+  test('redacts a URL password that contains special characters', () => {
     for (const password of [
       'plain',
       'with/slash',
@@ -24,14 +24,14 @@ describe('text that did not come through an adapter', () => {
     }
   });
 
-  test('a URL without credentials is left alone', () => {
+  test('leaves a URL without credentials unchanged', () => {
     expect(redactSecrets('redis://host:6379/0 and me@home')).toBe(
       'redis://host:6379/0 and me@home',
     );
   });
 });
 
-describe('arguments for a shell', () => {
+describe('shellQuote', () => {
   test('a plain word needs no quotes', () => {
     expect(shellQuote('orders:42')).toBe('orders:42');
   });

@@ -28,7 +28,7 @@ describe('widths', () => {
     expect(displayWidth('ﾊﾛ㈱한👩‍👩‍👧🇩🇪')).toBe(10);
   });
 
-  test('a long line is broken at spaces and hangs below its text; colours take no cell', () => {
+  test('wraps at spaces with a hanging indent, ignoring color codes', () => {
     const line = '  note       \u001b[33mits owner 锁锁锁锁 has not been told\u001b[39m';
     const rows = hang(line, 13, 40);
     expect(rows).toEqual([
@@ -39,7 +39,7 @@ describe('widths', () => {
     expect(hang('/a/name/without/any/space', 2, 10)).toEqual(['/a/name/without/any/space']);
   });
 
-  test('facts side by side stay whole', () => {
+  test('wraps only between fields', () => {
     const fields = ['released', 'lock:nightly', 'was 9f31c0aa55e2417d', 'log 2026-12-17#2'];
     expect(hangFields(fields, 11, 60)).toEqual([
       'released   lock:nightly   was 9f31c0aa55e2417d',
@@ -48,13 +48,13 @@ describe('widths', () => {
     expect(hangFields(fields, 11, undefined)).toEqual([fields.join('   ')]);
   });
 
-  test('what is cut ends with an ellipsis and fits', () => {
+  test('truncates at the end with an ellipsis', () => {
     expect(fitCells('orders:42', 6)).toBe('order…');
     expect(displayWidth(fitCells('锁锁锁锁', 5))).toBeLessThanOrEqual(5);
     expect(fitCells('short', 6)).toBe('short');
   });
 
-  test('what is cut in the middle keeps both ends and fits', () => {
+  test('truncates in the middle and keeps both ends', () => {
     expect(fitMiddle('orders:42', 6)).toBe('ord…42');
     expect(fitMiddle('锁锁锁锁', 5)).toBe('锁…锁');
     expect(fitMiddle('short', 6)).toBe('short');
@@ -62,34 +62,34 @@ describe('widths', () => {
   });
 });
 
-describe('endless tables', () => {
-  test('columns keep the widths of the first page, and a longer cell pushes only its own line', () => {
+describe('streaming tables', () => {
+  test('keep the widths of the first page, so a longer cell shifts only its own line', () => {
     const layout = new ColumnLayout(columns, [{ name: 'orders:42', note: 'x' }]);
     expect(layout.heading()).toBe('NAME       NOTE');
     expect(layout.line({ name: 'a', note: 'b' })).toBe('a          b');
     expect(layout.line({ name: 'a-much-longer-name', note: 'b' })).toBe('a-much-longer-name  b');
   });
 
-  test('on a terminal the cells that may be cut are cut until the line fits', () => {
+  test('truncate shrinkable cells to fit the terminal', () => {
     const row = { name: 'a-much-longer-name', note: 'renewed' };
     const layout = new ColumnLayout(columns, [row], 20);
     expect(layout.line(row)).toBe('a-much-lon…  renewed');
   });
 
-  test('a title is never cut: the columns behind it stay in their places', () => {
+  test('never truncate a column title', () => {
     const titled: Column<Row> = { title: 'LONG NAME', cell: ({ name }) => name, shrinkTo: 6 };
     const row = { name: 'a-much-longer-name', note: 'renewed' };
     const layout = new ColumnLayout([titled, ...columns.slice(1)], [row], 5);
     expect([layout.heading(), layout.line(row)]).toEqual(['LONG NAME  NOTE', 'a-much-l…  renewed']);
   });
 
-  test('no cell is cut below its least width, even when the line does not fit', () => {
+  test('keep minimum cell widths even if the line does not fit', () => {
     const row = { name: 'a-much-longer-name', note: 'renewed' };
     expect(new ColumnLayout(columns, [row], 5).line(row)).toBe('a-muc…  renewed');
   });
 });
 
-test('a whole table has no borders and no trailing spaces', async () => {
+test('renderTable emits no borders or trailing spaces', async () => {
   expect(
     await renderTable([
       ['#', 'NODE'],

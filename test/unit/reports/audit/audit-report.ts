@@ -1,4 +1,4 @@
-/** A report with every state of a check, for the tests of its forms. */
+/** An audit report with every check state, for testing output formats. */
 import type {
   AuditReport,
   AuditResult,

@@ -41,7 +41,7 @@ const report: ChecklistReport = {
 };
 
 describe('a checklist', () => {
-  test('as text tells each point, its sources, what comes next, and the decisions under 11', () => {
+  test('as text shows points, sources, next steps and the decisions under point 11', () => {
     expect(renderChecklist(report, plainPaint, { verbose: true })).toEqual([
       'Checklist of <orders> at 2026-12-10T12:00:00.000Z',
       'yes   1  Which one?',
@@ -56,7 +56,7 @@ describe('a checklist', () => {
     ]);
   });
 
-  test('fits a terminal, and loses no word', () => {
+  test('wraps to the terminal width without losing text', () => {
     const question =
       'Which business resource does the lock protect, and is the key exactly its scope?';
     const points = report.points.map((point) => ({ ...point, question }));
@@ -68,13 +68,13 @@ describe('a checklist', () => {
     expect(lines.join(' ').replace(/\s+/g, ' ')).toContain(question);
   });
 
-  test('as JUnit has an error where nothing was answered', () => {
+  test('as JUnit reports an unanswered point as an error', () => {
     const xml = checklistJunit(report);
     expect(xml).toContain('tests="3" failures="1" errors="1"');
     expect(xml).toContain('<error message="unanswered">missing: scenario x');
   });
 
-  test('as Markdown and HTML holds no markup of others', () => {
+  test('as Markdown and HTML escapes untrusted markup', () => {
     const text = checklistMarkdown(report);
     expect(text).toContain(String.raw`# Checklist of \<orders\>: failed`);
     expect(text).toContain(String.raw`- ok: Ana: this \| that`);

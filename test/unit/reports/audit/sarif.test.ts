@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { auditSarif } from '../../../../src/reports/audit/sarif.ts';
 import { report } from './audit-report.ts';
 
-/** What SARIF 2.1.0 demands of the parts that are written. */
+/** SARIF 2.1.0 requirements for the fields that fencepost writes. */
 const text = z.strictObject({ text: z.string().min(1) });
 const level = z.enum(['none', 'note', 'warning', 'error']);
 const shape = z.strictObject({
@@ -67,7 +67,7 @@ const shape = z.strictObject({
   ]),
 });
 
-test('as SARIF the unknown is open, the waived suppressed, and no rule is missing', () => {
+test('SARIF marks unknown results open and waived ones suppressed, and lists every rule', () => {
   const [run] = shape.parse(JSON.parse(auditSarif([report], '1.2.3'))).runs;
   const rules = run.tool.driver.rules.map(({ id }) => id);
   for (const { ruleId, ruleIndex } of run.results) expect(rules[ruleIndex]).toBe(ruleId);

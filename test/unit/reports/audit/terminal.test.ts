@@ -15,7 +15,7 @@ describe('an audit as a table', () => {
     expect(shown(true)).toMatch(/seen:.*^n\/a/ms);
   });
 
-  test('tells failures first, each with its fix and what was seen, and counts last', () => {
+  test('lists failures first, with fix and evidence, and totals last', () => {
     expect(lines).toEqual([
       'Audit of redis://h:1 at 2026-12-01T10:00:00.000Z',
       'FAIL  med   A3  title of A3  <|y; expected z',
@@ -34,7 +34,7 @@ describe('an audit as a table', () => {
     ]);
   });
 
-  test('on a terminal breaks no word, keeps every one, and fits', () => {
+  test('wraps to the terminal width without splitting or losing words', () => {
     const long =
       'this version is end-of-life, and the server does not report whether its distribution patches it';
     const [first, ...more] = report.results;
@@ -50,7 +50,7 @@ describe('an audit as a table', () => {
     }
   });
 
-  test('says once what several unknowns need alike', () => {
+  test('prints a remedy shared by several unknown results once', () => {
     const remedy = 'declare what they are for in a --profile: { version: 1, locks: [] }';
     const unknowns = report.results.slice(0, 2).map((result) => ({
       ...result,
@@ -63,7 +63,7 @@ describe('an audit as a table', () => {
     ]);
   });
 
-  test('in full says of what passes too why it matters and what was seen', () => {
+  test('shows the rationale and evidence of passed checks with --verbose', () => {
     const full = renderAudit(report, { paint: plainPaint, verbose: true });
     const passed = full.indexOf('pass  high  A1  title of A1  good');
     expect(full.slice(passed + 1, passed + 3).map((line) => line.trim())).toEqual([
@@ -73,21 +73,21 @@ describe('an audit as a table', () => {
   });
 });
 
-test('as JUnit only what decides the exit code is a failure or an error', () => {
+test('JUnit reports failures and errors only for results that affect the exit code', () => {
   const xml = auditJunit([report]);
   expect(xml).toContain('tests="7" failures="1" errors="1" skipped="4"');
   expect(xml).toContain('<failure message="FAIL: &lt;|y; expected z">');
   expect(xml).toContain('name="A2 title of A2"><error ');
 });
 
-test('as Markdown nothing that a server said is markup', () => {
+test('Markdown escapes server values', () => {
   const text = auditMarkdown(report);
   expect(text).toContain('# Audit of redis://h:1: failed');
   expect(text).toContain('| FAIL | med | A3 | title of A3 | \\<\\|y; expected z |');
   expect(text).toContain('- A3: fix: mend A3 · seen: CONFIG GET x: \\<\\|y');
 });
 
-test('as JSON and JUnit several targets are told apart', () => {
+test('JSON and JUnit report each target separately', () => {
   const other = { ...report, target: 'etcd://h:2' };
   const targets = [{ target: 'redis://h:1' }, { target: 'etcd://h:2' }];
   expect(JSON.parse(auditJson([report, other], true))).toMatchObject({ audits: targets });
@@ -99,7 +99,7 @@ test('as JSON and JUnit several targets are told apart', () => {
   ]);
 });
 
-test('as JSON each check has its state, evidence and fix', () => {
+test('JSON includes the state, evidence and fix of each check', () => {
   expect(JSON.parse(auditJson([report]))).toMatchObject({
     schemaVersion: 1,
     verdict: 'failed',

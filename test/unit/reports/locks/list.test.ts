@@ -88,7 +88,7 @@ function table(
   return [lines.heading(), ...rows.map((row) => lines.line(row))];
 }
 
-/** The cell at which a word of a column begins, over all lines. */
+/** Returns the distinct display columns at which `word` starts in `lines`. */
 function startsOf(lines: readonly string[], word: string): ReadonlySet<number> {
   return new Set(lines.map((line) => displayWidth(line.slice(0, line.indexOf(word)))));
 }

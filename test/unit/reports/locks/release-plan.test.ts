@@ -56,7 +56,7 @@ function verdict(...refusedBy: readonly ShownGuard[]): string {
   return lines.slice(lines.findIndex((line) => line.startsWith('REFUSED'))).join('\n');
 }
 
-test('a refusal that nothing overrides offers no override for the others', () => {
+test('a hard refusal suggests no override for the other guards', () => {
   const text = verdict(hard, soft);
   expect(text).toContain('REFUSED by format-recognised, no-renewal.');
   expect(text).toContain('Cannot be overridden: format-recognised.');
@@ -66,21 +66,21 @@ test('a refusal that nothing overrides offers no override for the others', () =>
   expect(text).not.toContain('fencepost release');
 });
 
-test('a refusal against which nothing helps has no line of help', () => {
+test('a hard refusal without a remedy prints no hint', () => {
   const { name, level, state, text } = hard;
   expect(verdict({ name, level, state, text })).toMatch(
     /Cannot be overridden: format-recognised\.$/,
   );
 });
 
-test('where reasons can help, the whole command is told, with room for each', () => {
+test('an overridable refusal prints the full command with placeholders for reasons', () => {
   const text = verdict(consent, soft);
   expect(text).toContain('same-grant: add --expect z1.5.aaaa');
   expect(text).toMatch(/replace each "…" with a reason:\n {2}fencepost release .* --execute$/);
   expect(text).not.toContain('Cannot be overridden');
 });
 
-test.each([60, 80])('sentences are broken at spaces in %i columns, a command never', (columns) => {
+test.each([60, 80])('wraps text to %i columns but never wraps a command', (columns) => {
   const lines = planOf(
     [consent, { ...soft, text: 'watched for 20s only, 40s is needed' }],
     columns,

@@ -43,7 +43,7 @@ test('the page opens with the earliest unexpected violation and its cause', () =
   expect(opening).toMatch(/First violation: early .*note of early.*event 5.*pause of A/s);
 });
 
-test('an expected violation opens only a run that passed', () => {
+test('an expected violation is highlighted only if the run passed', () => {
   expect(firstViolation(reportOf('passed', intended))?.invariant).toBe(intended);
   expect(firstViolation(reportOf('inconclusive', intended))).toBeUndefined();
 });

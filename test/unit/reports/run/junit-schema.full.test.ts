@@ -9,7 +9,7 @@ import { report as audit } from '../audit/audit-report.ts';
 
 const schema = fileURLToPath(new URL('../../../fixtures/junit.xsd', import.meta.url));
 
-/** What xmllint has against the document; empty when it is valid. */
+/** Returns xmllint's errors, or an empty string if the document is valid. */
 function faultsOf(xml: string): string {
   const run = spawnSync('xmllint', ['--noout', '--schema', schema, '-'], {
     input: xml,
@@ -37,17 +37,17 @@ const judged = checkJunit([
   },
 ]);
 
-describe('JUnit files follow the schema that CI systems check them by', () => {
+describe('the JUnit schema', () => {
   test.each([
     ['run', renderJunit(hostileReport)],
     ['audit', auditJunit([audit])],
     ['check', judged],
     ['check of nothing', checkJunit([])],
-  ])('that of %s', (_, xml) => {
+  ])('accepts the output of %s', (_, xml) => {
     expect(faultsOf(xml)).toBe('');
   });
 
-  test('and the schema refuses what is wrong', () => {
+  test('rejects invalid documents', () => {
     expect(faultsOf(judged.replace('<testcase ', '<testcase verdict="held" '))).toContain(
       'verdict',
     );

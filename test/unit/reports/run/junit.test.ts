@@ -8,26 +8,26 @@ import { hostileReport as report } from '../../../helpers/hostile-report.ts';
 describe('a run as JUnit XML', () => {
   const xml = renderJunit(report);
 
-  test('tells a violation as a failure, and what is not proven as an error', () => {
+  test('reports a violation as a failure and an unproven result as an error', () => {
     expect(xml).toContain('tests="5" failures="1" errors="3"');
     expect(xml).toContain('<failure message="VIOLATED">');
     expect(xml).toContain('<error message="no proof that the injected fault took effect">');
     expect(xml).toContain('<error message="DID NOT FAIL">');
   });
 
-  test('tells what cannot be had as skipped, in a suite of its own', () => {
+  test('reports non-applicable scenarios as skipped in a separate suite', () => {
     expect(xml).toContain('<testsuite name="not applicable" tests="1"');
     expect(xml.match(/<skipped message="/g)).toHaveLength(1);
   });
 
-  test('stays well-formed whatever a server, worker or scenario said', () => {
+  test('is well-formed despite hostile input', () => {
     expect(wellFormed(xml)).toBe(true);
     expect(xml).not.toMatch(/[^\n\x20-\x7e]/);
   });
 });
 
 describe('a run on a terminal and as Markdown', () => {
-  test('shows the witness and what is missing, and no control character', () => {
+  test('shows the witness and controls that did not fail, without control characters', () => {
     const text = renderRun(report, plainPaint).join('\n');
     expect(text).toContain('1.00 s  B writes');
     expect(text).toContain('AN INVARIANT WAS VIOLATED');
@@ -35,17 +35,17 @@ describe('a run on a terminal and as Markdown', () => {
     expect(text).not.toMatch(/[^\n\x20-\x7e·]/);
   });
 
-  test('keeps table cells of Markdown in their cells', () => {
+  test('escapes pipes in Markdown table cells', () => {
     const rows = renderMarkdown(report)
       .split('\n')
       .filter((line) => line.startsWith('| '));
     const widths = rows.map((row) => row.match(/(?<!\\)\|/g)?.length);
-    // Which column survives what: two columns; each cell's own table: verdict and note.
+    // The survival table and each cell's table have three columns, so four pipes per row.
     expect(new Set(widths)).toEqual(new Set([4]));
   });
 });
 
-/** Enough of an XML parser for what we write: tags nest, attributes are quoted, entities are known. */
+/** Minimal XML check: tags nest, attributes are quoted and entities are known. */
 function wellFormed(text: string): boolean {
   const open: string[] = [];
   const rest = text

@@ -37,16 +37,16 @@ const cell = (main: ExecutionReport, control: ExecutionReport): CellReport => ({
   controls: [{ mutate: 'm', result: 'went-red', note: '', arm: control }],
 });
 
-test('operations that too few replicas confirmed are added up over a scenario and its controls', () => {
+test('sums replica shortfalls over a scenario and its controls', () => {
   expect(shortfallText(cell(execution(2), execution(3)))).toBe('5 operations');
   expect(shortfallText(cell(execution(0), execution(0)))).toBe('none');
 });
 
-test('a protocol that needs no replica counts none, which is not zero', () => {
+test('reports no shortfall count for a protocol that requires no replicas', () => {
   expect(shortfallText(cell(execution(undefined), execution(undefined)))).toBeUndefined();
 });
 
-describe('which column survives which scenario', () => {
+describe('survivalTable', () => {
   const ran = (more: Partial<CellReport>): CellReport => ({
     ...cell(execution(undefined), execution(undefined)),
     ...more,
@@ -86,7 +86,7 @@ describe('which column survives which scenario', () => {
     notApplicable: [{ scenario: 'b', title: 't', column: 'etcd', reason: 'no replicas' }],
   };
 
-  test('what is not applicable is no pass, and the worst round counts', () => {
+  test('marks non-applicable cells and uses the worst round', () => {
     const rows = survivalTable(report)?.rows.map(({ cells }) => cells.map(({ text }) => text));
     expect(rows).toEqual([
       ['survives', 'inconclusive'],
@@ -97,7 +97,7 @@ describe('which column survives which scenario', () => {
     expect(summaryText(report)).toContain('4 runs · 1 not applicable');
   });
 
-  test('one scenario alone has its own table', () => {
+  test('is omitted for a single scenario', () => {
     const cells = report.cells.filter(({ scenario }) => scenario === 'a');
     expect(survivalTable({ ...report, cells, notApplicable: [] })).toBeUndefined();
   });

@@ -4,7 +4,7 @@ import { completeWords } from '../../../../../src/cli/commands/completion/comple
 import { processIo } from '../../../../../src/cli/io.ts';
 import { buildProgram } from '../../../../../src/cli/program.ts';
 
-/** What people make up themselves, or only the server knows: no list has it. */
+/** Labels of values that cannot be completed: free-form, or known only to the server. */
 const open = new Set(
   `duration n glob url owner token text command key user name username day variable seed shard
   [host]:port guard=reason glob=key name=url name=value new-name pattern run trial words`.split(
@@ -12,7 +12,7 @@ const open = new Set(
   ),
 );
 
-/** Each option with a value and each argument, by the words that stand before it. */
+/** Returns each argument and each option that takes a value, with the words that precede it. */
 function takersOf(
   command: Command,
   before: readonly string[],
@@ -27,7 +27,7 @@ function takersOf(
   return [...options, ...operands, ...subs];
 }
 
-test('a Tab offers the values of every option and argument, unless they are anybody’s', async () => {
+test('completes the values of every option and argument that is not free-form', async () => {
   const program = await buildProgram(
     processIo([]),
     () => true,

@@ -9,7 +9,7 @@ import { fullName, visibleCommands, wholeProgram } from '../../program-tree.ts';
 const program = await wholeProgram();
 const page = manPage(program);
 
-/** As `man` shows it on a terminal of 80 columns, with what the formatter complained about. */
+/** Formats the page as `man` does at 80 columns. Returns the text and groff's warnings. */
 function formatted(source: string): { text: string; complaints: string } {
   const { stdout, stderr, error } = spawnSync(
     'groff',
@@ -23,7 +23,7 @@ function formatted(source: string): { text: string; complaints: string } {
 describe('the manual page', () => {
   const { text, complaints } = formatted(page);
 
-  test('is formatted without a complaint', () => {
+  test('formats without warnings', () => {
     expect(complaints).toBe('');
     expect(formatted(`${page}\n.nosuchrequest\n`).complaints).not.toBe('');
   });
@@ -32,7 +32,7 @@ describe('the manual page', () => {
     expect(text.split('\n').filter((line) => displayWidth(line) > 80)).toEqual([]);
   });
 
-  test('has every command with every option and its examples, as the help has them', () => {
+  test('includes every command with its options and examples', () => {
     for (const command of visibleCommands(program)) {
       const name = fullName(command);
       const [, part = ''] = text.split(`\nFENCEPOST ${name.toUpperCase()}\n`);
@@ -44,7 +44,7 @@ describe('the manual page', () => {
     }
   });
 
-  test('has quotes, hyphens and backslashes as a shell takes them', () => {
+  test('preserves quotes, hyphens and backslashes in shell examples', () => {
     expect(text).toContain(
       `fencepost ls 'orders:*' --target redis://redis.example.com --state no-ttl`,
     );

@@ -1,4 +1,4 @@
-/** Templates of keys: literal text and captures, matched in one pass. */
+/** Tests key templates: literal text and placeholders, matched in one pass. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
@@ -28,7 +28,7 @@ describe('a template', () => {
     ['cron-leader', 'cron-leader', {}],
     ['job:{<name>}', 'job:{a}', { name: 'a' }],
     ['<<name>'.replace('<<', '\\<<'), '<x', { name: 'x' }],
-  ])('"%s" fits "%s"', (pattern, text, captures) => {
+  ])('"%s" matches "%s"', (pattern, text, captures) => {
     expect(match(pattern, text)).toEqual(captures);
   });
 
@@ -38,7 +38,7 @@ describe('a template', () => {
     ['acme:<name>:lock', 'ACME:orders:lock'],
     ['<a>-<b>-<c>', 'x-y'],
     ['cron-leader', 'cron-leader2'],
-  ])('"%s" does not fit "%s"', (pattern, text) => {
+  ])('"%s" does not match "%s"', (pattern, text) => {
     expect(match(pattern, text)).toBeUndefined();
   });
 
@@ -48,14 +48,14 @@ describe('a template', () => {
     ['<a><b>', 'are adjacent'],
     ['<a>-<a>', 'appears twice; rename one'],
     ['<>', 'is not a valid placeholder'],
-  ])('"%s" is refused: %s', (pattern, why) => {
+  ])('"%s" is rejected: %s', (pattern, why) => {
     expect(parseTemplate(pattern)).toMatchObject({
       ok: false,
       why: expect.stringContaining(why) as string,
     });
   });
 
-  test('what is filled in comes out again, as long as it holds none of the text between', () => {
+  test('round-trips values that contain no separator', () => {
     const word = fc.stringMatching(/^[a-z0-9\n\\]{1,12}$/).map(parseText);
     fc.assert(
       fc.property(word, word, (a, b) => {
@@ -67,7 +67,7 @@ describe('a template', () => {
     );
   });
 
-  test('arbitrary patterns and texts never throw, and long hostile ones take no time', () => {
+  test('never throws on arbitrary input and handles long adversarial input quickly', () => {
     const bytes = fc.uint8Array({ maxLength: 40 }).map(bytesToText);
     fc.assert(
       fc.property(fc.string(), bytes, (pattern, text) => {

@@ -142,8 +142,8 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
   ['X03', 'an account that may write', etcdFacts({ mayWrite: known(true) }), '"auditor" may write'],
 ];
 
-describe('every check of etcd', () => {
-  test.each(ids)('%s passes on a sound one', (id) => {
+describe('every etcd check', () => {
+  test.each(ids)('%s passes on a healthy cluster', (id) => {
     expect(judge(id, etcdFacts())).toMatchObject({ state: 'pass' });
   });
 
@@ -154,11 +154,11 @@ describe('every check of etcd', () => {
     expect(judgement.evidence).not.toHaveLength(0);
   });
 
-  test('has a failing case above, but for what no server tells', () => {
+  test('has a failing test case', () => {
     expect(new Set(failing.map(([id]) => id))).toEqual(new Set(ids));
   });
 
-  test.each(ids)('%s is unknown when everything was refused', (id) => {
+  test.each(ids)('%s is unknown when all queries are denied', (id) => {
     const gap = unknown('it was refused', 'needs it');
     const refused: Partial<EtcdFacts> = {
       peers: gap,
@@ -174,8 +174,8 @@ describe('every check of etcd', () => {
   });
 });
 
-describe('what was seen of a part', () => {
-  test('passes no check that is about every member', () => {
+describe('partial data', () => {
+  test('on members makes cluster-wide checks unknown', () => {
     for (const id of ['E02', 'E10', 'E14']) {
       const judgement = judge(id, etcdFacts({ members: [member(1)] }));
       expect(judgement).toMatchObject({
@@ -185,13 +185,13 @@ describe('what was seen of a part', () => {
     }
   });
 
-  test('of the keys on leases is no pass', () => {
+  test('on lease keys makes E09 unknown', () => {
     const some = partial(new Map(), 'the keys of 3 of 9 leases were not read', 'needs more');
     const of = etcdFacts({ leaseKeys: some }, lockSample([leased(10_000, 9000)]));
     expect(judge('E09', of)).toMatchObject({ state: 'unknown', remedy: 'needs more' });
   });
 
-  test('of the history is unknown, and says which revisions are kept', () => {
+  test('on history makes E15 unknown and reports the retained revisions', () => {
     const of = etcdFacts({
       members: [member(1, {}, { etcd_debugging_mvcc_compact_revision: 12 })],
     });
@@ -200,12 +200,12 @@ describe('what was seen of a part', () => {
   });
 });
 
-test('a lease that came or went between two looks is no ghost', () => {
+test('E10 ignores a lease created between two polls', () => {
   const members = [member(1), { ...member(2), leases: known([['1f'], ['1f', '3f']]) }];
   const peers = known([peer('a1', false), peer('a2', false)]);
   expect(judge('E10', etcdFacts({ members, peers })).state).toBe('pass');
 });
 
-test('a check is about its own kind of service only', () => {
+test('a Redis check does not apply to etcd', () => {
   expect(findCheck('R04').judge(etcdFacts(), { leaseMs: 10_000 })).toBeUndefined();
 });

@@ -7,7 +7,7 @@ import {
 } from '../../../../../src/systems/etcd/client/key-range.ts';
 import { RangeSteps } from '../../../../../src/systems/etcd/backend/range-steps.ts';
 
-/** Keys as etcd keeps them, and how many names it would have walked. */
+/** A sorted key store that counts requests and the keys that etcd would scan. */
 class Store {
   readonly keys: readonly Buffer[];
   walked = 0;
@@ -48,8 +48,8 @@ function numbered(count: number, name: (n: number) => string): Store {
 }
 
 describe('reading a range in steps', () => {
-  test('gives every key once and in order, whatever the names', () => {
-    // Few different bytes, the ends of the alphabet among them: long common beginnings and gaps.
+  test('returns every key once and in order', () => {
+    // A small alphabet with the extreme byte values produces long common prefixes and gaps.
     const byte = fc.constantFrom('\u0000', '/', 'a', 'b', '\u00fe', '\u00ff');
     const name = fc.string({ unit: byte, minLength: 1, maxLength: 9 });
     const names = fc.array(name, { maxLength: 200 });
@@ -68,14 +68,14 @@ describe('reading a range in steps', () => {
     ['hexadecimal names', numbered(5000, (n) => `l/${((n * 2654435761) >>> 0).toString(16)}`)],
     ['tenants of many sizes', numbered(5000, (n) => `t${Math.floor(Math.sqrt(n))}/lock/${n}`)],
     ['names that end alike', numbered(5000, (n) => `${n}/orders/lock`)],
-  ])('walks a small multiple of the keys, not their square: %s', (_, store) => {
+  ])('scans a linear, not quadratic, number of keys: %s', (_, store) => {
     expect(store.read(everyKey, 50)).toHaveLength(5000);
-    // In pages of the rest it would be 50 times the keys.
+    // Requesting the whole remaining range for each page would scan 50 times the keys.
     expect(store.walked / 5000).toBeLessThan(12);
     expect(store.requested).toBeLessThan(3 * (5000 / 50));
   });
 
-  test('a short range is read at once', () => {
+  test('reads a short range in one request', () => {
     const store = numbered(40, (n) => `lock-${n}`);
     expect(store.read(prefixRange(Buffer.from('lock-')), 50)).toHaveLength(40);
     expect(store.requested).toBe(1);

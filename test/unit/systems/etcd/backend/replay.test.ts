@@ -1,4 +1,4 @@
-/** The folding of events into past holders, and what a compaction in the middle of it leaves. */
+/** Tests the reconstruction of past holders from events, including across a compaction. */
 import { describe, expect, test } from 'vitest';
 import { Replay } from '../../../../../src/systems/etcd/backend/replay.ts';
 import type { KeyEvent } from '../../../../../src/systems/etcd/client/watch.ts';
@@ -63,19 +63,19 @@ function told(of: Replay): readonly string[] {
 }
 
 describe('a replay', () => {
-  test('takes the events of one revision as one step', () => {
+  test('applies the events of one revision as one step', () => {
     const one = replay();
     one.apply([put(first, 'a', 5), put(second, 'b', 6), del(first, 7), put(first, 'a', 7)]);
     expect(told(one)).toEqual(['a 5 deleted', 'b 6 holding']);
   });
 
-  test('sees no new hold in a new value on the same lease', () => {
+  test('does not treat a value update on the same lease as a new hold', () => {
     const one = replay();
     one.apply([put(first, 'a', 5), put(first, 'a again', 6, 5)]);
     expect(told(one)).toEqual(['a again 5 holding']);
   });
 
-  test('leaves open how a hold ended whose end was compacted away', () => {
+  test('reports the end of a hold as unknown if it was compacted', () => {
     const one = replay();
     one.apply([put(first, 'a', 5)]);
     one.restart([stored(second, 'b', 8)], 9n);
@@ -86,7 +86,7 @@ describe('a replay', () => {
     });
   });
 
-  test('goes on with a hold that outlived the compaction', () => {
+  test('continues a hold that outlived the compaction', () => {
     const one = replay();
     one.apply([put(first, 'a', 5)]);
     one.restart([stored(first, 'a', 5)], 9n);

@@ -10,7 +10,7 @@ import { parseText, textToBytes } from '../../../../../src/domain/text.ts';
 const prefix = (name: string) => prefixRange(textToBytes(name));
 const key = (name: string) => keyRange(parseText(name));
 
-describe('ranges that a role has', () => {
+describe('key range coverage', () => {
   test.each([
     ['a prefix has the keys below it', [prefix('/locks/')], key('/locks/a'), true],
     ['a prefix has the prefixes below it', [prefix('/locks/')], prefix('/locks/a/'), true],

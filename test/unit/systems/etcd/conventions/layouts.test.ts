@@ -1,4 +1,4 @@
-/** The etcd decoders on records of any shape. */
+/** Tests the etcd decoders on arbitrary records. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { etcdConventions } from '../../../../../src/systems/etcd/conventions/built-in.ts';
@@ -29,7 +29,7 @@ test('no convention throws on arbitrary keys, values and leases', () => {
   );
 });
 
-test('every name can have a queue below it, and is found again from the key of a contender', () => {
+test("recovers any lock name from a contender's key", () => {
   fc.assert(
     fc.property(bytes, fc.bigInt({ min: 1n, max: 2n ** 63n - 1n }), (name, lease) => {
       fc.pre(name !== '');

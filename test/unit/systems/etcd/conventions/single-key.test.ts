@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { pythonEtcd3 } from '../../../../../src/systems/etcd/conventions/single-key.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
 
-test('what an operator holds in the place of a python-etcd3 lock is shown as it was written', () => {
+test('shows an operator hold on a python-etcd3 lock verbatim', () => {
   const value = parseText('fencepost-hold:ann@ops-1:1f3a');
   const key = parseText('/locks/payroll');
   const revisions = { createRevision: 2n, modRevision: 3n, version: 2n, lease: 7n };

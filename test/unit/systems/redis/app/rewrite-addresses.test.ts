@@ -64,7 +64,7 @@ it.each<[string, string | undefined, (host: string, port: number) => string]>([
     expect(rewrite(reply(host, 7001), command)).toBe(reply(proxy.host, proxy.port));
 });
 
-it('takes an address without a host for the host that sent it', () => {
+it('uses the sending server for an address without a host', () => {
   expect(rewrite('-MOVED 1 :7001\r\n', 'GET k')).toBe('-MOVED 1 127.0.0.1:40001\r\n');
   expect(rewrite('*2\r\n_\r\n:7001\r\n', 'CLUSTER')).toBe(`*2\r\n${bulk(proxy.host)}:40001\r\n`);
 });

@@ -23,13 +23,13 @@ function judge(id: string, of: AuditFacts): Judgement {
   return judgement;
 }
 
-/** A lock with a counter beside it, which lasts where no replica could take over. */
+/** Adds a fence counter and removes the replicas, so that no failover can roll it back. */
 function counting({ redis, ...changes }: Changes = {}): Changes {
   const fenceKeys = known([{ key: stringToText('{a}:fence'), ttlMs: undefined }]);
   return { info: { connected_slaves: '0' }, ...changes, redis: { fenceKeys, ...redis } };
 }
 
-/** What of a sound server has to change so that the check fails, and words of what it then says. */
+/** Changes to a healthy server that make each check fail, with part of the expected finding. */
 const failing: readonly (readonly [id: string, title: string, change: Changes, found: string])[] = [
   [
     'R01',
@@ -210,7 +210,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
 ];
 
 describe('every check', () => {
-  test.each(redisChecks.map(({ id }) => id))('%s passes on a sound server', (id) => {
+  test.each(redisChecks.map(({ id }) => id))('%s passes on a healthy server', (id) => {
     expect(judge(id, facts(id === 'R18' ? counting() : {}))).toMatchObject({ state: 'pass' });
   });
 
@@ -221,18 +221,18 @@ describe('every check', () => {
     expect(judgement.evidence).not.toHaveLength(0);
   });
 
-  test('has a failing case above', () => {
+  test('has a failing test case', () => {
     expect(new Set(failing.map(([id]) => id))).toEqual(new Set(redisChecks.map(({ id }) => id)));
   });
 
   test.each(redisChecks.map(({ id }) => id))(
-    '%s is unknown, with what would answer it, when everything was refused',
+    '%s is unknown, with a remedy, when all queries are denied',
     (id) => {
       expect(judge(id, refusedFacts())).toMatchObject({ state: 'unknown', remedy: 'needs +it' });
     },
   );
 
-  test('has an id of its own, in order', () => {
+  test('has a unique ID, in sorted order', () => {
     const ids = redisChecks.map(({ id }) => id);
     expect(ids).toEqual([...new Set(ids)].sort());
   });
@@ -241,21 +241,21 @@ describe('every check', () => {
 describe('a managed server that hides CONFIG', () => {
   const hidden = facts({ redis: { settings: new Map() } });
 
-  test('is judged by INFO where INFO tells the same', () => {
+  test('is checked with INFO where possible', () => {
     expect(judge('R04', hidden).state).toBe('pass');
   });
 
-  test('is unknown where only CONFIG would tell', () => {
+  test('is unknown for checks that require CONFIG', () => {
     for (const id of ['R10', 'R11', 'R13', 'R20']) expect(judge(id, hidden).state).toBe('unknown');
   });
 
-  test('fails without an append-only file, which INFO tells', () => {
+  test('fails R11 if INFO reports no append-only file', () => {
     const info = known(new Map([['aof_enabled', stringToText('0')]]));
     expect(judge('R11', facts({ redis: { settings: new Map(), info } })).state).toBe('fail');
   });
 });
 
-describe('an answer that is no number', () => {
+describe('a non-numeric reply', () => {
   test.each([
     ['R05', { info: { used_memory: 'much' } }],
     ['R06', { info: { evicted_keys: '' } }],
@@ -263,54 +263,54 @@ describe('an answer that is no number', () => {
     ['R14', { info: { latest_fork_usec: '-1' } }],
     ['R20', { settings: { timeout: 'never' } }],
     ['R21', { info: { redis_version: 'unstable' } }],
-  ] as const)('leaves %s unknown, neither passed nor failed', (id, changes) => {
+  ] as const)('makes %s unknown', (id, changes) => {
     expect(judge(id, facts(changes)).state).toBe('unknown');
   });
 });
 
-describe('what a primary without its replicas is told', () => {
-  test('passes while it refuses to write without them', () => {
+describe('a primary without connected replicas', () => {
+  test('passes R10 if it refuses writes without them', () => {
     expect(judge('R10', facts({ info: { connected_slaves: '0' } })).state).toBe('pass');
   });
 });
 
-describe('the memory of the machine', () => {
-  test('is not asked for where maxmemory is set', () => {
+describe('total system memory', () => {
+  test('is not required if maxmemory is set', () => {
     expect(judge('R05', facts({ info: { total_system_memory: '' } })).state).toBe('pass');
   });
 });
 
-describe('what does not apply', () => {
-  test('replicas to write, where there are none', () => {
+describe('non-applicable checks', () => {
+  test('R10 without replicas', () => {
     const alone = { info: { connected_slaves: '0' }, settings: { 'min-replicas-to-write': '0' } };
     expect(judge('R10', facts(alone)).state).toBe('not-applicable');
   });
 
-  test('forks, where there was none', () => {
+  test('R14 without forks', () => {
     expect(judge('R14', facts({ info: { total_forks: '0' } })).state).toBe('not-applicable');
   });
 
-  test('TTLs, where there is no lock', () => {
+  test('R01 without locks', () => {
     expect(judge('R01', facts({ locks: lockSample([]) })).state).toBe('not-applicable');
   });
 });
 
-describe('half of the truth is no pass', () => {
-  test('a part of the locks, all of them sound', () => {
+describe('incomplete data gives unknown', () => {
+  test('for a partial lock sample without findings', () => {
     const some = lockSample([lock('a', 9000)], false);
     for (const id of ['R01', 'X02']) {
       expect(judge(id, facts({ locks: some })).state).toBe('unknown');
     }
   });
 
-  test('a slow log that leaves out what would be too slow', () => {
+  test('for a slow log that is disabled or has too high a threshold', () => {
     for (const threshold of ['-1', '5000000']) {
       const quiet = facts({ settings: { 'slowlog-log-slower-than': threshold } });
       expect(judge('R13', quiet).state).toBe('unknown');
     }
   });
 
-  test('a role that only INFO would tell, when it is refused too', () => {
+  test('for the role only if both ROLE and INFO are denied', () => {
     const refused = unknown('refused', 'needs +role');
     const { state } = judge('R09', facts({ redis: { role: refused } }));
     expect(state).toBe('pass');
@@ -321,11 +321,11 @@ describe('half of the truth is no pass', () => {
 describe('clear text', () => {
   const local = { redis: { encrypted: false }, settings: { bind: '127.0.0.1 -::1' } };
 
-  test('is nobody else’s to read on loopback', () => {
+  test('passes on loopback', () => {
     expect(judge('R16', facts(local)).state).toBe('pass');
   });
 
-  test('is unknown where the address is not told', () => {
+  test('is unknown if the bind address is unavailable', () => {
     const of = facts({ redis: { encrypted: false, settings: new Map() } });
     expect(judge('R16', of).state).toBe('unknown');
   });

@@ -1,4 +1,4 @@
-/** Checks of Redis servers that belong together: what is judged of all, and of each. */
+/** Tests group-wide and per-server checks of Sentinel, Cluster and Redlock deployments. */
 import { describe, expect, test } from 'vitest';
 import type { AuditFacts, LockSample } from '../../../../../src/audit/check.ts';
 import { checksOf, findCheck } from '../../../../helpers/audit-checks.ts';
@@ -206,8 +206,8 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
 const own = new Set(failing.map(([id]) => id));
 const sound: Readonly<Record<string, AuditFacts>> = { S: sentinels(), C: cluster(), K: redlock() };
 
-describe('every check of servers that belong together', () => {
-  test.each([...own])('%s passes on sound ones', (id) => {
+describe('every group check', () => {
+  test.each([...own])('%s passes on a healthy group', (id) => {
     expect(judge(id, sound[id.charAt(0)] ?? redlock())).toMatchObject({ state: 'pass' });
   });
 
@@ -220,13 +220,13 @@ describe('every check of servers that belong together', () => {
     expect(judgement.evidence).not.toHaveLength(0);
   });
 
-  test('has a failing case above', () => {
+  test('has a failing test case', () => {
     const all = (['redis-sentinel', 'redis-cluster', 'redlock'] as const).flatMap(checksOf);
     const special = all.filter(({ kinds }) => kinds.length === 1).map(({ id }) => id);
     expect(own).toEqual(new Set(special));
   });
 
-  test('is unknown where nothing was told', () => {
+  test('is unknown when all queries are denied', () => {
     const silent: RedisNode = { endpoint: '10.0.0.1:6379', facts: refused };
     const word = { sentinel: '10.0.0.1:26379', word: refused };
     const none: Readonly<Record<string, AuditFacts<RedisGroupFacts>>> = {
@@ -244,21 +244,21 @@ describe('every check of servers that belong together', () => {
       },
       K: redlock([silent], refused),
     };
-    // What the target itself names is never unknown.
+    // K01 and K03 use only the target's endpoints, so they are never unknown.
     for (const id of [...own].filter((one) => one !== 'K01' && one !== 'K03')) {
       expect([id, judge(id, none[id.charAt(0)] ?? redlock()).state]).toEqual([id, 'unknown']);
     }
   });
 });
 
-describe('a check of one server, asked of several', () => {
+describe('a per-server check on a group', () => {
   const replica: Changes = { redis: { role: known('replica') } };
 
-  test('passes when it passes on each, and is said once where it is the same', () => {
+  test('passes if every server passes, and merges identical findings', () => {
     expect(judge('R09', redlock())).toMatchObject({ state: 'pass', found: 'primary' });
   });
 
-  test('fails when one fails, and names it', () => {
+  test('fails if one server fails, and names it', () => {
     expect(judge('R09', redlock([node(1), node(2, replica), node(3)]))).toMatchObject({
       state: 'fail',
       found: '10.0.0.2:6379: replica',
@@ -266,7 +266,7 @@ describe('a check of one server, asked of several', () => {
     });
   });
 
-  test('counts those that fail alike', () => {
+  test('counts servers with the same failure', () => {
     const found = judge(
       'R21',
       redlock([1, 2].map((n) => node(n, { info: { redis_version: '5.0.1' } })).concat(node(3))),
@@ -277,12 +277,12 @@ describe('a check of one server, asked of several', () => {
     });
   });
 
-  test('is unknown, not failed, where an account may not ask for the quorum', () => {
+  test('is unknown if the quorum query is denied', () => {
     const { state } = judge('S04', sentinels({ ckquorum: refused }));
     expect(state).toBe('unknown');
   });
 
-  test('is unknown, not passed, when one does not answer', () => {
+  test('is unknown if one server does not reply', () => {
     const silent: RedisNode = { endpoint: '10.0.0.2:6379', facts: refused };
     expect(judge('R09', redlock([node(1), silent, node(3)]))).toMatchObject({
       state: 'unknown',
@@ -291,7 +291,7 @@ describe('a check of one server, asked of several', () => {
     });
   });
 
-  test('holds of the account, too', () => {
+  test('checks the account on every server', () => {
     const wide = node(2, { redis: { mayWrite: known(true) } });
     expect(judge('X03', redlock([node(1), wide, node(3)])).state).toBe('fail');
   });

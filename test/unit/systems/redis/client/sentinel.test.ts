@@ -1,4 +1,4 @@
-/** What is made of the words of several sentinels, which hear of a failover one after the other. */
+/** Tests how reports are combined from sentinels that learn of a failover at different times. */
 import { describe, expect, test } from 'vitest';
 import {
   health,
@@ -25,7 +25,7 @@ function view(...[first, ...rest]: [SentinelReport, ...SentinelReport[]]): Senti
   return { name: 'mymaster', primary: first.primary, reports: [first, ...rest], silent: [] };
 }
 
-describe('whether a server is the primary still', () => {
+describe('stillPrimary', () => {
   const replacing = { flags: ['master', 'failover_in_progress'], configEpoch: 5 };
   test.each<[string, SentinelView, boolean]>([
     ['all name it', view(names(old), names(old), names(old)), true],
@@ -45,13 +45,13 @@ describe('whether a server is the primary still', () => {
     expect(stillPrimary(seen, '10.0.0.1:6379').can).toBe(can);
   });
 
-  test('the new one is, while replicas are still told of it', () => {
+  test('accepts the new primary while replicas are being reconfigured', () => {
     const seen = view(names(next, { configEpoch: 5 }), names(old, replacing));
     expect(stillPrimary(seen, '10.0.0.2:6379')).toEqual({ can: true });
   });
 });
 
-test('a sentinel that was started again is no failover', () => {
+test('a restarted sentinel is not mistaken for a failover', () => {
   const young = names(old, { primaryForMs: 2_000 });
   expect(health(view(young, names(old), names(old)))).toEqual({ can: true });
   expect(health(view(young, young, names(old)))).toMatchObject({

@@ -1,4 +1,4 @@
-/** Key names of our fenced lock: they must be read back from any name. */
+/** Tests the key names of fencepost's fenced lock. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
@@ -6,7 +6,7 @@ import {
   parseFencedKey,
 } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
 
-test('every key of a lock gives back its name and its part, whatever the name holds', () => {
+test('every key parses back to its lock name and part', () => {
   fc.assert(
     fc.property(fc.string({ minLength: 1 }), (name) => {
       const keys = fencedKeys(name);
@@ -17,7 +17,7 @@ test('every key of a lock gives back its name and its part, whatever the name ho
   );
 });
 
-test('keys of other layouts, and one without a name, are none of ours', () => {
+test('rejects other key formats and an empty name', () => {
   expect(parseFencedKey('lock:orders')).toBeUndefined();
   expect(parseFencedKey('fencepost:{}:lock')).toBeUndefined();
   expect(parseFencedKey('fencepost:{a}:other')).toBeUndefined();

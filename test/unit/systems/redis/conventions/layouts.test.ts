@@ -1,4 +1,4 @@
-/** Redis layouts as pure decoders: records as the libraries write them, and look-alikes. */
+/** Tests the Redis decoders on records as libraries write them, and on look-alikes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { placeInValue, weakness } from '../../../../../src/locks/conventions/owner-shape.ts';
@@ -44,13 +44,13 @@ function beside(
 }
 
 describe('Redisson', () => {
-  test('one owner with a count is a lock, surely with its own kind of id, less so with another', () => {
+  test('matches one owner with a count, with confidence based on ID format and TTL', () => {
     expect(redisson.matches(hash('order:42', { [owner]: '3' }, 30_000))).toBe('high');
     expect(redisson.matches(hash('invoice', { '7d1b-uuid:31': '2' }, 30_000))).toBe('medium');
     expect(redisson.matches(hash('invoice', { '7d1b-uuid:31': '2' }))).toBe('low');
   });
 
-  test('hashes of anything else are not claimed', () => {
+  test('does not match other hashes', () => {
     const others = [
       { name: 'Ada', age: '36' },
       { 'item:12': '3' },
@@ -64,7 +64,7 @@ describe('Redisson', () => {
     }
   });
 
-  test('a name that has braces of its own gets none around it', () => {
+  test('adds braces to auxiliary keys only if the name has none', () => {
     const keys = (name: string) => redisson.siblings(hash(name, {})).map((one) => String(one.key));
     expect(keys('order:45')).toContain('redisson_lock_token:{order:45}');
     expect(keys('{tenant1}:job')).toContain('redisson_lock_token:{tenant1}:job');
@@ -74,7 +74,7 @@ describe('Redisson', () => {
     expect(redisson.helperOf(parseText('order:44'))).toBeUndefined();
   });
 
-  test('a token beside it makes it a fenced lock, whose counter a release raises and never deletes', () => {
+  test('detects a fenced lock by its counter, which a release increments and keeps', () => {
     const token = parseText('redisson_lock_token:{order:45}');
     const record = beside(hash('order:45', { [owner]: '1' }, 30_000), [
       { key: token, value: parseText('17') },
@@ -87,7 +87,7 @@ describe('Redisson', () => {
     expect(redisson.release(record, decoded)).toMatchObject({ fenceKey: token, alsoDelete: [] });
   });
 
-  test('a queue makes it a fair lock: waiters in order, the stale one marked, the head woken', () => {
+  test('orders the waiters of a fair lock, flags stale ones and wakes the queue', () => {
     const record = beside(hash('order:44', { [owner]: '1' }, 30_000), [
       {
         key: parseText('redisson_lock_queue:{order:44}'),
@@ -118,11 +118,11 @@ describe('Redisson', () => {
     });
   });
 
-  test('without word of its subscribers, waiters are unknown and not zero', () => {
+  test('reports waiters as unknown without a subscriber count', () => {
     expect(redisson.decode(hash('order:42', { [owner]: '1' }, 1)).waiters.kind).toBe('unknown');
   });
 
-  test('in a read/write lock the mode is no holder, and each reader has its own time', () => {
+  test('decodes per-reader leases and does not treat the mode field as a holder', () => {
     const record = beside(
       hash('catalog', { mode: 'read', 'r1-uuid:5': '1', 'r2-uuid:9': '1' }, 600_000),
       [{ key: parseText('{catalog}:r1-uuid:5:rwlock_timeout:1'), ttlMs: 600_000 }],
@@ -148,7 +148,7 @@ describe('Redisson', () => {
     });
   });
 
-  test('a writer that also reads is one owner, and its read time falls with the lock', () => {
+  test('treats a writer that also reads as exclusive and deletes its read timeout on release', () => {
     const timeout = parseText(`{doc:3}:${owner}:rwlock_timeout:1`);
     const record = beside(
       hash('doc:3', { mode: 'write', [`${owner}:write`]: '1', [owner]: '1' }, 30_000),
@@ -180,7 +180,7 @@ describe('owner values', () => {
     'app-7.internal.example.com',
     '10.0.3.7',
     '9f3c',
-  ])('%j does not tell one holder from the next', (value) => {
+  ])('%j does not distinguish holders', (value) => {
     expect(weakness(parseText(value))).toBeTypeOf('string');
   });
 
@@ -195,7 +195,7 @@ describe('owner values', () => {
     expect(weakness(parseText(value))).toBeUndefined();
   });
 
-  test('raw bytes look random, and a host is read where the value names one', () => {
+  test('treats raw bytes as random and extracts a host if present', () => {
     const uuid1 = [0xee, 0xca, 0xda, 8, 0xed, 0xff, 0x11, 0xf1, 0x8b, 0x55, 2, 0xfc, 0, 0, 0, 1];
     expect(weakness(bytesToText(Uint8Array.from(uuid1)))).toBeUndefined();
     expect(placeInValue(parseText('10.0.3.7:4711:abc'))).toMatchObject({
@@ -210,7 +210,7 @@ describe('owner values', () => {
     });
   });
 
-  test('only a token alone is said to name no host', () => {
+  test('reports "no host name" only for a bare token', () => {
     const noHost = { kind: 'unknown', reason: 'the owner value contains no host name' };
     for (const token of ['7a02be10c4d14f6b', '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5']) {
       expect(placeInValue(parseText(token))).toMatchObject(noHost);
@@ -224,7 +224,7 @@ describe('owner values', () => {
   });
 });
 
-/** Keys that layouts are told by. */
+/** Keys that match the patterns of known conventions. */
 const telling = [
   'fencepost:{a}:lock',
   'a',
@@ -248,7 +248,7 @@ const telling = [
   'app-cache-a1',
 ];
 
-/** What is read beside a record: a key of any type, or a channel. */
+/** Generates a record's auxiliary key of any type, or a channel. */
 function sibling(text: fc.Arbitrary<Text>): fc.Arbitrary<RedisSibling> {
   return fc.record({
     key: fc.constantFrom(...telling.map(parseText)),
@@ -261,7 +261,7 @@ function sibling(text: fc.Arbitrary<Text>): fc.Arbitrary<RedisSibling> {
   });
 }
 
-test('no layout throws on any record, and all it says is safe to print', () => {
+test('no convention throws on arbitrary records or returns control characters', () => {
   const text = fc.uint8Array({ maxLength: 40 }).map(bytesToText);
   const record = fc.record({
     system: fc.constant('redis' as const),

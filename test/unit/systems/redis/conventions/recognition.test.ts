@@ -1,4 +1,4 @@
-/** The decision table: whose lock a string is, how sure that is, and what else it could be. */
+/** Tests the convention, confidence and candidates recognized for Redis strings. */
 import { describe, expect, test } from 'vitest';
 import { recognise } from '../../../../../src/systems/redis/backend/recognise.ts';
 import { ConventionSet } from '../../../../../src/locks/conventions/convention-set.ts';
@@ -29,7 +29,7 @@ function verdict(key: string, value: string): readonly unknown[] | undefined {
   return found && [found.convention.id, found.confidence, ...found.candidates];
 }
 
-describe('a string is told by its value', () => {
+describe('recognition by value', () => {
   test.each([
     [`ADDED:2030-01-01T00:00:00.000Z@node-1:${uuid}`, ['shedlock-redis', 'high']],
     ['NODE-1_4242_0123456789abcdef0123456789abcdef', ['distributed-lock-mutex', 'high']],
@@ -39,21 +39,21 @@ describe('a string is told by its value', () => {
     ['AAECAwQFBgcICQoLDA0ODwABCDEFGH', ['bsm-redislock', 'low', 'plain']],
     [uuid1, ['redis-py', 'medium']],
     ['0123456789abcdef0123456789abcdef', ['node-redlock', 'low', 'plain']],
-    // Version 1 and its variant, made in the year 3211: sixteen random bytes.
+    // Valid UUIDv1 version and variant, but dated in the year 3211, so treated as random.
     ['5f1d3a2ab0c215eea1b20242ac120002', ['node-redlock', 'low', 'plain']],
     [uuid, ['uuid-string', 'low', 'redlock-rb', 'aioredlock', 'plain']],
   ])('%s', (value, expected) => {
     expect(verdict('job', value)).toEqual(expected);
   });
 
-  test('an ordinary value is nobody’s', () => {
+  test('an ordinary value is not recognized', () => {
     for (const value of ['worker', '17', '{"a":1}', 'true', '2026-12-02T04:10:00Z']) {
       expect(verdict('job', value)).toBeUndefined();
     }
   });
 });
 
-describe('its key tells more', () => {
+describe('recognition by key and value', () => {
   test.each([
     ['redlock:invoice', uuid, ['redlock-net', 'medium', 'pottery']],
     ['{hangfire}:job', uuid, ['hangfire', 'high']],
@@ -84,7 +84,7 @@ describe('its key tells more', () => {
   });
 });
 
-describe('a name that says lock makes a string one, and every library that fits is a candidate', () => {
+describe('recognition by a lock-like name, with matching libraries as candidates', () => {
   test.each([
     ['lock:import', 'worker', ['plain', 'medium', 'python-redis-lock']],
     ['report:lock', '7a02be10c4d14f6b', ['plain', 'medium']],

@@ -23,23 +23,23 @@ const absent = (atMs: number): Poll => ({
   leaseMs: undefined,
 });
 
-describe('how a hold ended, from looks at the record', () => {
-  test('expired needs a falling TTL and an end after the deadline', () => {
+describe('LockTrack', () => {
+  test('expired requires a decreasing TTL and an end after the deadline', () => {
     expect(track(held(0, 500), held(300, 200), absent(510)).end(a).cause).toBe('expired');
     expect(track(held(0, 500), held(300, 200), held(510, 400, b)).end(a).cause).toBe('expired');
   });
 
-  test('one look alone does not show that the TTL fell', () => {
+  test('a single poll does not prove expiry', () => {
     expect(track(held(0, 500), absent(510)).end(a).cause).toBe('unknown');
   });
 
-  test('one look does, where the record says how long the lease was', () => {
+  test('a single poll proves expiry if its TTL is below the stored lease length', () => {
     const look = { ...held(10, 490), leaseMs: 500 };
     expect(track(look, absent(510)).end(a).cause).toBe('expired');
     expect(track({ ...look, ttlMs: 500 }, absent(520)).end(a).cause).toBe('unknown');
   });
 
-  test('gone before its deadline is removed early, whoever follows', () => {
+  test('an end before the deadline is an early removal, with or without a successor', () => {
     expect(track(held(0, 500), held(300, 200), absent(499)).end(a).cause).toBe('removed-early');
     expect(track(held(0, 500), held(1, 499), held(2, 500, b)).end(a).cause).toBe('removed-early');
   });
@@ -53,7 +53,7 @@ describe('how a hold ended, from looks at the record', () => {
     expect(track(held(0, undefined), absent(10_000)).end(a).cause).toBe('removed-early');
   });
 
-  test('nothing is said of an owner never seen, or still there', () => {
+  test('the cause is unknown for an owner that was never seen or still holds', () => {
     expect(track(absent(0)).end(a).cause).toBe('unknown');
     expect(track(held(0, 500)).end(a).cause).toBe('unknown');
   });

@@ -6,7 +6,7 @@ const owner = stringToText('a');
 /** Clocks of the five servers, hours apart. */
 const clocks = [0, 1, 2, 3, 4].map((server) => server * 3_600_000);
 
-/** Two looks at a falling TTL of 500 ms on each of `servers`, then gone at `goneMs` each. */
+/** Polls a 500 ms lease twice on each server, then finds it absent at that server's `goneMs`. */
 function heldUntil(servers: readonly number[], goneMs: readonly (number | undefined)[]) {
   const track = new RedlockTrack(5, 3);
   const look = (server: number, atMs: number, ttlMs: number | undefined) => {
@@ -24,20 +24,20 @@ function heldUntil(servers: readonly number[], goneMs: readonly (number | undefi
   return track.end(owner);
 }
 
-describe('how a hold on several servers ended', () => {
-  test('expired where each ran out by its own clock, whatever the others show', () => {
+describe('RedlockTrack', () => {
+  test("reports expiry using each server's own clock", () => {
     expect(heldUntil([0, 1, 2, 3, 4], [510, 501, 500, 505, 520])).toMatchObject({
       cause: 'expired',
       witness: expect.stringMatching(/^on 5 of 5 servers: /) as unknown,
     });
   });
 
-  test('expired as soon as too few are left, though the rest still has it', () => {
+  test('reports expiry as soon as the majority is lost', () => {
     expect(heldUntil([0, 1, 2, 3, 4], [501, 501, 501]).cause).toBe('expired');
     expect(heldUntil([0, 1, 2], [501]).cause).toBe('expired');
   });
 
-  test('removed early when early removals alone left no majority', () => {
+  test('reports an early removal if early removals alone lose the majority', () => {
     expect(heldUntil([0, 1, 2, 3, 4], [400, 400, 400, 505, 505]).cause).toBe('removed-early');
     expect(heldUntil([0, 1, 2], [505, 400, 505]).cause).toBe('removed-early');
   });
@@ -46,7 +46,7 @@ describe('how a hold on several servers ended', () => {
     expect(heldUntil([0, 1, 2, 3, 4], [400, 505, 505, 505, 505]).cause).toBe('expired');
   });
 
-  test('unknown while a majority has it, and of an owner never seen', () => {
+  test('reports unknown while a majority holds, or if the owner was never seen', () => {
     expect(heldUntil([0, 1, 2, 3, 4], [501, 501]).cause).toBe('unknown');
     expect(heldUntil([], []).cause).toBe('unknown');
   });

@@ -12,7 +12,7 @@ import {
   zooKeeperFacts,
 } from '../../../../helpers/zookeeper-audit-facts.ts';
 
-// X01 is about the profile alone: declared.test.ts.
+// X01 concerns the profile and is tested in declared.test.ts.
 const ids = checksOf('zookeeper').flatMap(({ id }) => (id === 'X01' ? [] : id));
 
 function judge(id: string, of: AuditFacts, leaseMs = 20_000): Judgement {
@@ -167,8 +167,8 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
   ],
 ];
 
-describe('every check of ZooKeeper', () => {
-  test.each(ids)('%s passes on a sound one', (id) => {
+describe('every ZooKeeper check', () => {
+  test.each(ids)('%s passes on a healthy ensemble', (id) => {
     expect(judge(id, zooKeeperFacts())).toMatchObject({ state: 'pass' });
   });
 
@@ -179,12 +179,12 @@ describe('every check of ZooKeeper', () => {
     expect(judgement.evidence).not.toHaveLength(0);
   });
 
-  test('has a failing case above', () => {
+  test('has a failing test case', () => {
     expect(new Set(failing.map(([id]) => id))).toEqual(new Set(ids));
   });
 
-  // What a member tells of itself is what Z11 is about: that it tells nothing is no hole there.
-  test.each(ids.filter((id) => id !== 'Z11'))('%s is unknown when all was refused', (id) => {
+  // Z11 checks whether members report their status, so a missing report is a finding.
+  test.each(ids.filter((id) => id !== 'Z11'))('%s is unknown when all queries are denied', (id) => {
     expect(judge(id, refusedZooKeeper())).toMatchObject({
       state: 'unknown',
       remedy: 'needs it',
@@ -192,8 +192,8 @@ describe('every check of ZooKeeper', () => {
   });
 });
 
-describe('half of the truth is no pass', () => {
-  test('members that the target does not name', () => {
+describe('incomplete data gives unknown', () => {
+  test('if the target omits members', () => {
     const of = zooKeeperFacts({ members: [zkMember(1)] });
     expect(judge('Z02', of)).toMatchObject({
       state: 'unknown',
@@ -201,7 +201,7 @@ describe('half of the truth is no pass', () => {
     });
   });
 
-  test('queues of which a part was looked at', () => {
+  test('if only some queues were checked', () => {
     const some = partial(
       [{ lock: stringToText('/locks/a'), stranded: [] }],
       'only 20 of 40 queues were checked',
@@ -209,13 +209,13 @@ describe('half of the truth is no pass', () => {
     expect(judge('Z07', zooKeeperFacts({ queues: some })).state).toBe('unknown');
   });
 
-  test('settings that the AdminServer leaves out', () => {
+  test('if the AdminServer omits a setting', () => {
     const settings = known(new Map([['tickTime', stringToText('2000')]]));
     const members = [{ ...zkMember(1), settings }];
     expect(judge('Z15', zooKeeperFacts({ members })).state).toBe('unknown');
   });
 
-  test('properties that only the AdminServer tells', () => {
+  test('if AdminServer properties are unavailable', () => {
     const members = [{ ...zkMember(1), properties: unknown('refused', 'open it') }];
     expect(judge('Z13', zooKeeperFacts({ members }))).toMatchObject({
       state: 'unknown',
@@ -224,9 +224,9 @@ describe('half of the truth is no pass', () => {
   });
 });
 
-describe('what does not apply', () => {
+describe('non-applicable checks', () => {
   test.each(['Z03', 'Z04', 'Z07', 'Z08', 'Z09', 'Z10', 'Z14'])(
-    '%s, where there is no lock',
+    '%s without locks',
     (id) => {
       const none = {
         sessions: known([]),
@@ -238,7 +238,7 @@ describe('what does not apply', () => {
     },
   );
 
-  test('followers of a server that stands alone', () => {
+  test('Z02 on a standalone server', () => {
     expect(judge('Z02', zooKeeperFacts({ voters: known([]) })).state).toBe('not-applicable');
   });
 });

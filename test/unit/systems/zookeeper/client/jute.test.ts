@@ -13,7 +13,7 @@ const frame = new JuteWriter()
   .frame();
 
 describe('jute', () => {
-  test('numbers beyond 2^53 and texts come back as they were written', () => {
+  test('round-trips strings and numbers beyond 2^53', () => {
     const reader = new JuteReader(
       new JuteWriter()
         .int(-7)
@@ -24,11 +24,11 @@ describe('jute', () => {
     expect([reader.int(), reader.long(), reader.string()]).toEqual([-7, -(2n ** 62n), 'é']);
   });
 
-  test('a null text is an empty one', () => {
+  test('reads a null string as empty', () => {
     expect(new JuteReader(new JuteWriter().int(-1).frame()).string()).toBe('');
   });
 
-  test('frames come out whole wherever the stream was cut', () => {
+  test('reassembles frames at every split position', () => {
     const stream = Buffer.concat([frame, frame]);
     for (let cut = 0; cut <= stream.length; cut += 1) {
       const frames = new JuteFrames();
@@ -37,7 +37,7 @@ describe('jute', () => {
     }
   });
 
-  test('a frame that ends inside a value is refused', () => {
+  test('rejects a frame that ends inside a value', () => {
     const reader = new JuteReader(new JuteWriter().int(100).frame());
     expect(() => reader.bytes()).toThrow(RangeError);
   });

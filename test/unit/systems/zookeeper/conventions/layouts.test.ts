@@ -1,4 +1,4 @@
-/** What each ZooKeeper layout says of records that the shared fixtures do not show. */
+/** Tests ZooKeeper conventions on records that the shared fixtures do not cover. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
@@ -60,7 +60,7 @@ describe('Curator', () => {
     ],
   };
 
-  test('a semaphore is called by its path, its permits hold, and the gate beside them has the waiters in order', () => {
+  test("decodes a semaphore's name, permit holders and ordered gate waiters", () => {
     const permits = [
       child(`${guid('2')}lease-0000000001`, '10.0.0.2', 5n),
       child(`${guid('1')}lease-0000000000`, '10.0.0.1', 4n),
@@ -76,7 +76,7 @@ describe('Curator', () => {
     expect(curatorSemaphore.gate?.semaphoreAt(parseText('/locks'))).toBeUndefined();
   });
 
-  test('whoever is first at the gate waits with its permit’s node, which is no permit yet', () => {
+  test("does not count the first waiter's pending permit node as a holder", () => {
     const taken = child(`${guid('1')}lease-0000000000`, '10.0.0.1', 4n, 1n);
     const at = { ...gate, children: [child(`${guid('2')}lock-0000000001`, '10.0.0.2', 5n, 2n)] };
     const read = (czxid: bigint, session: bigint) => {
@@ -94,7 +94,7 @@ describe('Curator', () => {
       ],
     });
     expect(waits.notes[0]?.text).toContain('1 permit taken');
-    // Of another session, or older than its place at the gate, it is a permit.
+    // The node is a permit if it has another session or predates the gate node.
     expect(valueOf(read(6n, 3n).holders)).toHaveLength(2);
     expect(valueOf(read(4n, 2n).holders)).toHaveLength(2);
     const alone = child(`${guid('2')}lease-0000000001`, '10.0.0.2', 6n, 2n);
@@ -108,14 +108,14 @@ describe('Curator', () => {
     expect(codes(decoded.notes)).toContain('nobody-holds');
   });
 
-  test('a mutex below the registry of Spring Integration is called after it', () => {
+  test('labels a mutex under the Spring Integration registry', () => {
     const holder = [child(`${guid('1')}lock-0000000000`, '10.0.0.1', 4n)];
     const spring = curatorMutex.decode(record('/SpringIntegration-LockRegistry/job', holder));
     expect(spring.title).toBe('Spring Integration lock (Curator mutex)');
     expect(curatorMutex.decode(record('/locks/job', holder)).title).toBeUndefined();
   });
 
-  test('a reader behind the writer of its own session may hold the lock as well, another one not', () => {
+  test('notes that a reader may already hold the lock if its session is the writer', () => {
     const decoded = curatorReadWriteLock.decode(
       record('/rw', [
         child(`${guid('1')}__WRIT__0000000000`, 'a', 4n, 1n),
@@ -131,7 +131,7 @@ describe('Curator', () => {
 });
 
 describe('kazoo', () => {
-  test('a semaphore says how many permits there are, and has its waiters at the gate lock', () => {
+  test("decodes a semaphore's permit total and gate waiters", () => {
     const gate = {
       path: parseText('/k/sem-__lock__'),
       children: [child(`${hex('3')}__lock__0000000004`, 'node-3', 9n)],
@@ -148,7 +148,7 @@ describe('kazoo', () => {
 });
 
 describe('DistributedLock (.NET)', () => {
-  test('who has marked its node holds the semaphore, also behind one that has not', () => {
+  test('a node marked ACQUIRED holds the semaphore even behind an unmarked one', () => {
     const decoded = distributedLockSemaphore.decode(
       record('/s', [
         child('semaphore-0000000001', '', 4n),
@@ -159,14 +159,14 @@ describe('DistributedLock (.NET)', () => {
     expect(decoded.waiters).toMatchObject({ list: [{ owner: 'semaphore-0000000001' }] });
   });
 
-  test('a bare lock- node has two claims that are equally sure', () => {
+  test('a bare lock- node matches two conventions with equal confidence', () => {
     const bare = record('/m', [child('lock-0000000000', '', 4n)]);
     const claims = zookeeperConventions.filter((one) => one.matches(bare) === 'medium');
     expect(claims.map(({ id }) => id)).toEqual(['distributed-lock-mutex', 'bare-lock']);
   });
 });
 
-describe('A recipe of unknown making', () => {
+describe('generic sequential nodes', () => {
   test.each([
     ['n-0000000001', 1],
     ['n_0000000001', 1],
@@ -181,7 +181,7 @@ describe('A recipe of unknown making', () => {
     expect(sequentialNodes.contender(parseText(name))?.sequence).toBe(sequence);
   });
 
-  test('the first that was made holds, whatever stands before the number', () => {
+  test('the oldest node holds the lock', () => {
     const decoded = sequentialNodes.decode(
       record('/locks/a', [child('n-0000000001', 'b', 5n), child('n-0000000000', 'a', 4n)]),
     );
@@ -194,7 +194,7 @@ describe('Hadoop', () => {
   const lock = child('ActiveStandbyElectorLock', 'nn1', 4n);
   const breadcrumb = child('ActiveBreadCrumb', 'nn1', 5n, 0n);
 
-  test('a breadcrumb without the lock node is a crashed active that awaits fencing, and nothing to release', () => {
+  test('a breadcrumb without the lock node is free and awaiting fencing', () => {
     const decoded = hadoopElector.decode(record('/hadoop-ha/c1', [breadcrumb]));
     expect(decoded.state).toBe('free');
     expect(valueOf(decoded.holders)).toEqual([]);
@@ -202,7 +202,7 @@ describe('Hadoop', () => {
     expect(decoded.notes[0]?.text).toContain('nn1');
   });
 
-  test('a breadcrumb of another active is fencing under way; of the same one it is nothing to tell', () => {
+  test('reports fencing in progress only if the breadcrumb names another node', () => {
     const other = { ...breadcrumb, data: parseText('nn2') };
     expect(codes(hadoopElector.decode(record('/c', [lock, other])).notes)).toEqual([
       'fencing-under-way',
@@ -218,23 +218,23 @@ describe('ShedLock', () => {
   const shed = (data: string): ReturnType<typeof shedLockZooKeeper.decode> =>
     shedLockZooKeeper.decode(record('/shedlock/nightly', [], { data }));
 
-  test('it is locked until the instant that the node says, by nobody that is known', () => {
+  test('is held by an unknown owner until the stored timestamp', () => {
     const decoded = shed('2030-01-01T12:05:00.000Z');
     expect(decoded.state).toBe('held');
     expect(decoded.holders.kind).toBe('unknown');
     expect(decoded.lease).toMatchObject({ kind: 'ttl', ttlMs: 300_000 });
   });
 
-  test('a past instant is a free lock', () => {
+  test('is free if the timestamp is in the past', () => {
     expect(shed('2030-01-01T11:59:59Z')).toMatchObject({ state: 'free', holders: { value: [] } });
   });
 
-  test.each(['', 'soon', '2030-99-99T99:99:99Z'])('data "%s" count as locked for ever', (data) => {
+  test.each(['', 'soon', '2030-99-99T99:99:99Z'])('treats the data "%s" as locked forever', (data) => {
     expect(shed(data)).toMatchObject({ state: 'no-ttl', lease: { kind: 'never' } });
     expect(codes(shed(data).notes)).toContain('unreadable-instant');
   });
 
-  test('an instant elsewhere is only a guess, and other data elsewhere nothing', () => {
+  test('outside /shedlock, matches only a timestamp and with low confidence', () => {
     const instant = { data: '2030-01-01T11:59:59Z' };
     expect(shedLockZooKeeper.matches(record('/shedlock/a', [], instant))).toBe('high');
     expect(shedLockZooKeeper.matches(record('/jobs/a', [], instant))).toBe('low');
@@ -246,7 +246,7 @@ describe('Patroni', () => {
   const leader = (path: string): ZooKeeperRecord =>
     record(path, [], { data: 'pg-1', ephemeralOwner: 7n });
 
-  test('its leader node is never released by force; the position that a leader writes is no lock', () => {
+  test('protects the leader node from release and ignores optime/leader', () => {
     expect(patroniZooKeeper.forbidden).toContain('patronictl');
     expect(patroniZooKeeper.matches(leader('/service/pg/leader'))).toBe('high');
     expect(patroniZooKeeper.matches(leader('/service/pg/optime/leader'))).toBeUndefined();

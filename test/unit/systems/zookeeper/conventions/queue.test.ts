@@ -29,7 +29,7 @@ function record(children: readonly ZooKeeperChild[], data = ''): ZooKeeperRecord
 const guid = (digit: string): string => `_c_${digit.repeat(8)}-2222-4333-8444-555555555555-`;
 
 describe('ZooKeeper queues', () => {
-  test('the lowest sequence holds, whatever the GUID before it sorts like', () => {
+  test('the lowest sequence holds the lock regardless of the GUID prefix', () => {
     const decoded = curatorMutex.decode(
       record([
         child(`${guid('0')}lock-0000000001`, '10.0.0.2', 12n),
@@ -44,13 +44,13 @@ describe('ZooKeeper queues', () => {
     expect(decoded.fence).toEqual({ kind: 'token', token: 11n, source: 'czxid' });
   });
 
-  test('a sequence that passed 2147483647 comes after it although it is written negative', () => {
+  test('a negative sequence sorts after 2147483647', () => {
     expect(parseSequence('2147483647')).toBe(2147483647);
     expect(parseSequence('-2147483648')).toBe(2147483648);
     expect(parseSequence('-000000039')).toBe(4294967257);
-    // A number of the name itself: the server pads its own to ten characters.
+    // Not a sequence: the server pads sequences to ten characters.
     expect(parseSequence('-39')).toBeUndefined();
-    // A hyphen and a padded number: a negative one of eleven characters begins with 1 or 2.
+    // A hyphen plus a padded sequence. An 11-character negative number starts with -1 or -2.
     expect(parseSequence('-0000000001')).toBeUndefined();
     const decoded = curatorMutex.decode(
       record([
@@ -62,7 +62,7 @@ describe('ZooKeeper queues', () => {
     expect(decoded.notes.map((note) => note.code)).toContain('sequence-wrapped');
   });
 
-  test('a counter that came round to zero goes on after the last negative number', () => {
+  test('a sequence that wraps to zero sorts after -1', () => {
     const decoded = curatorMutex.decode(
       record([
         child(`${guid('0')}lock-0000000000`, 'b', 12n),
@@ -104,7 +104,7 @@ describe('ZooKeeper queues', () => {
     expect(decoded.waiters).toMatchObject({ kind: 'exact', list: [{ owner: 'w1' }] });
   });
 
-  test('a persistent contender is never-ending, and said so', () => {
+  test('a persistent contender is reported as no-ttl with a note', () => {
     const decoded = curatorMutex.decode(
       record([child(`${guid('1')}lock-0000000000`, 'a', 3n, 0n)]),
     );

@@ -10,13 +10,13 @@ import {
 const [a, b, c] = ['a', 'b', 'c'].map((name) => namePrefix(stringToText(name)));
 
 describe('contenders of a ZooKeeper queue', () => {
-  test('stand in the order of their numbers, whatever their names sort like', () => {
+  test('are ordered by sequence, not by name', () => {
     const [first, second] = [a, b].sort();
     const children = [`${first ?? ''}0000000012`, `${second ?? ''}0000000007`];
     expect(contendersOf(children).map(({ sequence }) => sequence)).toEqual([7, 12]);
   });
 
-  test('go on past 2147483647, where the server writes negative numbers, and round to zero', () => {
+  test('stay ordered when the sequence overflows and wraps to zero', () => {
     const ends = ['2147483646', '2147483647', '-2147483648', '-2147483647'];
     const children = ends.map((digits) => `${a ?? ''}${digits}`);
     expect(contendersOf([...children].reverse()).map(({ name }) => name)).toEqual(children);
@@ -24,7 +24,7 @@ describe('contenders of a ZooKeeper queue', () => {
     expect(contendersOf([...round].reverse()).map(({ name }) => name)).toEqual(round);
   });
 
-  test('are found by the owner token they were made for, and by no other', () => {
+  test('match only their own owner token', () => {
     fc.assert(
       fc.property(fc.string(), fc.string(), (one, other) => {
         const [token, stranger] = [stringToText(one), stringToText(other)];
@@ -35,7 +35,7 @@ describe('contenders of a ZooKeeper queue', () => {
     );
   });
 
-  test('are not what other recipes leave beside them', () => {
+  test('exclude nodes from other recipes', () => {
     const strangers = ['lock-0000000001', 'config', '0a1b__lock__0000000001', `${c ?? ''}x`];
     expect(contendersOf(strangers)).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** The identity of a grant must survive being written down, and change with the grant only. */
+/** A grant's identity must survive serialization and change only when the grant changes. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { grantBytes } from '../../../../../../src/systems/redis/backend/release/grant.ts';
@@ -35,7 +35,7 @@ function hash(fields: Record<string, string>): RedisRecord {
 const token = (record: RedisRecord, convention = plainRedis) =>
   toIdentity(source, convention, record).expect;
 
-test('a grant that was written down is the same grant when read again, whatever its bytes', () => {
+test('an identity round-trips for arbitrary bytes', () => {
   const text = fc.uint8Array({ maxLength: 30 }).map(bytesToText);
   fc.assert(
     fc.property(text, text, fc.array(fc.tuple(text, text)), (key, value, fields) => {
@@ -54,7 +54,7 @@ test('a grant that was written down is the same grant when read again, whatever 
   );
 });
 
-test('the token changes with the owner and the database, not with the time left', () => {
+test('the token depends on the owner and database, not on the TTL', () => {
   expect(token(string('a'))).toMatch(/^r1\.[0-9a-f]{8}$/);
   expect(token(string('a', 5))).toBe(token(string('a', 9_000)));
   expect(token(string('a'))).not.toBe(token(string('b')));
@@ -62,19 +62,19 @@ test('the token changes with the owner and the database, not with the time left'
   expect(elsewhere).not.toBe(token(string('a')));
 });
 
-test('a hash has no order, but every count in it', () => {
+test('the token of a hash depends on hold counts, not on field order', () => {
   expect(token(hash({ a: '1', b: '2' }), redisson)).toBe(token(hash({ b: '2', a: '1' }), redisson));
   expect(token(hash({ a: '1' }), redisson)).not.toBe(token(hash({ a: '2' }), redisson));
 });
 
-test('a fenced grant is its owner, fence and time; its lease length may change', () => {
+test('the token of a fenced grant depends on its fence, not on its lease length', () => {
   const grant = { owner: 'a', fence: '3', grantedAt: '9' };
   const first = token(hash({ ...grant, leaseMs: '1000' }), fencepostFenced);
   expect(token(hash({ ...grant, leaseMs: '2000' }), fencepostFenced)).toBe(first);
   expect(token(hash({ ...grant, fence: '4', leaseMs: '1000' }), fencepostFenced)).not.toBe(first);
 });
 
-test('an identity of another backend is refused, not misread', () => {
+test('rejects an identity from another backend', () => {
   for (const foreign of ['{"path":"/a"}', 'e1.2.2.7d7b']) {
     expect(() => readIdentity(foreign as IdentityRecord, conventions)).toThrow(InternalError);
   }
