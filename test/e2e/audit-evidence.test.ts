@@ -1,4 +1,4 @@
-/** The audit and the checklist answer yes only with evidence about the team's own locks and code. */
+/** The audit and checklist pass only with evidence about the user's own locks and code. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -19,7 +19,7 @@ const audit = (target: string, ...args: readonly string[]) =>
 const asReader = (): string => `redis://reader:pw@127.0.0.1:${redisPort(redis)}`;
 
 describe('fencepost audit', () => {
-  test('exits 0 when what was asked for passes, and prints it', async () => {
+  test('exits 0 and prints the selected checks if they pass', async () => {
     const { stdout, code } = await audit(redis.target, '--check', 'R04,R09');
     expect(stdout).toMatch(/^Audit of redis:.*\npass .*R04.*\npass .*R09.*\n2 passed · 0 failed/);
     expect(code).toBe(0);
@@ -34,7 +34,7 @@ describe('fencepost audit', () => {
     expect(below.code).toBe(0);
   });
 
-  test('exits 3 for what was refused, unless that is allowed', async () => {
+  test('exits 3 if a command is denied, unless --allow-unknown covers the check', async () => {
     const refused = await audit(asReader(), '--check', 'R04');
     expect(refused.stdout).toMatch(/^UNKN .*needs \+config\|get$/m);
     expect(refused.code).toBe(3);
@@ -43,7 +43,7 @@ describe('fencepost audit', () => {
     expect(allowed.code).toBe(0);
   });
 
-  test('exits 0 for a waived failure, shows it, and tells a waiver that excuses nothing', async () => {
+  test('shows a waived failure, exits 0, and reports an unused waiver', async () => {
     const file = join(await mkdtemp(join(tmpdir(), 'fencepost-waivers-')), 'waivers.yaml');
     const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
     const one = (id: string) =>
@@ -55,8 +55,8 @@ describe('fencepost audit', () => {
     expect(waived.code).toBe(0);
   });
 
-  test('tells of an application that it can lock and not unlock, and as it passes nothing unseen', async () => {
-    // Case 5 of the field: it can lock, and not even say whether its locks are safe.
+  test('detects an account that can lock but not unlock, and passes no check that it cannot read', async () => {
+    // This account can acquire locks, but cannot read the settings that make them safe.
     const rules = ['on', '>pw', '~app:*', '&*', '+@all', '-@dangerous'];
     await redisDo(redis, ['ACL', 'SETUSER', 'app', ...rules]);
     await redisDo(redis, ['HSET', 'app:job', '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51', '1']);
@@ -96,7 +96,7 @@ describe('fencepost audit', () => {
     });
   });
 
-  test('asks several targets, of which the worst counts and one that is gone hides none', async () => {
+  test('audits all targets even if one is unreachable, and exits with the worst result', async () => {
     const gone = 'redis://127.0.0.1:1';
     const both = await audit(redis.target, '--target', gone, '--check', 'R09', '-o', 'json');
     expect(JSON.parse(both.stdout)).toMatchObject({
@@ -128,14 +128,14 @@ describe('fencepost audit', () => {
     expect(rows.filter((line) => line.length > columns)).toEqual([]);
   });
 
-  test('weighs by the purpose that a profile declares, and leaves it unknown without', async () => {
+  test("derives severity from the profile's purpose, and is unknown without a profile", async () => {
     const without = await audit(redis.target, '--check', 'R11', '-o', 'json');
     expect(without.stdout).toContain(
       'the purpose of any lock (such as efficiency or correctness), which is not configured',
     );
     expect(without.code).toBe(3);
     const file = join(await mkdtemp(join(tmpdir(), 'fencepost-profile-')), 'profile.yaml');
-    // What it says to write is a profile as it stands, and settles the question.
+    // The suggested profile must be valid as printed and sufficient for the check.
     const [, proposed = ''] = /--profile: (\{.*\})"/.exec(without.stdout) ?? [];
     await writeFile(file, proposed);
     const settled = await audit(redis.target, '--check', 'R11', '--profile', file);

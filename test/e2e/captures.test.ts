@@ -25,8 +25,8 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-describe('a listing kept in a file', () => {
-  test('is listed as usual, saved for its owner only, and never replaces a file unasked', async () => {
+describe('a capture', () => {
+  test('is listed, saved with mode 0600, and does not overwrite an existing file', async () => {
     const live = redis.target.replace('redis://', 'redis://:hunter2@');
     const saved = await fencepost(['ls', '--target', live, '--save', before, '-o', 'name']);
     expect(saved).toMatchObject({ code: 0 });
@@ -39,7 +39,7 @@ describe('a listing kept in a file', () => {
     expect(again.stderr).toContain('" already exists');
   });
 
-  test('is read without a target in every form, and says what it is and how old', async () => {
+  test('is read offline in each format, with its source and age', async () => {
     const environment = { FENCEPOST_TARGET: 'redis://127.0.0.1:1' };
     const table = await fencepost(['ls', 'lock:i*', '--from', before], environment);
     expect(table.code).toBe(0);
@@ -60,7 +60,7 @@ describe('a listing kept in a file', () => {
     });
   });
 
-  test('refuses what only a target understands, and half a file', async () => {
+  test('rejects server options with --from and --limit with --save', async () => {
     const rate = await fencepost(['ls', '--from', before, '--rate', '5']);
     expect(rate).toMatchObject({ code: 2, stdout: '' });
     const half = await fencepost(['ls', '--from', before, '--target', redis.target]);
@@ -75,8 +75,8 @@ describe('a listing kept in a file', () => {
   });
 });
 
-describe('what changed hands since a capture', () => {
-  test('is told with the owners, live and between two captures', async () => {
+describe('ls --diff', () => {
+  test('reports owner changes against a live target or another capture', async () => {
     const after = join(folder, 'after.jsonl');
     await redisDo(
       redis,
@@ -104,7 +104,7 @@ describe('what changed hands since a capture', () => {
     });
   });
 
-  test('is not told of two kinds of server', async () => {
+  test('rejects captures of different systems', async () => {
     const other = join(folder, 'other.jsonl');
     const text = await readFile(before, 'utf8');
     await writeFile(other, text.replaceAll('"redis://', '"etcd://'));
@@ -113,7 +113,7 @@ describe('what changed hands since a capture', () => {
     expect(refused.stderr).toContain('cannot be compared with a capture of redis://');
   });
 
-  test('nothing is an answer too', async () => {
+  test('reports zero changes for identical captures', async () => {
     const same = await fencepost(['ls', '--from', before, '--diff', before]);
     expect(same).toMatchObject({ code: 0, stdout: '' });
     expect(same.stderr).toContain('0 changed · 2 present');

@@ -50,7 +50,7 @@ describe('a history in several files', () => {
       .write(name, [10, 15], 1n, 'accepted')
       .build();
 
-  test('has the results of the whole, split by process or by log rotation', async () => {
+  test('gives the same results when split by process or by log rotation', async () => {
     const { results } = await check([whole]);
     const rotated = [whole.events.slice(0, 5), whole.events.slice(5)].map((events) => ({
       ...whole,
@@ -77,7 +77,7 @@ describe('a history in several files', () => {
     expect(await check([holder('A'), other])).toMatchObject({ code: 0, runs: 2 });
   });
 
-  test('requires a flag if the headers do not decide', async () => {
+  test('requires a flag if the headers are ambiguous', async () => {
     const parts = [holder('A'), holder('B', { startedAt: '2026-12-02T03:10:00.120Z' })];
     expect((await check(parts)).code).toBe(2);
     expect((await check([holder('A', {}), holder('B', {})])).code).toBe(2);

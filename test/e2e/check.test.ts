@@ -50,7 +50,7 @@ describe('the verdict of a history', () => {
     expect(ran.stderr).toContain('3 violated');
   });
 
-  test('a sound history passes; what it does not exercise fails only when it is named', async () => {
+  test('a valid history passes unless an unexercised invariant is requested', async () => {
     expect((await fencepost(['check', sound])).code).toBe(0);
     const held = await fencepost(['check', sound, '--invariant', 'fence-strictly-grows']);
     expect(held.code).toBe(0);
@@ -59,7 +59,7 @@ describe('the verdict of a history', () => {
     expect(unexercised.stdout).toContain('not exercised');
   });
 
-  test('an invariant named without its level is judged on each, of work as of grants', async () => {
+  test('an invariant without a level is checked at both the service and effect levels', async () => {
     const stale = file(
       'stale.jsonl',
       writeHistory(
@@ -78,17 +78,17 @@ describe('the verdict of a history', () => {
     expect(grants.code).toBe(0);
   });
 
-  test('a violation outweighs everything else, whatever the order of the files', async () => {
+  test('a violation takes precedence regardless of file order', async () => {
     expect((await fencepost(['check', sound, recorded])).code).toBe(1);
     expect((await fencepost(['check', recorded, sound])).code).toBe(1);
   });
 
-  test('a history that puts nothing to the test does not pass', async () => {
+  test('a history that exercises no invariant does not pass', async () => {
     const header = file('header.jsonl', `${lines[0] ?? ''}\n`);
     expect((await fencepost(['check', header])).code).toBe(3);
   });
 
-  test('stdin is read, and --lease serves grants that name none', async () => {
+  test('reads stdin and applies --lease to grants without a lease', async () => {
     const unleased = file(
       'unleased.jsonl',
       writeHistory(
@@ -149,7 +149,7 @@ describe('bad input', () => {
       'duplicate key "atNs"',
       4,
     ],
-  ])('%s exits 2 with its place', async (name, content, message, line) => {
+  ])('%s exits 2 with the file and line', async (name, content, message, line) => {
     const path = file(`${name}.jsonl`, content);
     const ran = await fencepost(['check', path]);
     expect(ran.code).toBe(2);
@@ -159,7 +159,7 @@ describe('bad input', () => {
     expect(ran.stderr).not.toMatch(/^\s+at /m);
   });
 
-  test('the folder of a run stands for its history', async () => {
+  test('accepts a run directory in place of its history', async () => {
     mkdirSync(join(folder, 'run'));
     copyFileSync(sound, join(folder, 'run', 'history.jsonl'));
     const ran = await fencepost(['check', join(folder, 'run'), '-o', 'json']);

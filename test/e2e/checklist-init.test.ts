@@ -27,7 +27,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 const asked = points.filter(({ person }) => person !== undefined);
 
 describe('fencepost checklist init', () => {
-  test('asks on a terminal what only a person knows, and writes what the target shows', async () => {
+  test('prompts for manual answers and fills in the rest from the target', async () => {
     const file = join(folder, 'asked.yaml');
     const session = onTerminal(['checklist', 'init', file, '--target', redis.target]);
     await session.shows('Name of the service: ');
@@ -70,7 +70,7 @@ describe('fencepost checklist init', () => {
     await expect(readFile(file)).rejects.toThrow('ENOENT');
   });
 
-  test('writes over no file unasked, and refuses a day that is none', async () => {
+  test('requires --force to overwrite and rejects an invalid date', async () => {
     const file = join(folder, 'twice.yaml');
     const init = (...more: readonly string[]) =>
       fencepost(['checklist', 'init', file, '--service', 'orders', '--for', 'zookeeper', ...more]);

@@ -14,12 +14,12 @@ const queue = 'redisson_lock_queue:{import:eu}';
 const times = 'redisson_lock_timeout:{import:eu}';
 const wakesSecond = `redisson_lock__channel:{import:eu}:${waiter(2)}`;
 
-/** A fair queue without a holder: the first two gave up long ago, the third has time. */
+/** Seeds a fair queue with no holder, two expired waiters and one live waiter. */
 async function fairQueue(): Promise<void> {
   const later = Date.now() + 600_000;
   await stage.raw.rpush(queue, waiter(0), waiter(1), waiter(2));
   await stage.raw.zadd(times, 1000, waiter(0), 2000, waiter(1), later, waiter(2));
-  // The time of one that is in no queue any more.
+  // A timeout entry for a waiter that is no longer queued.
   await stage.raw.zadd(times, 3000, waiter(3));
 }
 
@@ -41,7 +41,7 @@ async function consent(name: string): Promise<readonly string[]> {
 }
 
 describe('cleaning a fair queue', () => {
-  test('show names the command, and the command is a plan that changes nothing', async () => {
+  test('show suggests a clean command that only prints a plan', async () => {
     await fairQueue();
     const shown = await fencepost(['show', 'import:eu'], { FENCEPOST_TARGET: stage.lab.target });
     const command = /^ {2}fencepost (clean .*)$/m.exec(
@@ -59,7 +59,7 @@ describe('cleaning a fair queue', () => {
     expect(await stage.auditLines()).toEqual([]);
   });
 
-  test('removes those that gave up, wakes the next, proves it, and records it', async () => {
+  test('removes expired waiters, notifies the next, verifies and logs the result', async () => {
     await fairQueue();
     const asleep = rawRedis(stage.lab.target);
     const heard: string[] = [];
@@ -83,7 +83,7 @@ describe('cleaning a fair queue', () => {
     asleep.disconnect();
   });
 
-  test('leaves the holder and the token of a fenced lock alone, and tells nobody', async () => {
+  test('preserves the holder and fencing token, and notifies no waiters', async () => {
     await fairQueue();
     await stage.raw.hset('import:eu', waiter(9), '1');
     await stage.raw.set('redisson_lock_token:{import:eu}', '41');
@@ -93,7 +93,7 @@ describe('cleaning a fair queue', () => {
     expect(await stage.raw.get('redisson_lock_token:{import:eu}')).toBe('41');
   });
 
-  test('without consent nothing is removed', async () => {
+  test('removes nothing without confirmation', async () => {
     await fairQueue();
     const refused = await clean('import:eu', '--execute');
     expect(refused.code).toBe(5);
@@ -101,7 +101,7 @@ describe('cleaning a fair queue', () => {
     expect(await stage.raw.llen(queue)).toBe(3);
   });
 
-  test('when one entry is not what was seen, none is removed', async () => {
+  test('removes nothing if any entry changed after the plan', async () => {
     await fairQueue();
     const bound = await consent('import:eu');
     await stage.raw.zadd(times, 1500, waiter(1));
@@ -112,7 +112,7 @@ describe('cleaning a fair queue', () => {
   });
 });
 
-describe('the script compares by itself what the plan saw', () => {
+describe('the clean script rechecks the planned entries', () => {
   test.each<[string, () => Promise<unknown>, RegExp]>([
     ['another head', () => stage.raw.lpush(queue, waiter(7)), /no longer at the head/],
     [
@@ -153,7 +153,7 @@ describe('the script compares by itself what the plan saw', () => {
   });
 });
 
-test('permits that ran out go back to the count, and the new count is told', async () => {
+test('returns expired permits to the semaphore count', async () => {
   const later = Date.now() + 600_000;
   await stage.raw.set('pool', '0');
   await stage.raw.zadd('{pool}:timeout', 1000, Buffer.alloc(16, 0xc3), later, Buffer.alloc(16, 2));
@@ -163,7 +163,7 @@ test('permits that ran out go back to the count, and the new count is told', asy
   expect(await stage.raw.zcard('{pool}:timeout')).toBe(1);
 });
 
-test('sleepers of a lock that nobody holds are woken, and nothing is removed', async () => {
+test('notifies blocked waiters of a free lock and removes nothing', async () => {
   const asleep = rawRedis(stage.lab.target);
   let heard = '';
   asleep.on('message', (_channel: string, message: string) => (heard = message));
@@ -174,8 +174,8 @@ test('sleepers of a lock that nobody holds are woken, and nothing is removed', a
   asleep.disconnect();
 });
 
-describe('where nothing is to be cleaned', () => {
-  test('a semaphore of which nobody knows the holders is left alone', async () => {
+describe('with nothing to clean', () => {
+  test('leaves a semaphore with untracked holders unchanged', async () => {
     await stage.raw.set('lock:counter', '0');
     const { stderr, code } = await clean('lock:counter', '--convention', 'redisson-semaphore');
     expect(code).toBe(6);

@@ -35,7 +35,7 @@ describe('help', () => {
     expect(stdout).not.toContain('__complete');
   });
 
-  test('the answer kept by the build is the one that the program gives', async () => {
+  test('the prebuilt text matches the text generated at run time', async () => {
     const [kept, asked] = [await fencepost(['--help']), await fencepost(['--no-color', '--help'])];
     expect(kept.stdout).toBe(asked.stdout);
     expect(await fencepost(['help'])).toEqual(kept);
@@ -49,7 +49,7 @@ describe('help', () => {
     }
   });
 
-  test('loads no client library, no colours and no schema library', async () => {
+  test('loads no client, color or schema library', async () => {
     const trace = join(folder, 'trace.mjs');
     const loaded = join(folder, 'loaded');
     const hook = `import { appendFileSync } from 'node:fs';
@@ -110,7 +110,7 @@ describe('usage errors', () => {
     return ['ls', '--target', 'redis://127.0.0.1', '--password-file', file];
   }
 
-  test.each(cases)('%s is one clear sentence and exit code 2', async (_title, args, sentence) => {
+  test.each(cases)('%s exits 2 with a short message', async (_title, args, sentence) => {
     const { stdout, stderr, code } = await fencepost(args, { FENCEPOST_TARGET: '' });
     expect({ stdout, code }).toEqual({ stdout: '', code: 2 });
     expect(stderr).toMatch(sentence);
@@ -127,7 +127,7 @@ describe('usage errors', () => {
     expect((await fencepost(args)).stderr).toContain(hint);
   });
 
-  test('an argument with an escape sequence is quoted back disarmed', async () => {
+  test('escapes control characters in an echoed argument', async () => {
     const { stderr } = await fencepost(['\u001b[31mls']);
     expect(stderr).toContain("unknown command '\\x1b[31mls'");
   });
@@ -150,12 +150,12 @@ describe('shell completion', () => {
     expect(await bashOffers('fencepost completion ')).toEqual(['bash', 'zsh', 'fish']);
   });
 
-  test('a real bash completes file names where a file is wanted', async () => {
+  test('a real bash completes file names for file options', async () => {
     expect(await bashOffers('fencepost ls --password-file ')).toContain('compopt -o default');
   });
 });
 
-describe('a server that never answers', () => {
+describe('an unresponsive server', () => {
   const target = (): string => `redis://127.0.0.1:${silent.port}`;
 
   async function startConnected(url: string, ...more: readonly string[]): Promise<Running> {
@@ -165,7 +165,7 @@ describe('a server that never answers', () => {
     return running;
   }
 
-  test('is reported after the deadline for an answer', async () => {
+  test('is reported after the timeout', async () => {
     const { ended } = await startConnected(target());
     const { stderr, code } = await ended;
     expect(code).toBe(4);
@@ -179,7 +179,7 @@ describe('a server that never answers', () => {
     expect({ stderr, code }).toEqual({ stderr: 'fencepost: interrupted\n', code: 130 });
   }, 30_000);
 
-  test('a password in the URL leaves the list of processes', async () => {
+  test('a password in the URL is masked in the process list', async () => {
     const url = `redis://:verysecret@127.0.0.1:${silent.port}`;
     const { child, ended } = await startConnected(url, '--connect-timeout', '60s');
     const line = readFileSync(`/proc/${child.pid ?? 0}/cmdline`, 'utf8');
@@ -190,7 +190,7 @@ describe('a server that never answers', () => {
   });
 });
 
-test('Ctrl-C at the question for a password ends with code 130', async () => {
+test('Ctrl-C at the password prompt exits 130', async () => {
   const args = ['ls', '--target', `redis://127.0.0.1:${silent.port}`, '--ask-password'];
   const typed = { after: 'Password: ', keys: '\u0003' };
   const { stdout, code } = await onTerminal(args, { typed });

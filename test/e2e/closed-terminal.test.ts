@@ -1,4 +1,4 @@
-/** A terminal that closes, as when a connection over ssh is lost: an interruption like Ctrl-C. */
+/** A closed terminal, such as a dropped SSH connection, interrupts the command like Ctrl-C. */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ test.each([
 ])('ends %s with 130', async (name, args, shown) => {
   const codeFile = join(folder, name);
   const words = [process.execPath, program, ...args, '--target', redis.target].map(shellQuote);
-  // As a login shell does: the signal goes on to what it started.
+  // Forward SIGHUP to the child, as a login shell does.
   const line = `trap 'kill -HUP $!' HUP; ${words.join(' ')} </dev/tty & wait; wait $!; echo $? >${shellQuote(codeFile)}`;
   const terminal = spawn('script', ['-qfec', line, '/dev/null'], {
     env: { ...process.env, SHELL: '/bin/bash', TERM: 'xterm', XDG_STATE_HOME: folder },

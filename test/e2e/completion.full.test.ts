@@ -1,4 +1,4 @@
-/** Tab in the shells themselves: what they insert must name the lock, whatever is in its name. */
+/** Tab completion in real shells must quote special characters in lock names. */
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -49,7 +49,7 @@ for (const { shell, start, load } of shells) {
     };
     const session = onCommand(start, env, { columns: 100, rows: 30 });
     session.type(`${load}\r`);
-    // What is typed while a Tab is answered is read afterwards.
+    // The shell buffers input that is typed during completion.
     session.type(`fencepost sho\t--context jo\tlock\t-o name > ${file}\r`);
     const shown = (): Promise<string> => readFile(file, 'utf8').catch(() => '');
     await until(`${shell} has run it`, async () => (await shown()) !== '', 60_000);

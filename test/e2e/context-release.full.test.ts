@@ -1,4 +1,4 @@
-/** Locks named by their context, and releases on production ones: their rules and their own account. */
+/** Context-qualified lock names, production safeguards and the release account. */
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -68,7 +68,7 @@ async function expectToken(): Promise<string> {
   return /"expect": "(.*)"/.exec(stdout)?.[1] ?? '';
 }
 
-describe('a lock by its context', () => {
+describe('a context-qualified lock name', () => {
   test('is shown, and the next command names the context', async () => {
     const { stdout, stderr, code } = await run('show', 'prod/lock:job', '--observe', 'off');
     expect([code, stderr]).toEqual([0, '']);
@@ -76,7 +76,7 @@ describe('a lock by its context', () => {
     expect(stdout).toMatch(/fencepost release lock:job --context prod --expect \S+ --reason/);
   });
 
-  test('comes before FENCEPOST_TARGET, which is said', async () => {
+  test('overrides FENCEPOST_TARGET and prints a notice', async () => {
     const args = ['show', 'prod/lock:job', '-o', 'name'];
     const { stdout, stderr } = await fencepost(args, env({ FENCEPOST_TARGET: other.target }));
     expect(stdout).toBe('lock:job\n');
@@ -86,19 +86,19 @@ describe('a lock by its context', () => {
   test.each([
     ['--context names what is asked', ['show', 'prod/lock:job', '--context', 'other']],
     ['no context has that name', ['show', 'prod2/lock:job', '--context', 'other']],
-  ])('is one name with its slash when %s', async (_why, args) => {
+  ])('is taken literally when %s', async (_why, args) => {
     const { stderr, code } = await run(...args);
     expect(code).toBe(6);
     expect(stderr).toContain(`"${args[1] ?? ''}": no such lock on`);
   });
 
-  test('has the links of its context, and says which cannot be made', async () => {
+  test("shows the context's owner links and explains unavailable ones", async () => {
     const { stdout } = await run('show', 'prod/lock:job', '--observe', 'off');
     expect(stdout).toContain(`links      log   https://logs.internal/?q=${token}\n`);
     expect(stdout).toContain('pod   no link: the host of this holder is unknown');
   });
 
-  test('has its history', async () => {
+  test('is accepted by history', async () => {
     const { stdout, code } = await run('history', 'prod/lock:job');
     expect(code).toBe(0);
     expect(stdout).toContain(token);
@@ -116,25 +116,25 @@ describe('the command that show prints', () => {
     return file;
   };
 
-  test('works as it is where one account does both', async () => {
+  test('runs unchanged if one account both reads and releases', async () => {
     const next = await shown('--context', 'shared', '--password-file', await fileOf('break'));
     expect((await inShell(next, env())).stdout).toContain('Would delete lock:job');
   });
 
-  test('leaves the password to the account that the context has for releases', async () => {
+  test('omits the password option if the context has a release account', async () => {
     const next = await shown('--context', 'prod', '--password-file', await fileOf('look'));
     expect(next).not.toContain('password');
     expect((await inShell(next, env())).stdout).toContain('Would delete lock:job');
   });
 
-  test('asks for a password that stood in the URL, and does not tell it', async () => {
+  test('replaces a password in the URL with --ask-password', async () => {
     const url = lab.target.replace('://', '://releaser:break@');
     const next = await shown('--target', url);
     expect(next).toContain(`--target ${lab.target.replace('://', '://releaser@')} --ask-password`);
   });
 });
 
-test('the command to type next has every option that this one had', async () => {
+test('the suggested command preserves the original options', async () => {
   const password = join(folder, 'password');
   await writeFile(password, 'break', { mode: 0o600 });
   const given = [
@@ -148,7 +148,7 @@ test('the command to type next has every option that this one had', async () => 
   expect(next).toContain(`--audit-log ${join(folder, 'own.jsonl')} --audit-copy true`);
 });
 
-test('a name that is a lock’s, and that of the resource of another, names neither', async () => {
+test("rejects a name that matches both a lock and another lock's resource", async () => {
   const name = 'order/lock-7';
   await redisDo(other, ['SET', name, token]);
   for (const act of ['release', 'clean']) {
@@ -164,7 +164,7 @@ test('a name that is a lock’s, and that of the resource of another, names neit
 });
 
 describe('context test', () => {
-  test('says what each account may do, and that one cannot be reached', async () => {
+  test('reports account permissions and unreachable contexts', async () => {
     const { stdout, stderr, code } = await run('context', 'test', 'prod', 'dead');
     expect(code).toBe(4);
     expect(stdout).toMatch(/^prod {3}redis:\/\/inspector:\*\*\*@\S+ {3}Redis .* {3}PRODUCTION$/m);
@@ -174,7 +174,7 @@ describe('context test', () => {
     expect(stderr).toContain('context dead:\nfencepost: cannot reach redis://127.0.0.1:1');
   });
 
-  test('names what is missing with the permission that gives it', async () => {
+  test('names the permission required for each missing capability', async () => {
     const bare = join(folder, 'bare.yaml');
     const entry = `{ target: "${lab.target}", username: bare, password: { env: LOOK } }`;
     await writeFile(bare, `version: 1\ncontexts:\n  bare: ${entry}\n`);
@@ -189,7 +189,7 @@ describe('chaos in production', () => {
   test.each([
     ['context', () => ['--context', 'prod']],
     ['URL', () => ['--target', lab.target]],
-  ])('is refused before anything is asked, named by its %s', async (_how, args) => {
+  ])('is refused when the target is specified by %s', async (_how, args) => {
     const scenario = 'scenarios/paused-holder-resumes.yaml';
     const { stderr, code } = await run('run', scenario, '--dry-run', ...args());
     expect(code).toBe(2);
@@ -198,7 +198,7 @@ describe('chaos in production', () => {
 });
 
 describe('a release in production', () => {
-  test('wants the grant, the reason, and the name: each refuses by itself', async () => {
+  test('requires --expect, --reason and --confirm', async () => {
     const plan = await release('prod/lock:job');
     expect(plan.code).toBe(5);
     expect(plan.stdout).toContain('(context prod, PRODUCTION, Redis');
@@ -211,7 +211,7 @@ describe('a release in production', () => {
     expect(await raw.get('lock:job')).toBe(token);
   });
 
-  test('is done by the account for releases, with the context in the record', async () => {
+  test('uses the release account and logs the context', async () => {
     const grant = await expectToken();
     const consent = ['--confirm', 'lock:job', '--reason', 'INC-1', '--execute', ...briefly];
     const { stdout, code } = await release('prod/lock:job', '--expect', grant, ...consent);
@@ -222,7 +222,7 @@ describe('a release in production', () => {
     expect(log).toContain('redis://releaser:***@');
   });
 
-  test('has the name typed on a terminal, --confirm or not', async () => {
+  test('requires typing the name on a terminal, even with --confirm', async () => {
     const grant = await expectToken();
     const args = ['--expect', grant, '--reason', 'INC-2', '--confirm', 'lock:job', '--execute'];
     const again = ['--override', 'not-again=a test'];
@@ -236,7 +236,7 @@ describe('a release in production', () => {
     expect(await raw.get('lock:job')).toBe(token);
   });
 
-  test('so has a cleaning', async () => {
+  test('clean also requires typing the name', async () => {
     const waiter = '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51';
     await raw.rpush('redisson_lock_queue:{import:eu}', waiter);
     await raw.zadd('redisson_lock_timeout:{import:eu}', 1000, waiter);
@@ -250,14 +250,14 @@ describe('a release in production', () => {
     expect(await raw.llen('redisson_lock_queue:{import:eu}')).toBe(1);
   });
 
-  test('keeps its rules when the same server is named by its URL', async () => {
+  test('applies the same safeguards when the server is specified by URL', async () => {
     const { stdout, code } = await release('lock:job', '--target', lab.target);
     expect(code).toBe(5);
     expect(stdout).toContain('PRODUCTION (context prod)');
     expect(stdout).toContain('prod is production: a reason must be given');
   });
 
-  test('elsewhere nothing of that is asked', async () => {
+  test('does not apply the safeguards to other contexts', async () => {
     const { stderr, code } = await release('lock:job', '--context', 'other');
     expect(code).toBe(6);
     expect(stderr).toContain('no such lock');

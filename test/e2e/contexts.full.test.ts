@@ -1,4 +1,4 @@
-/** Targets by name: a context's URL, password and layouts, on a real server. */
+/** A context's URL, password and conventions, against a real server. */
 import { existsSync } from 'node:fs';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -44,14 +44,14 @@ afterAll(async () => {
 });
 
 const env = { OP_PASSWORD: 'pass-word' };
-/** A server lists in an order of its own. */
+/** The listing order depends on the server. */
 const namesOfAll = (stdout: string) =>
   [...stdout.matchAll(/^all +(\S+)/gm)].map(([, name = '']) => `all ${name}`);
 const on = (context: string, ...args: string[]) =>
   fencepost([...args, '--context', context], { FENCEPOST_CONFIG: config, ...env });
 
 describe('a context', () => {
-  test('stands for its URL, account and layouts', async () => {
+  test('supplies the URL, account and conventions', async () => {
     expect((await on('all', 'ls', '-o', 'name')).stdout.trimEnd().split('\n').sort()).toEqual([
       'lock:home-made',
       'order:42',
@@ -62,7 +62,7 @@ describe('a context', () => {
     expect((await on('java', 'release', 'lock:home-made')).code).toBe(5);
   });
 
-  test('a layout that is named is read all the same, and the next command names the context', async () => {
+  test('is overridden by --convention and included in the suggested command', async () => {
     const args = ['lock:home-made', '--convention', 'plain', '--observe', 'off'];
     const { stdout, code } = await on('java', 'show', ...args, '--config', config);
     expect(code).toBe(0);
@@ -78,14 +78,14 @@ describe('a context', () => {
       'remove one of the options',
     ],
     [['--context', 'all', '--config', '/nowhere.yaml'], 'cannot read the config file', '--config'],
-  ])('%s: nothing is asked, and it is said what to do', async (args, told, hint) => {
+  ])('%s is a usage error with a hint', async (args, told, hint) => {
     const { stderr, code } = await fencepost(['ls', ...args], { FENCEPOST_CONFIG: config });
     expect(code).toBe(2);
     expect(stderr).toContain(told);
     expect(stderr).toContain(hint);
   });
 
-  test('several are listed as one, and one that fails hides none of the others', async () => {
+  test('lists several contexts together and continues if one fails', async () => {
     const { stdout, stderr, code } = await on('java,nowhere,fails', 'ls', '--context', 'all');
     expect(code).toBe(4);
     expect(stdout.split('\n').map((line) => line.split(/\s+/, 2).join(' '))).toEqual([
@@ -102,7 +102,7 @@ describe('a context', () => {
   });
 
   test.each([['ls'], ['audit', '--check', 'R07', '--fail-on', 'crit']])(
-    '%s: one of several without its password is a target that failed, not a usage error',
+    '%s: a missing password for one of several contexts exits 4',
     async (...command) => {
       const { stdout, stderr, code } = await fencepost([...command, '--context', 'all,java'], {
         FENCEPOST_CONFIG: config,
@@ -113,7 +113,7 @@ describe('a context', () => {
     },
   );
 
-  test('where none can be read, that is said, and not that there are no locks', async () => {
+  test('reports an error instead of an empty list if no target is readable', async () => {
     const capture = join(folder, 'nothing.jsonl');
     for (const more of [[], ['-o', 'name'], ['nothing:*']]) {
       const { stdout, stderr, code } = await on('nowhere,fails', 'ls', ...more);
@@ -128,7 +128,7 @@ describe('a context', () => {
     expect(existsSync(capture)).toBe(false);
   });
 
-  test('of several contexts the names are such as other commands take', async () => {
+  test('qualifies lock names when listing several contexts', async () => {
     const { stdout } = await on('java,all', 'ls', '-o', 'name');
     expect(stdout.split('\n').sort()).toEqual(
       ['', 'all/lock:home-made', 'all/order:42', 'java/order:42'].sort(),
@@ -137,14 +137,14 @@ describe('a context', () => {
     expect(json.stdout.match(/"context":"\w+"/g)).toEqual(['"context":"java"', '"context":"all"']);
   });
 
-  test('has its own names of locks', async () => {
+  test('can define lock name patterns', async () => {
     await raw.set('job/1', 'w1-6e1c2d340a1b5f7e', 'PX', 600_000);
     expect((await on('all', 'ls', '-o', 'name')).stdout).not.toContain('job/1');
     expect((await on('jobs', 'ls', '-o', 'name')).stdout).toContain('job/1\n');
     await raw.del('job/1');
   });
 
-  test('its names of locks are those of every command', async () => {
+  test('applies its lock name patterns to every command', async () => {
     await raw.set('job/1', 'someone', 'PX', 600_000);
     const shown = (context: string) => on(context, 'show', 'job/1', '--observe', 'off');
     expect((await shown('all')).stdout).toContain('the lock format is not recognized');
@@ -158,7 +158,7 @@ describe('a context', () => {
     await raw.del('job/1');
   });
 
-  test('a password that is nowhere is told by the name of its variable', async () => {
+  test('names the password variable if it is unset', async () => {
     const { stderr, code } = await fencepost(['ls', '--context', 'java'], {
       FENCEPOST_CONFIG: config,
     });
@@ -166,14 +166,14 @@ describe('a context', () => {
     expect(stderr).toContain('OP_PASSWORD, which holds the password of context "java", is not set');
   });
 
-  test('completion offers the names of the file', async () => {
+  test('completion offers the contexts in the config file', async () => {
     const { stdout } = await fencepost(['__complete', '--', 'ls', '--context', 'a'], {
       FENCEPOST_CONFIG: config,
     });
     expect(stdout).toBe('all\nasks\n');
   });
 
-  test('completion goes on behind a comma, and behind a context in front of a name', async () => {
+  test('completion works after a comma and after a context prefix', async () => {
     const offered = async (...words: string[]): Promise<string> =>
       (await fencepost(['__complete', '--', ...words], { FENCEPOST_CONFIG: config })).stdout;
     expect(await offered('ls', '--context', 'java,a')).toBe('java,all\njava,asks\n');
@@ -182,13 +182,13 @@ describe('a context', () => {
     expect(await offered('show', 'gone/order')).toBe('');
   });
 
-  test('a password that a command prints is its first line', async () => {
+  test('uses the first output line of a password command', async () => {
     const { stdout, stderr, code } = await on('asks', 'ls', '-o', 'name');
     expect([code, stdout.split('\n').length]).toEqual([0, 3]);
     expect(stderr).not.toContain('pass-word');
   });
 
-  test('a command that gives no password is told by its exit code, and not shown', async () => {
+  test('reports the exit code of a failed password command without printing the command', async () => {
     const { stderr, code } = await on('fails', 'ls');
     expect(code).toBe(2);
     expect(stderr).toContain('the password command of context "fails" failed: exit code 3');
@@ -201,13 +201,13 @@ describe('the context command', () => {
   const context = (...args: string[]) =>
     fencepost(['context', ...args], { XDG_CONFIG_HOME: join(folder, 'xdg'), ...env });
 
-  test('adds a context, makes it the current one, lists it, and takes it out', async () => {
+  test('adds, selects, lists and removes a context', async () => {
     const added = await context('add', 'mine', lab.target, '--use', '--config', file());
     expect([added.code, added.stdout]).toEqual([0, '']);
     expect(added.stderr).toContain(`saved context mine in ${file()}`);
     const listed = await context('ls', '--config', file());
     expect(listed.stdout).toMatch(/^CURRENT {2}NAME .*\n\* +mine +redis:/);
-    // Nobody names a target: the current context is asked.
+    // Without a target, the current context is used.
     const there = await fencepost(['ls', '-o', 'name'], { FENCEPOST_CONFIG: file() });
     expect(there.stdout.split('\n').sort()).toEqual(['', 'lock:home-made', 'order:42']);
     const gone = await context('rm', 'mine', '--config', file());
@@ -215,7 +215,7 @@ describe('the context command', () => {
     expect(await readFile(file(), 'utf8')).not.toContain('mine');
   });
 
-  test('refuses a password in the URL, and says where it may be', async () => {
+  test('rejects a password in the URL and suggests alternatives', async () => {
     const { stderr, code } = await context('add', 'mine', 'redis://me:hunter2@10.0.0.4');
     expect(code).toBe(2);
     expect(stderr).toContain(
@@ -225,13 +225,13 @@ describe('the context command', () => {
     expect(stderr).not.toContain('hunter2');
   });
 
-  test('there is no file yet: that is said, and no error', async () => {
+  test('reports a missing config file and exits 0', async () => {
     const { stdout, stderr, code } = await context('ls');
     expect([code, stdout]).toEqual([0, '']);
     expect(stderr).toContain('does not exist; `fencepost context add NAME URL` creates one');
   });
 
-  test('a file that others may read is warned about, and runs no command when they may write it', async () => {
+  test('warns about a world-readable file and runs no commands from a world-writable one', async () => {
     const loose = join(folder, 'loose.yaml');
     await writeFile(loose, await readFile(config, 'utf8'));
     await chmod(loose, 0o644);

@@ -1,4 +1,4 @@
-/** Own conventions on the command line: listed, completed, used, and refused with line and column. */
+/** Custom conventions in the CLI: listing, completion, use and error locations. */
 import { mkdtemp, rm, writeFile, mkdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -32,7 +32,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('the list of conventions', () => {
-  test('has a team’s own before the built-in ones, with what they recognise and wake', async () => {
+  test('shows custom conventions first, with their keys and notifications', async () => {
     const { stdout, code } = await fencepost(['conventions', '--conventions', file]);
     expect(code).toBe(0);
     const [heading, first] = stdout.split('\n');
@@ -46,14 +46,14 @@ describe('the list of conventions', () => {
     );
   });
 
-  test('is JSON for programs, and can be restricted to one system', async () => {
+  test('supports JSON output and filtering by system', async () => {
     const args = ['conventions', '--system', 'etcd', '-o', 'json'];
     const { stdout } = await fencepost(args, { FENCEPOST_CONVENTIONS: file });
     const { conventions } = JSON.parse(stdout) as { conventions: { system: string }[] };
     expect(new Set(conventions.map(({ system }) => system))).toEqual(new Set(['etcd']));
   });
 
-  test('the usual place is read without being named, and completion offers what is in it', async () => {
+  test('uses the default file for listing and completion', async () => {
     const env = { XDG_CONFIG_HOME: folder };
     expect((await fencepost(['conventions', '-o', 'name'], env)).stdout).toMatch(/^acme-job\n/);
     const completed = await fencepost(['__complete', '--', 'show', '--convention', 'acme'], env);
@@ -62,7 +62,7 @@ describe('the list of conventions', () => {
 });
 
 describe('a file that cannot be used', () => {
-  test('is told with line, column and what to do, and nothing is asked', async () => {
+  test('is reported with line, column and a hint before connecting', async () => {
     const bad = join(folder, 'bad.yaml');
     await writeFile(bad, text.replace('type: string', 'type: strin'));
     const { stderr, code } = await fencepost([
@@ -77,7 +77,7 @@ describe('a file that cannot be used', () => {
     expect(stderr).toContain('did you mean "string"?');
   });
 
-  test('is told when it is not there, named by flag or environment', async () => {
+  test('is reported as missing, whether set by flag or environment', async () => {
     const missing = join(folder, 'none.yaml');
     for (const ran of [
       await fencepost(['conventions', '--conventions', missing]),
@@ -117,7 +117,7 @@ describe('on a server', () => {
     expect(wrong.stderr).toContain('did you mean "acme-job"?');
   });
 
-  test('show reads it, names the file in the next command, and history and release take it', async () => {
+  test('show, history and release use the file, and the suggested command includes it', async () => {
     const shown = await on('show', 'acme:a', '--observe', 'off');
     expect(shown.stdout).toMatch(/Acme job lock \(high confidence\) .*owner 9f31c0aa/);
     expect(shown.stdout).toContain(`--conventions ${file}`);
@@ -128,7 +128,7 @@ describe('on a server', () => {
   });
 
   test.each(['show', 'history', 'release'])(
-    '%s refuses a convention that nobody knows',
+    '%s rejects an unknown convention',
     async (command) => {
       const { code, stderr } = await on(command, 'acme:a', '--convention', 'redison');
       expect(code).toBe(2);

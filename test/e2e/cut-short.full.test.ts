@@ -1,4 +1,4 @@
-/** A few of the moments at which a run can be cut short; test/soak/cut-short.test.ts has them all. */
+/** Interrupts a run at selected points. test/soak/cut-short.test.ts covers all points. */
 import { beforeAll, expect, test } from 'vitest';
 import { expectHealed } from '../helpers/cut-short.ts';
 import { redisDo } from '../helpers/redis.ts';

@@ -22,12 +22,12 @@ function at(user: string): string {
   return `redis://${user}:secret@127.0.0.1:${redisPort(redis)}`;
 }
 
-/** The server's own log of refusals, as it is on the wire; `*0` is empty. */
+/** Returns the raw ACL LOG reply. `*0` means that the log is empty. */
 async function refusals(): Promise<readonly string[]> {
   return redisDo(redis, ['ACL', 'LOG']);
 }
 
-/** What `show` or a plan prints for `--expect`. */
+/** Extracts the `--expect` token from the output of `show` or a plan. */
 function tokenIn({ stdout }: Ran): string {
   return /"expect": "([^"]+)"/.exec(stdout)?.[1] ?? '';
 }
@@ -38,7 +38,7 @@ describe('the accounts of docs/targets-and-accounts.md', () => {
     expect(accounts[0]?.join(' ')).toContain(inspectorRights);
   });
 
-  test('the inspector sees all there is, is refused nothing, and may not release', async () => {
+  test('the inspector reads everything without ACL denials but cannot release', async () => {
     const target = ['--target', at('inspector')];
     const listed = await fencepost(['ls', '-o', 'name', ...target]);
     expect(listed.stdout.split('\n').sort()).toEqual(['', 'lock:plain', 'order:1']);
@@ -54,7 +54,7 @@ describe('the accounts of docs/targets-and-accounts.md', () => {
     expect(planned.stdout).toContain('account-may-release');
   });
 
-  test('the releaser releases what it saw, and is refused nothing', async () => {
+  test('the releaser releases locks without ACL denials', async () => {
     await redisDo(redis, ['ACL', 'LOG', 'RESET']);
     const target = ['--target', at('releaser')];
     for (const name of ['lock:plain', 'order:1']) {
@@ -80,7 +80,7 @@ describe('the accounts of docs/targets-and-accounts.md', () => {
     expect(await refusals()).toEqual(['*0']);
   });
 
-  test('the releaser cleans what dead waiters left, and is refused nothing', async () => {
+  test('the releaser cleans expired waiters without ACL denials', async () => {
     const [list, times] = ['redisson_lock_queue:{import:eu}', 'redisson_lock_timeout:{import:eu}'];
     await redisDo(
       redis,

@@ -1,4 +1,4 @@
-/** Every command of the README and of the pages under docs/ is run, and prints what they say. */
+/** Runs the commands in the README and docs/, and checks the documented output. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,15 +25,15 @@ describe.each(sessions)('the session of $name', ({ page, commands }) => {
     results = await playPage(page, commands);
   }, 300_000);
 
-  test('has a result of each command', () => {
+  test('has a result for each command', () => {
     expect(results.length).toBe(commands.length);
   });
 
   test.each(commands.map((one, index) => ({ ...one, index, title: one.command.split('\n')[0] })))(
-    'line $line prints what `$title` prints',
+    'line $line matches the output of `$title`',
     ({ index, command, output, exitCode }) => {
       const result = results[index];
-      // Locks are listed in the order of the server's own scan, which differs from server to server.
+      // Locks are listed in scan order, which varies between servers.
       const order = command.startsWith('fencepost ls') ? sorted : same;
       if (!sameOutput(order(output), order(result?.output ?? []))) {
         expect(result?.output.join('\n')).toBe(output.join('\n'));
@@ -48,14 +48,14 @@ const forOwnServers = pages.flatMap((page) => {
   return commands.length === 0 ? [] : [{ ...page, page, commands }];
 });
 
-describe.each(forOwnServers)('commands of $name for servers of your own', ({ page, commands }) => {
+describe.each(forOwnServers)('commands in $name that require a user-supplied server', ({ page, commands }) => {
   let reader: Reader;
   beforeAll(async () => {
     reader = await readerOf(page);
   });
   afterAll(() => reader.leave());
 
-  test.each(commands)('`%s` is understood, and only lacks the server', async (command) => {
+  test.each(commands)('`%s` is valid and fails only to connect', async (command) => {
     const text = await reader.bash(`${withoutServers(command)}; echo "exit $?"`);
     expect(text).toMatch(
       command.startsWith('fencepost ') ? /^exit 4$/m : /^Could not connect to Redis/m,
@@ -66,7 +66,7 @@ describe.each(forOwnServers)('commands of $name for servers of your own', ({ pag
 describe('the first commands of the README', () => {
   const commands = shellCommands({ name: 'README.md', text: textOf('README.md') });
 
-  test('are those by which CI installs, runs and tests', async () => {
+  test('match the commands that CI runs', async () => {
     const ci = (await readFile(join(root, '.ci/run'), 'utf8')).split('\n');
     const npm = commands.filter((line) => line.startsWith('npm '));
     expect(npm).toHaveLength(2);
@@ -74,7 +74,7 @@ describe('the first commands of the README', () => {
     expect(parts.filter((part) => !ci.includes(part))).toEqual([]);
   });
 
-  test('bring `fencepost` to the shell', async () => {
+  test('define a working `fencepost` alias', async () => {
     const alias = commands.find((line) => line.startsWith('alias '));
     const reader = await readerOf({ name: '', text: '' });
     const script = `shopt -s expand_aliases; PATH=\${PATH#*:}; cd '${root}'\n${alias ?? ''}\ncd /\nfencepost --version`;
@@ -86,7 +86,7 @@ describe('the first commands of the README', () => {
 const same = (lines: readonly string[]): readonly string[] => lines;
 const sorted = (lines: readonly string[]): readonly string[] => [...lines].sort();
 
-/** Each command of the `sh` blocks; one may go on after a `\` at its line's end. */
+/** Returns the commands in `sh` blocks. A trailing `\` continues a command. */
 function shellCommands({ text }: Page): readonly string[] {
   return blocksOf(text)
     .filter(({ language }) => language === 'sh')
@@ -103,7 +103,7 @@ async function playPage(
 
 const mark = '@@fencepost-documents@@';
 
-/** All commands in one shell, so that variables and servers live on from one to the next. */
+/** Runs all commands in one shell so that they share variables and servers. */
 async function play(
   commands: readonly ConsoleCommand[],
   reader: Reader,
@@ -127,7 +127,7 @@ async function play(
   return results;
 }
 
-/** `lab down` also tidies up after killed runs of the whole machine: other tests kill theirs. */
+/** Matches `lab down` output about runs killed by other tests. Its cleanup is machine-wide. */
 function isOfOthers(line: string): boolean {
   return /^fencepost: removed .*, whose run has ended$/.test(line);
 }

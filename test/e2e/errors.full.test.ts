@@ -22,7 +22,7 @@ beforeAll(async () => {
     ['ACL', 'SETUSER', 'default', `>${secret}`],
     ['ACL', 'SETUSER', 'default', 'resetpass', `>${secret}`],
   ).catch((error: unknown) => {
-    // The last command takes effect on this very connection and may cut its reply short.
+    // The last command affects this connection and may truncate the reply.
     if (!String(error).includes('NOAUTH')) throw error;
   });
 });
@@ -34,7 +34,7 @@ function url(user: string, password = secret): string {
   return `redis://${user}:${encodeURIComponent(password)}@127.0.0.1:${redisPort(redis)}`;
 }
 
-/** One sentence and its hint, nothing of a stack, nothing of a secret, nothing on stdout. */
+/** Expects a short error and hint, with no stack trace, secret or stdout output. */
 function expectOneSentence({ stdout, stderr }: Ran, sentence: RegExp): void {
   expect(stdout).toBe('');
   expect(stderr).toMatch(sentence);
@@ -58,7 +58,7 @@ const commands: readonly (readonly string[])[] = [
 describe.each(commands)('fencepost %s', (...command) => {
   const run = (...args: readonly string[]): Promise<Ran> => fencepost([...command, ...args]);
 
-  test('names a dead server, and how to start one', async () => {
+  test('reports an unreachable server and suggests starting a lab', async () => {
     const dead = `redis://me:${encodeURIComponent(secret)}@127.0.0.1:${deadPort}`;
     const ran = await run('--target', dead);
     expect(ran.code).toBe(4);
@@ -66,7 +66,7 @@ describe.each(commands)('fencepost %s', (...command) => {
     expect(ran.stderr).toContain('`fencepost lab up redis`');
   });
 
-  test('tells a missing, a wrong and an insufficient account apart', async () => {
+  test('distinguishes a missing password, a wrong password and missing permissions', async () => {
     const missing = await run('--target', redis.target);
     expect(missing.code).toBe(4);
     expectOneSentence(missing, /requires a password and none was given/);
@@ -78,15 +78,15 @@ describe.each(commands)('fencepost %s', (...command) => {
     expectOneSentence(weak, /the account "nothing" may not run /);
   });
 
-  test('does not print a password that makes the URL unreadable', async () => {
+  test('does not print the password of an invalid URL', async () => {
     const ran = await run('--target', `redis://me:${secret}@127.0.0.1:99999`);
     expect(ran.code).toBe(2);
     expectOneSentence(ran, /^fencepost: "redis:\/\/me:\*\*\*@127/);
   });
 });
 
-describe('an account with few rights', () => {
-  test('sees the locks it may read, and how many records are hidden from it', async () => {
+describe('a restricted account', () => {
+  test('gets a count of the records that it cannot read', async () => {
     const { stdout, stderr, code } = await fencepost(['ls', '--target', url('app')]);
     expect({ stdout, code }).toEqual({ stdout: '', code: 0 });
     expect(stderr).toMatch(
@@ -94,7 +94,7 @@ describe('an account with few rights', () => {
     );
   });
 
-  test('is told which evidence it was refused and what would allow it', async () => {
+  test('gets the permission required for missing evidence', async () => {
     const args = ['show', 'lock:a', '--observe', 'off', '--target', url('reader')];
     const { stdout, code } = await fencepost(args);
     expect(code).toBe(0);
@@ -114,14 +114,14 @@ describe('passwords', () => {
     { args: ['history', 'lock:a', '-o', 'json'] },
   ];
 
-  test.each(everyForm)('are in no output of $args', async ({ args }) => {
+  test.each(everyForm)('do not appear in the output of $args', async ({ args }) => {
     const { stdout, stderr, code } = await fencepost([...args, '--target', url('default')]);
     expect(code).toBe(0);
     expect(stdout).toContain('lock:a');
     expectNoSecret(stdout + stderr);
   });
 
-  test('come from the environment, and from a file without its last line break', async () => {
+  test('are read from the environment, or from a file without its trailing newline', async () => {
     const args = ['ls', '-o', 'name', '--target', redis.target];
     expect((await fencepost(args, { FENCEPOST_PASSWORD: secret })).stdout).toBe('lock:a\n');
     const file = join(folder, 'password');
@@ -130,7 +130,7 @@ describe('passwords', () => {
     expect(fromFile.stdout).toBe('lock:a\n');
   });
 
-  test('given by flag win over the URL, which wins over the environment', async () => {
+  test('take precedence in the order flag, URL, environment', async () => {
     const file = join(folder, 'right');
     writeFileSync(file, secret);
     const wrong = url('default', 'wrongpw');
@@ -148,7 +148,7 @@ describe('passwords', () => {
     expect((await fencepost(args, { FENCEPOST_PASSWORD: 'wrongpw' })).stdout).toBe('lock:a\n');
   });
 
-  test('typed at the question are used and not shown', async () => {
+  test('typed at the prompt are used and not echoed', async () => {
     const args = ['ls', '-o', 'name', '--target', redis.target, '--ask-password'];
     const typed = { after: 'Password: ', keys: `${secret}\r` };
     const { stdout, code } = await onTerminal(args, { typed });
@@ -158,7 +158,7 @@ describe('passwords', () => {
   });
 });
 
-test('a server that speaks something else is told from one that is not there', async () => {
+test('an unresponsive server is reported as a timeout', async () => {
   const silent = await silentServer();
   const target = `redis://127.0.0.1:${silent.port}`;
   const ran = await fencepost(['ls', '--target', target, '--connect-timeout', '300ms']);

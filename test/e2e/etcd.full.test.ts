@@ -1,4 +1,4 @@
-/** `ls`, `show` and `release` on etcd, as they are typed. */
+/** The `ls`, `show` and `release` commands on etcd. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,10 @@ import { useLab } from '../helpers/servers.ts';
 
 const lab = useLab({ system: 'etcd' });
 const name = '/locks/build';
-/** What no terminal may get from a server: controls but the line break, and turned writing. */
+/**
+ * Characters that must not reach a terminal: controls except newline, and the right-to-left
+ * override.
+ */
 const unsafe = /[^\P{Cc}\n]|\u202e/u;
 let raw: Etcd3;
 let folder = '';
@@ -56,7 +59,7 @@ async function queue(): Promise<readonly [a: EtcdGrant, b: EtcdGrant, c: EtcdGra
 
 describe('ls and show', () => {
   test.each(['/locks/', '/locks', '/loc*'])(
-    'ls takes %s for all that is below it',
+    'ls treats %s as a prefix',
     async (typed) => {
       await queue();
       const { stdout, stderr } = await run('ls', typed, '-o', 'name');
@@ -67,7 +70,7 @@ describe('ls and show', () => {
     },
   );
 
-  test('show has the waiters in order, each with its record and what is left of its lease', async () => {
+  test('show lists waiters in order, with their keys and remaining leases', async () => {
     const [a, b, c] = await queue();
     const { code, stdout } = await show();
     expect(code).toBe(0);
@@ -83,7 +86,7 @@ describe('ls and show', () => {
     expect(stdout).toContain('Next: preview the release');
   });
 
-  test('ls -o json has the same facts, with 64-bit numbers as text', async () => {
+  test('ls -o jsonl encodes 64-bit numbers as strings', async () => {
     const [a] = await queue();
     const { code, stdout } = await run('ls', '/locks/*', '-o', 'jsonl');
     expect(code).toBe(0);
@@ -113,7 +116,7 @@ describe('ls and show', () => {
     expect(shown.stdout).not.toMatch(unsafe);
   });
 
-  test('a lock that is not there, and a target that is not, have their exit codes', async () => {
+  test('a missing lock, an unreachable target and an invalid target have distinct exit codes', async () => {
     const none = await run('show', '/locks/none');
     expect([none.code, none.stdout]).toEqual([6, '']);
     const dead = await run('ls', '--target', 'etcd://127.0.0.1:1');
@@ -148,7 +151,7 @@ describe('release', () => {
       .map((one) => line.parse(JSON.parse(one)));
   }
 
-  test('a plan says what would go, on which condition, who is next and that the holder is not notified', async () => {
+  test('a plan shows the key, the condition, the next waiter and that the holder is not notified', async () => {
     const [a] = await queue();
     const { stdout } = await run('release', name, ...unwatched);
     expect(stdout).toMatch(
@@ -165,7 +168,7 @@ describe('release', () => {
     expect(held.stdout).toMatch(/warning +the fence stays \d+ under the hold/);
   });
 
-  test('of a key without a lease, no plan says that a lease lives on', async () => {
+  test('a plan for a key without a lease does not say that the lease remains valid', async () => {
     await raw.put('/locks/by-hand').value('ops');
     for (const more of [[], ['--hold', '10m']]) {
       const { stdout } = await run('release', '/locks/by-hand', ...unwatched, ...more);
@@ -175,7 +178,7 @@ describe('release', () => {
     }
   });
 
-  test('a release hands over to the next in line, with the floor in the output and in the log', async () => {
+  test('hands over to the next waiter, and prints and logs the fence floor', async () => {
     const [a, b] = await queue();
     const plan = await run('release', name, ...overrides, '--fence-floor', '/fences/build');
     expect(plan.stdout).toMatch(
@@ -212,14 +215,14 @@ describe('release', () => {
     },
   );
 
-  describe('with the end of the session', () => {
+  describe('with --end-session', () => {
     let relay: CountingRelay;
     beforeEach(async () => {
       relay = await countingRelay(lab.target);
     });
     afterEach(() => relay.close());
 
-    test('it says what fell and that the owner is told', async () => {
+    test('reports the other deleted keys and that the holder can detect the revocation', async () => {
       const [a] = await queue();
       await raw.kv.put({ key: Buffer.from('/service/a'), value: Buffer.from('x'), lease: a.lease });
       const plan = await run('release', name, ...overrides, '--end-session');
@@ -235,7 +238,7 @@ describe('release', () => {
       expect(done.stdout).toContain('the holder can detect that its session ended');
     });
 
-    test('a key made after the transaction that falls too is exit code 1, and in the log', async () => {
+    test('exits 1 and logs a key that was created after the transaction and also deleted', async () => {
       const [a] = await queue();
       relay.before('LeaseRevoke', () =>
         raw.kv.put({ key: Buffer.from('/newer/lock'), value: Buffer.from('x'), lease: a.lease }),

@@ -102,7 +102,7 @@ test('checklist init lists its check', () => {
   expect(readFileSync(file, 'utf8')).toContain('checks: [F01]');
 });
 
-test('an unsupported ability is reported with its reason', async () => {
+test('an unsupported feature is reported with a reason', async () => {
   await expect(loadFeature(files.chaos, 'run scenarios')).rejects.toMatchObject({
     code: 'target-not-supported',
   });

@@ -1,6 +1,6 @@
 /**
- * The shipped scenario of a fault, by the built program: one for each place where faults act. The
- * contract of each fault is in test/contract/chaos/faults, the scenarios of all others in test/soak.
+ * Runs one bundled scenario for each fault category through the built CLI. Fault contracts are in
+ * test/contract/chaos/faults. The remaining scenarios run in test/soak.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ describeFaultScenarios([
   ['quorum-lost', 'zookeeper', /A LOSE-QUORUM .*reports no leader for 1000ms/],
 ]);
 
-test('a fault that a protocol cannot have is refused with the reason before anything runs', async () => {
+test('an unsupported fault is rejected with a reason before the run', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-faults-'));
   const file = scenarioFile('lease-revoked');
   const env = { XDG_STATE_HOME: join(folder, 'state') };

@@ -1,4 +1,7 @@
-/** Three in the morning: from the name of a hung job's lock to its proven release, as each command says. */
+/**
+ * The on-call workflow: follows the suggested commands from a stuck lock's name to a verified
+ * release.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +27,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** A job that hangs: its lock stays, whatever keeps it there. Gives the lock's name. */
+/** Simulates a hung job that keeps its lock. Each function returns the lock name. */
 const hangs = {
   async redis() {
     const raw = rawRedis(redis.target);
@@ -34,7 +37,7 @@ const hangs = {
   },
   async etcd() {
     const raw = rawEtcd(etcd.target);
-    // Its thread that keeps the lease alive goes on.
+    // The job's keep-alive thread continues to run.
     const lease = raw.lease(5);
     afterwards.push(
       () => lease.revoke().catch(() => undefined),
@@ -62,7 +65,7 @@ const hangs = {
 const targets = { redis, etcd, zookeeper };
 const systems = ['redis', 'etcd', 'zookeeper'] as const;
 
-/** Types one command, waits for its end, and gives what it showed. */
+/** Types a command, waits for the prompt and returns the output. */
 async function command(shell: TerminalSession, line: string, answer?: string): Promise<string> {
   const before = shell.shown().length;
   const since = (): string => shell.shown().slice(before);
@@ -75,7 +78,7 @@ async function command(shell: TerminalSession, line: string, answer?: string): P
   return since();
 }
 
-test.each(systems)('on %s four commands lead from the name to the proof', async (system) => {
+test.each(systems)('on %s, four commands lead from the lock name to a verified, logged release', async (system) => {
   const lock = await hangs[system]();
   const { target } = targets[system];
   const shell = onShell(
@@ -106,7 +109,7 @@ test.each(systems)('on %s four commands lead from the name to the proof', async 
   expect(released).toContain(`released   ${lock}`);
   expect(released).toContain(prompt(0));
   expect(released).toMatch(/\nverified {3}1s: free; the old owner did not come back/);
-  // Nothing is left to be asked: its second question would be a fifth command.
+  // A follow-up suggestion would require a fifth command.
   expect(released).not.toContain('Next:');
 
   const log = await command(shell, 'fencepost log -o jsonl');

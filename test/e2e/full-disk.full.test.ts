@@ -1,4 +1,4 @@
-/** A disk without room, at every place where something is written: one sentence, and never a bug. */
+/** A full disk must produce a clear message, not an internal error, wherever output is written. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ function line(text: string, env: Record<string, string> = {}): Promise<Ran> {
   return inShell(text, { FENCEPOST_TARGET: stage.lab.target, XDG_STATE_HOME: folder, ...env });
 }
 
-/** No file may grow: what a full disk does to everything that is written to one. */
+/** Simulates a full disk with a file size limit of zero. */
 function withoutRoom(text: string): Promise<Ran> {
   return line(`trap '' XFSZ; ulimit -f 0; ${text}`);
 }
@@ -45,7 +45,7 @@ test.each([
   'conventions',
   'completion zsh',
   'check --schema',
-])('`fencepost %s` says that stdout is full, and is no success', async (words) => {
+])('`fencepost %s` reports a full stdout and exits nonzero', async (words) => {
   await stage.raw.set('lock:a', token);
   const { stderr, code } = await line(`fencepost ${words} >/dev/full`);
   expect(stderr.split('\n').filter((row) => row.startsWith(lost))).toHaveLength(1);
@@ -53,7 +53,7 @@ test.each([
   expect([1, 3, 5]).toContain(code);
 });
 
-test('notes that stderr does not take are no success either, and hide nothing of stdout', async () => {
+test('a full stderr exits 3 and does not affect stdout', async () => {
   await stage.raw.set('lock:a', token);
   const { stdout, code } = await line('fencepost ls 2>/dev/full');
   expect(stdout).toContain('lock:a');
@@ -61,7 +61,7 @@ test('notes that stderr does not take are no success either, and hide nothing of
 });
 
 test.each(['text', 'json'])(
-  'a release that cannot tell on stdout tells on stderr, as %s, and keeps its exit code',
+  'a release prints its %s result to stderr if stdout is full, and keeps its exit code',
   async (form) => {
     await stage.raw.set('lock:a', token);
     const args = [
@@ -81,7 +81,7 @@ test.each(['text', 'json'])(
 );
 
 test.each(['/dev/full', '/dev/null/x/log'])(
-  'an audit log at %s that cannot be written refuses before anything is deleted',
+  'an unwritable audit log at %s refuses the release',
   async (file) => {
     await stage.raw.set('lock:a', token);
     const args = [...(await stage.consent('lock:a')), ...checked, ...unwatched, ...briefly];
@@ -92,7 +92,7 @@ test.each(['/dev/full', '/dev/null/x/log'])(
   },
 );
 
-test('a log that can be opened and has no room refuses as well, and leaves no lock file', async () => {
+test('an audit log on a full disk refuses the release and leaves no lock file', async () => {
   await stage.raw.set('lock:a', token);
   const log = join(folder, 'no-room', 'log.jsonl');
   const args = [
@@ -115,7 +115,7 @@ test.each([
   [`watch --record ${folder}/recording`],
   [`run ${scenario} --lab --matrix redis --out ${folder}/runs`],
   [`checklist init --service orders ${folder}/list.yaml`],
-])('`fencepost %s` without room for its file: a sentence, no bug', async (words) => {
+])('`fencepost %s` reports a full disk without an internal error', async (words) => {
   const { stderr, code } = await withoutRoom(`fencepost ${words} | cat; exit \${PIPESTATUS[0]}`);
   expect(stderr).toMatch(/^fencepost: .*EFBIG/m);
   expect(stderr).not.toMatch(/internal error|bug/);
@@ -129,7 +129,7 @@ test.each([
   ['watch --record /dev/null/x/recording'],
   [`run ${scenario} --lab --matrix redis --out /dev/null/x`],
   ['checklist init --service orders /dev/null/x/list.yaml'],
-])('`fencepost %s` in a place that is no folder: a sentence, no bug', async (words) => {
+])('`fencepost %s` reports an invalid directory without an internal error', async (words) => {
   const { stderr, code } = await line(`fencepost ${words}`, { XDG_STATE_HOME: '/dev/null/x' });
   expect(stderr).toMatch(/^fencepost: .*\/dev\/null\/x/m);
   expect(stderr).not.toMatch(/internal error|bug/);

@@ -6,7 +6,7 @@ import { deadPort } from '../helpers/tcp.ts';
 const zookeeper = useLab({ system: 'zookeeper' });
 const word = 's3cret';
 
-test('a word alone before the @ is in no complaint about any target, or about the words typed', async () => {
+test('userinfo without a colon is masked in target and usage errors', async () => {
   const schemes = ['redis', 'rediss', 'redis+sentinel', 'redis+cluster', 'redlock', 'etcd', 'zk'];
   const urls = schemes.map((scheme) => `${scheme}://${word}@127.0.0.1:${deadPort}`);
   const complaints = [
@@ -23,7 +23,7 @@ test('a word alone before the @ is in no complaint about any target, or about th
   }
 });
 
-test('a word alone before the @ is in no output of a server that needs no password', async () => {
+test('userinfo without a colon is not printed for a server without authentication', async () => {
   const url = zookeeper.target.replace('://', `://${word}@`);
   for (const args of [
     ['ls', '-o', 'json'],

@@ -36,7 +36,7 @@ function history(name: string, ...args: readonly string[]): Promise<Ran> {
 }
 
 describe('a lock with a history on the server', () => {
-  test('names its holders oldest first, with growing fences and their source', async () => {
+  test('lists holders oldest first, with increasing fencing tokens and their source', async () => {
     const { stdout, stderr, code } = await history('orders:42');
     expect(code).toBe(0);
     const [heading, ...rows] = stdout.trimEnd().split('\n');
@@ -50,13 +50,13 @@ describe('a lock with a history on the server', () => {
     expect(stderr).toMatch(/^3 grants · complete /);
   });
 
-  test('--limit shows the newest, and says of how many', async () => {
+  test('--limit shows the newest grants and the total', async () => {
     const { stdout, stderr } = await history('orders:42', '--limit', '1', '--no-headers');
     expect(stdout).toMatch(/^3 +owner-3 /);
     expect(stderr).toMatch(/^the newest 1 of 3 grants · /);
   });
 
-  test('JSON has fences as decimal strings, in one document or one line each', async () => {
+  test('JSON and JSON Lines encode fencing tokens as decimal strings', async () => {
     const record = z.object({
       fence: z.object({ kind: z.literal('token'), token: z.string().regex(/^\d+$/) }),
       ended: z.object({ how: z.string() }),
@@ -73,7 +73,7 @@ describe('a lock with a history on the server', () => {
     ]);
   });
 
-  test('show brings its fence and latest holders', async () => {
+  test('show includes the fencing token and recent holders', async () => {
     const args = ['show', 'orders:42', '--target', redis.target, '--observe', 'off'];
     const { stdout } = await fencepost(args);
     expect(stdout).toMatch(/fence +3 \(counter\)/);
@@ -83,7 +83,7 @@ describe('a lock with a history on the server', () => {
   });
 });
 
-test('a layout without a history says so, and why', async () => {
+test('explains that a convention stores no history', async () => {
   const { stderr, code } = await history('lock:plain');
   expect(code).toBe(0);
   expect(stderr).toMatch(/completeness unknown: Redis stores no history for this kind of lock/);
@@ -115,7 +115,7 @@ describe('a recording', () => {
   });
   afterAll(() => rm(folder, { recursive: true, force: true }));
 
-  test('tells holders that the server forgot, with a target and without', async () => {
+  test('supplies past holders, with or without a target', async () => {
     for (const { stdout, stderr, code } of [
       await history('lock:plain', '--recording', file),
       await fencepost(['history', 'lock:plain', '--recording', file]),
@@ -130,7 +130,7 @@ describe('a recording', () => {
     }
   });
 
-  test('lets show tell since when a lock is held, and its latest renewal', async () => {
+  test('gives show the hold time and the lowest TTL before a renewal', async () => {
     const args = ['show', 'lock:plain', '--target', redis.target, '--observe', 'off'];
     const { stdout, code } = await fencepost([...args, '--recording', file]);
     expect(code).toBe(0);
@@ -140,14 +140,14 @@ describe('a recording', () => {
     );
   });
 
-  test('of a file that is none is an error in one sentence', async () => {
+  test('is a usage error if the file is missing', async () => {
     const { stderr, code } = await fencepost(['history', 'a', '--recording', join(folder, 'no')]);
     expect(code).toBe(2);
     expect(stderr).toMatch(/cannot read the recording ".*no": ENOENT/);
   });
 });
 
-test('events tell an incident, with the interval in which two attempts worked at once', async () => {
+test('--events reports the interval in which two holders worked concurrently', async () => {
   const file = new URL('../fixtures/histories/check-then-delete.jsonl', import.meta.url).pathname;
   const { stdout, stderr, code } = await fencepost(['history', 'lock:o', '--events', file]);
   expect(code).toBe(0);

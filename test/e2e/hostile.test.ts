@@ -6,7 +6,7 @@ import { useLab } from '../helpers/servers.ts';
 const redis = useLab({ system: 'redis' });
 
 describe('names that are hostile to terminals and shells', () => {
-  /** What a real shell makes of a command line. */
+  /** Returns the arguments that a real shell parses from the line. */
   async function argumentsOf(line = ''): Promise<readonly string[]> {
     const { stdout } = await inShell(`fencepost() { printf '%s\\n' "$@"; }; ${line}`);
     return stdout.split('\n');
@@ -22,7 +22,7 @@ describe('names that are hostile to terminals and shells', () => {
     ['a leading dash', '-lock:dash'],
   ];
 
-  test.each(names)('with %s are shown escaped and can be given back', async (_title, lua) => {
+  test.each(names)('with %s are printed escaped and accepted in that form', async (_title, lua) => {
     await redisDo(redis, [
       'EVAL',
       `return redis.call('SET', "${lua}", "owner\\27]0;x", 'PX', 600000)`,

@@ -1,4 +1,4 @@
-/** A double holder, recorded while it happens, told afterwards by `history`: by its readable name. */
+/** Records two concurrent holders, then reports them with `history` by resource name. */
 import { createHash } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** What the workers would write: times since 1970, so that others can be put beside them. */
+/** A worker event log. It uses Unix time so that it can be merged with other sources. */
 class EventFile {
   readonly #lines = ['{"schemaVersion":1,"kind":"header","clock":"hosts"}'];
   #op = 0;
@@ -55,7 +55,7 @@ class EventFile {
   }
 }
 
-test('a recorded double holder is told with the interval, and with what the lock service had', async () => {
+test('history reports overlapping holders together with the recorded lock state', async () => {
   const recording = join(folder, 'locks.jsonl');
   await redisDo(redis, ['SET', 'lock:there', 'somebody', 'PX', '600000']);
   const args = ['watch', '--target', redis.target, '--record', recording, '--every', '200ms'];
@@ -79,7 +79,7 @@ test('a recorded double holder is told with the interval, and with what the lock
   await until('the recorder looks', () => shown.includes('lock:there'));
   await acquire('A');
   await until('the recorder has A', () => shown.includes('owner-A'));
-  // A stands still meanwhile: nobody renews.
+  // A is stalled and does not renew.
   await until('its lease is over', () => shown.includes('"kind":"freed"'));
   await acquire('B');
   await until('the recorder has B', () => shown.includes('owner-B'));
@@ -116,7 +116,7 @@ test('a recorded double holder is told with the interval, and with what the lock
     /^overlap 1: .* A \(fence 1\) and B \(fence 2\); writes by the older holder: 0 accepted, 1 rejected/,
   ].map(placeOf);
   expect(story).toEqual([...story].sort((a, b) => a - b));
-  // A look may end before the worker has its answer, or after.
+  // A poll may finish before or after the worker receives its reply.
   placeOf(/recording: the lock is now held by A \(fence 1\)/);
   placeOf(/recording: the lock is now held by B \(fence 2\)/);
 });

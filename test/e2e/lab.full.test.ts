@@ -14,7 +14,7 @@ import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 const reader = openProcessReader();
 let state: string;
 
-/** A state folder of our own: the labs of other tests are none of ours. */
+/** A private state directory separates these labs from those of other tests. */
 beforeAll(() => {
   state = mkdtempSync(join(tmpdir(), 'fencepost-state-'));
 });
@@ -27,10 +27,10 @@ function lab(...args: readonly string[]): Promise<Ran> {
   return fencepost(['lab', ...args], { XDG_STATE_HOME: state });
 }
 
-test('a state folder that cannot be made is told at once, and nothing is left behind', async () => {
+test('fails promptly if the state directory cannot be created', async () => {
   for (const place of ['/proc/none', '/dev/null/none']) {
     const running = startFencepost(['lab', 'up', 'redis'], { XDG_STATE_HOME: place });
-    // One that hangs does not hear SIGTERM.
+    // A hung process does not handle SIGTERM.
     const deadline = setTimeout(() => running.child.kill('SIGKILL'), 30_000);
     const { stderr, code } = await running.ended;
     clearTimeout(deadline);
@@ -79,14 +79,14 @@ describe('fencepost lab up, status and down', () => {
     const { stdout, stderr, code } = await lab('up', 'redis');
     expect(code).toBe(0);
     const port = /^redis:\/\/127\.0\.0\.1:(\d+)\n$/.exec(stdout)?.[1];
-    // What killed runs left behind is swept, and said, before.
+    // Messages about cleaning up killed runs may come first.
     expect(stderr).toMatch(
       /^(fencepost: removed .*\n)*fencepost: lab redis-\w+ is running; to stop it: fencepost lab down redis-\w+\n$/,
     );
     expect(await queryRedis(Number(port), [['PING']])).toBe('+PONG\r\n');
   });
 
-  test('several labs run side by side, and down stops one of them alone', async () => {
+  test('several labs run concurrently, and down stops only the named one', async () => {
     const [one, two] = await Promise.all([up('redis'), up('redis', '--option', 'maxmemory=8mb')]);
     expect((await status()).map(({ id, state }) => [id, state]).sort()).toEqual(
       [
@@ -100,7 +100,7 @@ describe('fencepost lab up, status and down', () => {
     expect(existsSync(one.folder)).toBe(false);
   });
 
-  test('down without an id asks which one when several run', async () => {
+  test('down requires an ID when several labs are running', async () => {
     const labs = [await up('redis'), await up('redis')];
     const { stderr, code } = await lab('down');
     expect(code).toBe(2);
@@ -117,22 +117,22 @@ describe('fencepost lab up, status and down', () => {
     for (const { pid } of started.servers) expect(await runs(pid)).toBe(false);
   });
 
-  test('a lab with a server killed by hand is told apart from one that is well', async () => {
+  test('status shows a lab as stopped after its server is killed', async () => {
     const started = await up('redis');
     process.kill(started.servers[0]?.pid ?? 0, 'SIGKILL');
     await until('the lab is stopped', async () => (await status())[0]?.state === 'stopped');
   });
 
-  test('nothing to do is no error', async () => {
+  test('down and status exit 0 when no lab is running', async () => {
     for (const command of ['down', 'status']) {
       const { stdout, stderr, code } = await lab(command);
       expect({ stdout, code }).toEqual({ stdout: '', code: 0 });
-      // Before it there may be what a killed run of another test left on this machine.
+      // Messages about cleaning up another test's killed run may come first.
       expect(stderr).toMatch(/(?:^|\n)fencepost: no lab is running\n$/);
     }
   });
 
-  test('down waits for a lab that is being started, and leaves nothing of it', async () => {
+  test('down waits for a starting lab and removes it', async () => {
     const starting = startFencepost(['lab', 'up', 'redis', '-o', 'json'], {
       XDG_STATE_HOME: state,
     });
@@ -145,13 +145,13 @@ describe('fencepost lab up, status and down', () => {
     expect(records()).toEqual([]);
   });
 
-  test('up killed while it starts leaves nothing once another lab command ran', async () => {
+  test('the next lab command cleans up after up is killed during startup', async () => {
     const starting = startFencepost(['lab', 'up', 'zookeeper'], { XDG_STATE_HOME: state });
     await until('a server is noted down', () => records()[0]?.servers.length === 1);
     const [record] = records();
     starting.child.kill('SIGKILL');
     await starting.ended;
-    // A name that is wrong touches nothing, not even what is left of this one.
+    // A command with an unknown lab name does no cleanup.
     expect((await lab('down', 'nosuch')).code).toBe(2);
     expect(existsSync(record?.folder ?? '')).toBe(true);
     expect(await status()).toEqual([]);
@@ -159,7 +159,7 @@ describe('fencepost lab up, status and down', () => {
     for (const { pid } of record?.servers ?? []) expect(await runs(pid)).toBe(false);
   });
 
-  test('a lab whose state folder was removed is found by its own folder', async () => {
+  test('a lab is cleaned up even if its state directory was removed', async () => {
     const started = await up('redis');
     rmSync(join(state, 'fencepost'), { recursive: true });
     await lab('status');
@@ -193,7 +193,7 @@ describe('fencepost lab up, status and down', () => {
     expect(stderr).toContain(hint);
   });
 
-  test('install says which servers will be used, and is quick when all are there', async () => {
+  test('install lists the servers and versions when all are present', async () => {
     const { stdout, stderr, code } = await lab('install', '-o', 'json');
     expect({ stderr, code }).toEqual({ stderr: '', code: 0 });
     const shape = z.object({
@@ -211,7 +211,7 @@ describe('fencepost lab up, status and down', () => {
     for (const { version } of servers) expect(version).toMatch(/^\d+\.\d+/);
   });
 
-  test('without apt, install tells what to install and exits 4', async () => {
+  test('without apt, install names the missing program and exits 4', async () => {
     const env = { XDG_CACHE_HOME: state, PATH: '/nowhere', JAVA_HOME: '', ZOOKEEPER_HOME: '' };
     const { stderr, code } = await fencepost(['lab', 'install', 'etcd'], env);
     expect(code).toBe(4);
@@ -261,14 +261,14 @@ describe('a lab of a run that is killed', () => {
     },
   );
 
-  test('with its reaper dead too, the next lab command cleans up', async () => {
+  test('the next lab command cleans up if the reaper is also killed', async () => {
     const owner = await startOwner('redis', 1);
     const record = join(state, 'fencepost', 'labs', `${owner.id}.json`);
     const reaper = await until('its reaper runs', () => findReaper(owner.child.pid ?? 0));
     process.kill(reaper, 'SIGKILL');
     owner.child.kill('SIGKILL');
     await until('the owner is gone', async () => !(await runs(owner.child.pid ?? 0)));
-    // Labs of other state folders are tidied as well: a command elsewhere may have been first.
+    // Cleanup covers other state directories, so another test's command may run it first.
     const left = existsSync(owner.folder);
     const { stderr } = await lab('status');
     const removed = `removed lab ${owner.id}, whose run has ended`;
@@ -277,18 +277,19 @@ describe('a lab of a run that is killed', () => {
     await expectNothingLeft(owner);
   });
 
-  test('it is removed although its record is gone, but not before the run is', async () => {
+  test('is removed only after the run ends, even if its record is missing', async () => {
     const owner = await startOwner('redis', 1);
     rmSync(join(state, 'fencepost', 'labs', `${owner.id}.json`));
     await lab('down', '--all');
     expect(await Promise.all(owner.pids.map(runs))).not.toContain(false);
     owner.child.kill('SIGKILL');
-    // By its reaper, or by a lab command where the record went before the reaper had read it.
+    // The reaper removes the lab. A lab command does if the record was deleted before the reaper
+    // read it.
     await until('the lab is removed', async () => (await status(), !existsSync(owner.folder)));
     await expectNothingLeft(owner);
   });
 
-  test('its lab is left alone while it runs, by status and by down --all', async () => {
+  test('is not removed by status or down --all while the run is alive', async () => {
     const owner = await startOwner('redis', 1);
     expect((await lab('down', '--all')).stderr).toMatch(/fencepost: no lab is running\n$/);
     expect((await status()).map(({ id }) => id)).toEqual([owner.id]);
@@ -297,7 +298,10 @@ describe('a lab of a run that is killed', () => {
   });
 });
 
-/** The child that calls itself a reaper, by its file or, soon, by its title. Bare machines have no ps. */
+/**
+ * Finds the reaper child by file name or process title. Uses /proc on Linux, where ps may be
+ * missing.
+ */
 function findReaper(parent: number): number | undefined {
   const all = process.platform === 'linux' ? readdirSync('/proc').flatMap(inProc) : byPs();
   return all.find(({ ppid, args }) => ppid === parent && args.includes('reaper'))?.pid;
@@ -326,7 +330,7 @@ function inProc(name: string): readonly Listed[] {
     const args = readFileSync(`/proc/${name}/cmdline`, 'utf8');
     return [{ pid: Number(name), ppid: Number(ppid), args }];
   } catch {
-    // Ended in between.
+    // The process has exited.
     return [];
   }
 }

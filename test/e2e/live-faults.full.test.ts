@@ -1,4 +1,4 @@
-/** Faults on servers that no lab started: only with everybody's leave, and nothing stays broken. */
+/** Faults on user-managed servers require every opt-in and are rolled back. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ function run(config: string, ...args: readonly string[]): Promise<Ran> {
 
 const inAnHour = (): string => new Date(Date.now() + 3_600_000).toISOString();
 
-/** A, then another leader, then B. */
+/** Builds a scenario in which A holds the lock during `fault`, and B acquires it afterward. */
 function script(fault: string): string {
   return `name: own-servers
 title: Something happens to the servers
@@ -60,7 +60,7 @@ controls:
 `;
 }
 
-describe('an etcd cluster of the user', () => {
+describe('a user-managed etcd cluster', () => {
   const own = useOwnServers(customEtcd);
   const etcdDo = async (path: string, body: object): Promise<unknown> => {
     const reply = await fetch(`http://127.0.0.1:${own().servers[0]?.port ?? 0}/v3/${path}`, {
@@ -81,7 +81,7 @@ describe('an etcd cluster of the user', () => {
     return path;
   };
 
-  test('has its leader changed only with leave of command line, context and cluster', async () => {
+  test('requires opt-ins from the command line, context and cluster to change the leader', async () => {
     const steps = file('change-leader: A');
     const marked = writeContext(own(), 'chaos: allowed');
     const byUrl = await run(marked, steps, '--target', own().target, '--allow', 'change-leader');
@@ -112,7 +112,7 @@ describe('an etcd cluster of the user', () => {
     expect(await upOf(own())).toEqual([true, true, true]);
   });
 
-  test('is left alone from the next execution on once its key is gone', async () => {
+  test('gets no faults in later executions once the permission key is deleted', async () => {
     await put('fencepost-chaos-until', inAnHour());
     const config = writeContext(own(), 'chaos: allowed');
     const env = { XDG_STATE_HOME: join(folder, 'state'), FENCEPOST_CONFIG: config };
@@ -130,7 +130,7 @@ describe('an etcd cluster of the user', () => {
     expect(ran.stdout).toContain('the permission to inject server faults expired or was revoked');
   });
 
-  test('gets its members back when the run is killed while the quorum is lost', async () => {
+  test('has its members restarted if the run is killed during quorum loss', async () => {
     await put('fencepost-chaos-until', inAnHour());
     const config = writeContext(own(), 'chaos: allowed');
     const env = { XDG_STATE_HOME: join(folder, 'state'), FENCEPOST_CONFIG: config };
@@ -150,7 +150,7 @@ describe('an etcd cluster of the user', () => {
     await until('the journal is closed', () => readdirSync(journals).length === 0, 60_000);
     const healed = await fencepost(['heal'], env);
     expect(healed).toMatchObject({ code: 0, stdout: '' });
-    // What hangs on a lease of the killed run goes with it.
+    // The killed run's keys are removed when their leases expire.
     await until(
       'nothing but the permission is left',
       async () => {
@@ -162,28 +162,28 @@ describe('an etcd cluster of the user', () => {
   });
 });
 
-describe('Redis behind a sentinel of the user', () => {
+describe('user-managed Redis with Sentinel', () => {
   const own = useOwnServers(ownSentinel);
 
   test.each([
     ['failover-clean', 'failover', 'writes to the old primary are lost'],
     ['writes-paused', 'pause-writes', "other clients' writes would be lost"],
     ['retry-herd', 'crash-primary', 'allow it with --allow retry-herd'],
-  ])('is spared %s, whatever is allowed besides', async (name, fault, why) => {
+  ])('rejects %s with a reason', async (name, fault, why) => {
     const config = writeContext(own(), 'chaos: allowed');
     const ran = await run(config, scenario(name), '--context', 'staging', '--allow', fault);
     expect(ran).toMatchObject({ code: 2, stdout: '' });
     expect(ran.stderr).toContain(why);
   });
 
-  // The long one, in which a primary dies, is in test/soak.
+  // The slow scenario that crashes the primary is in test/soak.
   test.each([
     ['connections-killed', 'kill-connections', /A KILL-CONNECTIONS +1 connections/],
     ['retry-herd', 'retry-herd', /A RETRY-HERD .*12 clients/],
-  ])('plays %s, its faults proven, and all servers serve afterwards', async (name, fault, seen) => {
+  ])('runs %s with proven faults and leaves all servers running', async (name, fault, seen) => {
     const data = own().servers.filter(({ commanded }) => commanded);
     for (const { port } of data) {
-      // Replicas refuse it; the primary has it then.
+      // Only the primary accepts the write.
       await queryRedis(port, [['SET', 'fencepost-chaos-until', inAnHour(), 'EX', '3600']]);
     }
     const config = writeContext(own(), 'chaos: allowed');

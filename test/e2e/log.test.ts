@@ -18,7 +18,9 @@ function log(...args: readonly string[]): Promise<Ran> {
   return fencepost(['log', ...args], { XDG_STATE_HOME: state });
 }
 
-/** Two releases: of `a` with its outcome, of `b` by a program that was killed before its own. */
+/**
+ * Logs a completed release of `a`, and a release of `b` that was killed before logging its outcome.
+ */
 async function twoReleases(): Promise<void> {
   const audit = await AuditLog.open(file);
   const who = { clusterId: 'c1', user: 'ann', host: 'desk', reason: 'INC-1' };
@@ -29,7 +31,7 @@ async function twoReleases(): Promise<void> {
 }
 
 describe('fencepost log', () => {
-  test('lists what was released, by whom and why, and what has no outcome', async () => {
+  test('lists releases with operator and reason, and flags missing outcomes', async () => {
     await twoReleases();
     const { stdout, stderr, code } = await log();
     expect(code).toBe(0);
@@ -41,7 +43,7 @@ describe('fencepost log', () => {
     expect(stderr).toBe(`2 releases · ${file}\n`);
   });
 
-  test('as JSON, of one lock, the newest only', async () => {
+  test('supports a lock name, --limit and JSON output', async () => {
     await twoReleases();
     await twoReleases();
     const { stdout, code } = await log('b', '--limit', '1', '-o', 'json');
@@ -53,20 +55,20 @@ describe('fencepost log', () => {
     });
   });
 
-  test('of names like a glob', async () => {
+  test('filters names by glob', async () => {
     await twoReleases();
     expect((await log('[ab]')).stderr).toBe(`2 releases · ${file}\n`);
     expect((await log('a*')).stderr).toBe(`1 release · ${file}\n`);
   });
 
-  test('on a machine that released nothing is empty, and verifies nothing', async () => {
+  test('without a log, lists nothing and --verify exits 3', async () => {
     expect(await log()).toEqual({ stdout: '', stderr: `0 releases · ${file}\n`, code: 0 });
     const { stdout, code } = await log('--verify');
     expect(code).toBe(3);
     expect(stdout).toBe(`nothing to verify: ${file} does not exist\n`);
   });
 
-  test('a file that was named and is not there is an input error', async () => {
+  test('a missing --audit-log file is an input error', async () => {
     const { stdout, stderr, code } = await log('--audit-log', join(state, 'none'));
     expect({ stdout, code }).toEqual({ stdout: '', code: 2 });
     expect(stderr).toContain('cannot be read: ENOENT');
@@ -74,7 +76,7 @@ describe('fencepost log', () => {
 });
 
 describe('fencepost log --verify', () => {
-  test('of a whole record prints the digest of its last line', async () => {
+  test('prints the last digest of an intact log', async () => {
     await twoReleases();
     const { stdout, code } = await log('--verify');
     expect(code).toBe(0);
@@ -89,7 +91,7 @@ describe('fencepost log --verify', () => {
       2,
     ],
     ['cut off', (text: string) => text.slice(0, -20), 3],
-  ])('of one in which a line was %s exits 1 and names the line', async (_, change, line) => {
+  ])('exits 1 and names the line of a damaged log (%s)', async (_, change, line) => {
     await twoReleases();
     await writeFile(file, change(await readFile(file, 'utf8')));
     const { stdout, code } = await log('--verify', '-o', 'json');
@@ -98,7 +100,7 @@ describe('fencepost log --verify', () => {
     expect((await log()).stderr).toContain(`line ${line}: a line was edited, removed or truncated`);
   });
 
-  test('together with a name is refused: the chain is of all releases', async () => {
+  test('rejects a lock name because the hash chain covers all releases', async () => {
     await twoReleases();
     const { stderr, code } = await log('a', '--verify');
     expect(code).toBe(2);

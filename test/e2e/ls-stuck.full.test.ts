@@ -79,7 +79,7 @@ describe('Redis', () => {
       expect(plain.locks.find((one) => one.name === name)?.notes).toEqual(notes);
   });
 
-  test('finds a cycle of fair locks and a renewed lock, whose client show suspects', async () => {
+  test('finds a cycle of fair locks and a renewed lock; show names the suspected client', async () => {
     const id = randomUUID();
     const hold = (name: string, thread: number) => [
       ['HSET', name, `${id}:${thread}`, '1'],

@@ -39,8 +39,8 @@ const lockShape = z.object({
   notes: z.array(z.object({ code: z.string(), text: z.string() })),
 });
 
-describe('what is a lock, and until when', () => {
-  test('a lock without a TTL never expires, one with a TTL says when it frees itself', async () => {
+describe('lock recognition and expiry', () => {
+  test('shows the remaining TTL, or never for a lock without one', async () => {
     const ran = await ls('lock:*port', '--no-headers');
     expect(ran.code).toBe(0);
     const [exported, imported] = rows(ran);
@@ -53,7 +53,7 @@ describe('what is a lock, and until when', () => {
     expect(imported?.slice(0, 4)).toEqual(['lock:import', 'NO-TTL', 'worker', 'never']);
   });
 
-  test('an owner value that several locks share is called a weak guard', async () => {
+  test('warns about an owner value that cannot distinguish holders', async () => {
     const { stdout } = await ls('lock:import', '-o', 'wide');
     expect(stdout).toMatch(/a release cannot use it to distinguish one holder from the next/);
   });
@@ -70,34 +70,34 @@ describe('what is a lock, and until when', () => {
     expect(stderr).toContain('2 other records (--all)');
     const all = await ls('--all', '-o', 'name');
     expect(all.stdout.split('\n')).toEqual(expect.arrayContaining(['sku:12', 'queue:mail']));
-    // Asked for, they are listed, and are still no locks.
+    // --all lists these records but does not count them as locks.
     expect(all.stderr).toMatch(/^4 locks, .* · 2 other records$/m);
   });
 
-  test('a beginning stands for all that is below it, unless a lock is called so', async () => {
+  test('treats a name as a prefix if no lock matches exactly', async () => {
     const below = await ls('lock:sku', '-o', 'name');
     expect(below.stdout).toBe('lock:sku:12\n');
     expect(below.stderr).toContain(
       "no lock has that exact name; showing the locks that match 'lock:sku:*'",
     );
     expect((await ls('lock:sku:', '-o', 'name')).stdout).toBe('lock:sku:12\n');
-    // Another lock, whose name only begins with the same letters.
+    // A prefix must end at a separator.
     expect((await ls('lock:sku:1', '-o', 'name')).stdout).toBe('');
   });
 
-  test('a part of a name finds nothing, and is told which pattern would', async () => {
+  test('suggests a pattern when a partial name matches nothing', async () => {
     const env = { FENCEPOST_TARGET: redis.target };
     const part = await fencepost(['ls', 'import'], env);
     expect(part).toMatchObject({ stdout: '', code: 0 });
     const told = /^ {2}(fencepost ls '\*import\*')$/m.exec(part.stderr)?.[1] ?? '';
     expect((await inShell(`${told} -o name`, env)).stdout).toBe('lock:import\n');
-    // Where the target was named, the command names it, too.
+    // The suggested command preserves --target.
     expect((await ls('import')).stderr).toContain(`ls '*import*' --target ${redis.target}\n`);
     expect((await ls('*:imp')).stderr).not.toContain('fencepost ls');
     expect((await ls('lock:import', '--state', 'free')).stderr).not.toContain('fencepost ls');
   });
 
-  test('a random token under no lock’s name is told, and how to see it', async () => {
+  test('reports a random token under an unrecognized name as a possible lock', async () => {
     await redisDo(redis, ['SET', 'nightly', '7d1b2c3d-0000-4000-8000-1234567890ab', 'PX', '60000']);
     const { stdout, stderr } = await ls('-o', 'name');
     await redisDo(redis, ['DEL', 'nightly']);
@@ -129,13 +129,13 @@ describe('what is a lock, and until when', () => {
     expect(stdout.trimEnd().split('\n').sort()).toEqual(['invoice:close', 'sku:12']);
   });
 
-  test('nothing found is said on stderr and is no error', async () => {
+  test('reports an empty result on stderr and exits 0', async () => {
     const { stdout, stderr, code } = await ls('nothing:*');
     expect({ stdout, code }).toEqual({ stdout: '', code: 0 });
     expect(stderr).toMatch(/^no locks found · /);
   });
 
-  test('--state and --limit narrow the listing, and the limit says that it cut', async () => {
+  test('--state and --limit filter the listing, and truncation is reported', async () => {
     expect((await ls('--state', 'no-ttl', '-o', 'name')).stdout).toBe('lock:import\n');
     const cut = await ls('--limit', '2', '-o', 'name');
     expect(cut.stdout.trimEnd().split('\n')).toHaveLength(2);
@@ -143,8 +143,8 @@ describe('what is a lock, and until when', () => {
   });
 });
 
-describe('forms', () => {
-  test('unknown, none, zero and not applicable are different words', async () => {
+describe('output formats', () => {
+  test('distinguishes unknown, none and zero', async () => {
     const table = rows(await ls());
     const cells = (name: string): readonly string[] | undefined =>
       table.find((row) => row[0] === name)?.slice(4, 7);
@@ -168,7 +168,7 @@ describe('forms', () => {
     expect(locks.find((lock) => lock.name === 'lock:import')?.lease).toEqual({ kind: 'never' });
   });
 
-  test('JSON is one document with a summary, also without any lock', async () => {
+  test('JSON is one document with a summary, even with no locks', async () => {
     const shape = z.object({
       schemaVersion: z.literal(1),
       locks: z.array(lockShape),
@@ -180,7 +180,7 @@ describe('forms', () => {
     expect(none.locks).toEqual([]);
   });
 
-  test('a pipe gets whole names and owners, a narrow terminal gets cut ones', async () => {
+  test('truncates values on a narrow terminal but not in a pipe', async () => {
     const piped = await ls('lock:sku:12');
     expect(piped.stdout).toContain(token);
     const args = ['ls', 'lock:sku:12', '--target', redis.target];
@@ -192,7 +192,7 @@ describe('forms', () => {
     expect(stdout).toMatch(/^NAME +STATE +OWNER +TTL\r$/m);
   });
 
-  test('--explain says what the columns mean on each kind of target, and asks none', async () => {
+  test('--explain describes the columns for each system without connecting', async () => {
     const dead = ['--target', `zk://127.0.0.1:${deadPort}`];
     const { stdout, code } = await ls('--explain', ...dead);
     expect(code).toBe(0);
@@ -200,7 +200,7 @@ describe('forms', () => {
     expect(stdout).toMatch(/^zookeeper:\n[^]*^FENCE +czxid of the holder's node/m);
   });
 
-  test('colour is for terminals, and for those who force it', async () => {
+  test('uses color only on a terminal or when forced', async () => {
     const escape = '\u001b[';
     const args = ['ls', '--target', redis.target];
     expect((await onTerminal(args)).stdout).toContain(`${escape}3`);
@@ -211,7 +211,7 @@ describe('forms', () => {
     expect((await fencepost(args, { FORCE_COLOR: '1' })).stdout).toContain(escape);
   });
 
-  test('a reader that leaves early ends the listing quietly', async () => {
+  test('exits quietly if the pipe closes early', async () => {
     const line = `fencepost ls --target ${redis.target} -o jsonl | head -1; echo "\${PIPESTATUS[0]}"`;
     const { stdout, stderr } = await inShell(line);
     const [lock, code] = stdout.trimEnd().split('\n');
@@ -220,14 +220,14 @@ describe('forms', () => {
     expect(stderr).not.toMatch(/EPIPE|Error/);
   });
 
-  test('a reader that is gone before the first line ends it quietly, too', async () => {
+  test('exits quietly if the pipe closes before the first line', async () => {
     const line = `fencepost ls --target ${redis.target} | true; echo "\${PIPESTATUS[0]}"`;
     expect((await inShell(line)).stdout).toBe('0\n');
   });
 });
 
 describe('several targets', () => {
-  test('are told apart, and one that fails does not hide the other', async () => {
+  test('are labeled, and a failed target does not hide the others', async () => {
     const dead = `redis://127.0.0.1:${deadPort}`;
     const { stdout, stderr, code } = await ls('lock:import', '--target', dead);
     expect(code).toBe(4);
@@ -239,7 +239,7 @@ describe('several targets', () => {
     );
   });
 
-  test('stand in one table, each column at one place', async () => {
+  test('share one aligned table', async () => {
     const second = `${redis.target}/1`;
     await redisDo(redis, ['SELECT', '1'], ['SET', 'lock:a-rather-long-name', 'w', 'PX', '60000']);
     const { stdout } = await ls('lock:*', '--target', second);
@@ -249,14 +249,14 @@ describe('several targets', () => {
     for (const line of lines) expect(line.slice(at - 2, at + 1)).toMatch(/^ {2}\S/);
   });
 
-  test('give names that can be told apart, each with its target and a tab', async () => {
+  test('prefix each name with its target and a tab', async () => {
     const second = `${redis.target}/1`;
     await redisDo(redis, ['SELECT', '1'], ['SET', 'lock:import', 'w', 'PX', '60000']);
     const { stdout } = await ls('lock:import', '--target', second, '-o', 'name');
     expect(stdout).toBe(`${redis.target}\tlock:import\n${second}\tlock:import\n`);
   });
 
-  test('the environment may name them', async () => {
+  test('can be set in the environment', async () => {
     const env = { FENCEPOST_TARGET: redis.target };
     expect((await fencepost(['ls', 'lock:import', '-o', 'name'], env)).stdout).toBe(
       'lock:import\n',

@@ -1,4 +1,4 @@
-/** Files without an end: each reader stops at its limit and names the file, the line and the limit. */
+/** Endless input: each reader stops at its size limit and reports the file, line and limit. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -43,7 +43,7 @@ test.each([
   expect(code).toBe(2);
 });
 
-test('an audit without an end stops the checklist that names it', async () => {
+test('checklist rejects an endless audit file', async () => {
   const list = join(folder, 'list.yaml');
   writeFileSync(list, 'version: 1\nservice: orders\npoints: {}\n');
   const { stderr, code } = await fencepost(['checklist', list, '--audit', '/dev/zero']);
@@ -51,14 +51,14 @@ test('an audit without an end stops the checklist that names it', async () => {
   expect(code).toBe(2);
 });
 
-test('a stored run whose report has no end is no run', async () => {
+test('report rejects an endless run.json', async () => {
   const { stderr, code } = await fencepost(['report', join(folder, 'run')]);
   expect(stderr).toMatch(/^fencepost: /);
   expect(stderr).not.toMatch(/internal error/);
   expect(code).toBe(2);
 });
 
-test('a long line in the middle is named by its number, from stdin too', async () => {
+test('reports the number of an oversized line on stdin', async () => {
   const ran = await inShell(
     `(printf '%s' '${header}'; printf '\\n\\n'; head -c 40000000 /dev/zero | tr '\\0' 'x') | fencepost check -`,
   );
@@ -66,7 +66,7 @@ test('a long line in the middle is named by its number, from stdin too', async (
   expect(ran.code).toBe(2);
 });
 
-test('an empty recording says that it is empty', async () => {
+test('rejects an empty recording', async () => {
   const args = ['history', 'lock:a', '--recording', '/dev/null', '--target', nobody];
   const { stderr, code } = await fencepost(args);
   expect(stderr).toMatch(/^fencepost: the recording "\/dev\/null" is empty/);
@@ -74,13 +74,13 @@ test('an empty recording says that it is empty', async () => {
 });
 
 test.each(['SIGTERM', 'SIGINT'] as const)(
-  'the first %s ends a check that reads',
+  'the first %s interrupts check while it reads',
   async (signal) => {
     const child = spawn(process.execPath, [program, 'check', '-']);
     let stderr = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
     const ended = once(child, 'close');
-    // More than a pipe holds: once it is written, most of it has been read.
+    // The data exceeds the pipe buffer, so most of it has been read when the write completes.
     await new Promise((resolve) => child.stdin.write(header + '\n'.repeat(4_000_000), resolve));
     child.kill(signal);
     expect(await ended).toEqual([130, null]);

@@ -17,7 +17,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** Says that it can do nothing, and ends with its stdin. */
+/** A worker that declares no capabilities and exits when stdin closes. */
 const idle = `
 process.stdin.once('data', (line) => {
   const { workerId } = JSON.parse(line);
@@ -29,7 +29,7 @@ process.stdin.on('end', () => process.exit(0));
 
 const server = useLab({ system: 'redis' });
 
-test('a worker beside its scenario is asked, and refused for the step that it cannot do', async () => {
+test('rejects a custom worker that lacks a capability required by a step', async () => {
   const file = join(folder, 'mine.yaml');
   writeFileSync(join(folder, 'idle.cjs'), idle);
   const text = readFileSync(classic, 'utf8');
@@ -44,7 +44,7 @@ test.each([
   ['says something else first', "printf '\\033[31mhello\\n'; cat", 'not JSON: "\\x1b[31mhello"'],
   ['says a word and ends', 'printf usage', 'not JSON: "usage"'],
   ['ends at once', 'echo no such module >&2', 'no such module'],
-])('a worker that %s is wrong input, told in its own words', async (name, script, told) => {
+])('a worker that %s causes an input error that quotes its output', async (name, script, told) => {
   const file = join(folder, `${name}.yaml`);
   const worker = `worker: { command: [bash, -c, ${JSON.stringify(script)}] }`;
   writeFileSync(file, `${readFileSync(classic, 'utf8')}\n${worker}\n`);
@@ -55,7 +55,7 @@ test.each([
   expect(ran.code).toBe(2);
 });
 
-test('a dry run on a target asks the worker, too, and writes nothing', async () => {
+test('a dry run on a target validates the worker and writes nothing', async () => {
   const file = join(folder, 'asked.yaml');
   writeFileSync(join(folder, 'idle.cjs'), idle);
   const text = readFileSync(classic, 'utf8');

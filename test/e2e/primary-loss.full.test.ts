@@ -23,7 +23,7 @@ function run(...args: readonly string[]): Promise<Ran> {
   return fencepost(['run', ...args, '--out', folder], { XDG_STATE_HOME: join(folder, 'state') });
 }
 
-test('a grant that no replica has is lost with its primary, and two hold the lock, as expected', async () => {
+test('losing the primary loses an unreplicated grant and violates mutual exclusion as expected', async () => {
   const ran = await run(shipped, '--lab');
   expect(ran.code, ran.stdout).toBe(0);
   for (const line of [
@@ -37,7 +37,7 @@ test('a grant that no replica has is lost with its primary, and two hold the loc
   }
 });
 
-test('a promoted replica that has the lock proves nothing: inconclusive', async () => {
+test('is inconclusive if the promoted replica has the lock', async () => {
   const file = join(folder, 'replicated.yaml');
   writeFileSync(file, readFileSync(shipped, 'utf8').replace(/^ {2}- hold-replication.*$/m, ''));
   const ran = await run(file, '--lab');
@@ -45,10 +45,10 @@ test('a promoted replica that has the lock proves nothing: inconclusive', async 
   expect(ran.stdout).toMatch(/fault lose-primary \(A-lose-primary\) is not proven/);
 });
 
-describe('on servers that are not ours', () => {
+describe('on user-managed servers', () => {
   const server = useLab({ system: 'redis', members: 3 });
 
-  test('nothing is held and nothing is killed: refused before the run, with the reason', async () => {
+  test('is refused with a reason before any fault is injected', async () => {
     const ran = await run(shipped, '--target', server.target);
     expect(ran.code, ran.stdout).toBe(2);
     expect(ran.stderr).toContain("other clients' writes would also be lost");

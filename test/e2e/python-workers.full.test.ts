@@ -1,4 +1,4 @@
-/** Locks of real Python libraries under chaos: workers of the user's own, by the built program. */
+/** Runs scenarios through the built CLI with custom workers that use real Python lock libraries. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ afterAll(() => {
 
 const inLab = (kind: string): readonly string[] => ['--lab', '--matrix', kind];
 
-/** Runs a shipped scenario with a shipped worker, by an interpreter that has its library. */
+/** Runs a bundled scenario and worker. `python` must have the worker's library installed. */
 function run(
   scenario: string,
   worker: string,
@@ -37,7 +37,7 @@ function run(
   return fencepost(['run', file, ...where, '--out', folder], env);
 }
 
-test("kazoo's lock survives the classic, with the czxid of its node as the fence", async () => {
+test("kazoo's lock passes paused-holder-resumes with czxid as the fencing token", async () => {
   const python = pythonWith({ module: 'kazoo', debian: 'python3-kazoo', pypi: 'kazoo' });
   const ran = await run('paused-holder-resumes', 'kazoo_worker.py', python, inLab('zookeeper'));
   expect(ran.code, ran.stdout + ran.stderr).toBe(0);
@@ -49,9 +49,10 @@ test("kazoo's lock survives the classic, with the czxid of its node as the fence
 
 describe("redis-py's lock without a fence", () => {
   const server = useLab({ system: 'redis', tls: true });
-  // Behind TLS it speaks TLS to its proxies, too, and trusts what the run gave it.
+  // With TLS, the worker also uses TLS to its proxies and trusts the certificate supplied by the
+  // run.
   test.each(['in clear text', 'over TLS'])(
-    'lets the old owner write last, and is seen to, %s',
+    'allows a stale write, which the run detects %s',
     async (how) => {
       const python = pythonWith({ module: 'redis', debian: 'python3-redis', pypi: 'redis' });
       const where = how === 'over TLS' ? ['--target', server.target] : inLab('redis');
@@ -65,7 +66,7 @@ describe("redis-py's lock without a fence", () => {
   );
 });
 
-test('the classic is refused for a worker whose lock has no fence', async () => {
+test('paused-holder-resumes rejects a worker without fencing tokens', async () => {
   const python = pythonWith({ module: 'redis', debian: 'python3-redis', pypi: 'redis' });
   const ran = await run('paused-holder-resumes', 'redis_py_worker.py', python, inLab('redis'));
   expect(ran.stderr).toContain('protocol redis-fenced needs "fence"');

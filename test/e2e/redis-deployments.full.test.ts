@@ -1,4 +1,4 @@
-/** Redis as it is deployed where replicas take over; test/soak has the other topologies. */
+/** Redis deployments with failover. test/soak covers the other topologies. */
 import { describeDeployments } from '../helpers/redis-deployments.ts';
 
 describeDeployments([

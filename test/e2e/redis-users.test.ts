@@ -39,7 +39,7 @@ describe('a user named without a password, on a server whose default user needs 
     expect(still.stdout).toBe('lock:a\n');
   });
 
-  test('signs in where that user needs none either', async () => {
+  test('authenticates if that user has nopass', async () => {
     const listed = await fencepost(['ls', '-o', 'name', '--target', at('open')]);
     expect(listed.code).toBe(0);
   });

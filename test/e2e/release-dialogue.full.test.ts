@@ -25,7 +25,7 @@ describe('one lock', () => {
     expect(await log()).toMatchObject([{ outcome: 'released', reason: 'INC-7' }]);
   });
 
-  test('the dialogue names the observation that would decide a lease of a few minutes', async () => {
+  test('the dialog suggests an --observe duration for a lease of a few minutes', async () => {
     await stage.raw.set('lock:job', token, 'EX', 290);
     const session = operator().terminal('release', 'lock:job', '--execute', '--observe', '50ms');
     await session.shows('Reason (');
@@ -39,7 +39,7 @@ describe('one lock', () => {
     expect((await operator().script('ls')).stderr).toContain('lock:job');
   });
 
-  test('a lock that is being renewed is refused without a question', async () => {
+  test('a lock that is being renewed is refused without a prompt', async () => {
     await stage.raw.set('lock:job', token, 'EX', 600);
     const renewal = setInterval(() => void stage.raw.expire('lock:job', 600), 100);
     onTestFinished(() => {
@@ -50,7 +50,7 @@ describe('one lock', () => {
     expect(session.shown()).toContain('REFUSED by no-renewal.');
   });
 
-  test('a renewal during the dialogue refuses the release', async () => {
+  test('a renewal during the dialog refuses the release', async () => {
     await stage.raw.set('lock:job', token, 'EX', 600);
     const session = operator().terminal('release', 'lock:job', '--execute', '--observe', '50ms');
     await session.shows('Reason (');
@@ -60,7 +60,7 @@ describe('one lock', () => {
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
-  test('an empty reason, --confirm and a production context cover nothing', async () => {
+  test('guards still refuse with an empty reason, --confirm or a production context', async () => {
     await stage.raw.set('lock:job', token);
     const { terminal, script } = operator();
     const release = ['release', 'lock:job', '--execute'];
@@ -141,7 +141,7 @@ describe('a capture', () => {
     expect(await log()).toMatchObject([{ outcome: 'came-back' }]);
   });
 
-  test('a script needs the count, the same database and overrides; renewed locks and data stay', async () => {
+  test('a script requires the count, the same database and overrides; renewed locks and data remain', async () => {
     await stage.raw.mset('lock:dead', token, 'release:current', token);
     await stage.raw.set('lock:live', nextToken, 'EX', 600);
     const user = operator();

@@ -7,7 +7,7 @@ import { briefly, checked, nextToken, token, useReleaseStage } from './release-s
 
 const stage = useReleaseStage();
 
-describe('consent', () => {
+describe('confirmation', () => {
   test('a wrong name, a missing name and a missing token each refuse, and nothing is deleted', async () => {
     await stage.raw.set('lock:job', token);
     const expected = await stage.expect('lock:job');
@@ -33,7 +33,7 @@ describe('consent', () => {
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
-  test('piped input is no consent', async () => {
+  test('piped input does not confirm a release', async () => {
     await stage.raw.set('lock:job', token);
     const expected = await stage.expect('lock:job');
     const program = fileURLToPath(new URL('../../bin/fencepost.js', import.meta.url));
@@ -58,7 +58,7 @@ describe('consent', () => {
     expect(pattern.stderr).toContain('this command takes one lock');
   });
 
-  test('an override of no guard, or of a hard one, is a usage error before anything is asked', async () => {
+  test('overriding an unknown or mandatory guard is a usage error before connecting', async () => {
     const dead = ['--target', 'redis://127.0.0.1:1'];
     const unknown = await stage.release('lock:job', ...dead, '--override', 'owner-conection=x');
     expect(unknown.code).toBe(2);
@@ -74,8 +74,8 @@ describe('consent', () => {
   });
 });
 
-describe('a lock that is not the one seen', () => {
-  test('another grant than --expect names exits 6, and stays', async () => {
+describe('a lock that changed since inspection', () => {
+  test('exits 6 and preserves a grant that does not match --expect', async () => {
     await stage.raw.set('lock:job', token);
     const consent = await stage.consent('lock:job');
     await stage.raw.set('lock:job', nextToken);
@@ -89,7 +89,7 @@ describe('a lock that is not the one seen', () => {
     expect(await stage.raw.get('lock:job')).toBe(nextToken);
   });
 
-  test('a token of another form is a slip of the hand, exits 2, and nothing is touched', async () => {
+  test('a malformed --expect value exits 2 and changes nothing', async () => {
     await stage.raw.set('lock:job', token);
     const confirm = ['--confirm', 'lock:job', '--execute'];
     for (const slip of ['garbage', 'e1.2', '', 'r1.abcd.2', 'r1.abcdef1', 'r1.\u001b[31m']) {
@@ -101,7 +101,7 @@ describe('a lock that is not the one seen', () => {
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
-  test('one that is gone exits 6', async () => {
+  test('a deleted lock exits 6', async () => {
     await stage.raw.set('lock:job', token);
     const consent = await stage.consent('lock:job');
     await stage.raw.del('lock:job');
@@ -112,8 +112,8 @@ describe('a lock that is not the one seen', () => {
   });
 });
 
-describe('what the audit log needs', () => {
-  test('a log that cannot be written refuses, whatever is overridden', async () => {
+describe('the audit log', () => {
+  test('an unwritable log refuses the release despite overrides', async () => {
     await stage.raw.set('lock:job', token);
     const consent = await stage.consent('lock:job');
     const file = `${stage.auditFile}.file`;
@@ -126,7 +126,7 @@ describe('what the audit log needs', () => {
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
-  test('a command gets a copy of each line, and one that does not take the intent refuses', async () => {
+  test('--audit-copy receives each line, and failure to copy the intent refuses the release', async () => {
     await stage.raw.set('lock:job', token);
     const ready = [...(await stage.consent('lock:job')), ...checked, ...briefly];
     const deaf = await stage.release(
@@ -151,7 +151,7 @@ describe('what the audit log needs', () => {
     ]);
   });
 
-  test('a log that was edited is said to be broken, and still appended to, and made private', async () => {
+  test('an edited log is reported as broken, appended to and set to mode 0600', async () => {
     await stage.raw.set('lock:job', token);
     await mkdir(dirname(stage.auditFile), { recursive: true });
     await writeFile(stage.auditFile, '{"edited":true}\n{"cut');
@@ -166,8 +166,8 @@ describe('what the audit log needs', () => {
   });
 });
 
-describe('what this target or account cannot do', () => {
-  test('an account without scripts is told the permission it needs', async () => {
+describe('target and account limitations', () => {
+  test('names the missing permission for an account without scripts', async () => {
     await stage.raw.call(
       'ACL',
       'SETUSER',
@@ -191,7 +191,7 @@ describe('what this target or account cannot do', () => {
     expect(plan.stdout + plan.stderr).not.toContain(':pw@');
   });
 
-  test('a fence floor, and a session to end, are refused on Redis', async () => {
+  test('--fence-floor and --end-session are refused on Redis', async () => {
     await stage.raw.set('lock:job', token);
     const floor = await stage.release('lock:job', '--fence-floor', 'floor');
     expect([floor.code, floor.stdout]).toEqual([5, expect.stringMatching(/REFUSED +fence /)]);

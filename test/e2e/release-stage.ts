@@ -1,4 +1,4 @@
-/** What the end-to-end tests of `release` share: a Redis, locks on it, an audit log of their own. */
+/** Shared setup for end-to-end `release` tests: a Redis server and a private audit log. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,13 +11,13 @@ import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab, type LabHandle } from '../helpers/servers.ts';
 import { onTerminal, type TerminalSession } from '../helpers/terminal.ts';
 
-/** A token as libraries make them: names no host, is nobody else's. */
+/** A typical library token: unique, with no host name. */
 export const token = '9f31c0aa55e2417d8b3c7e10d2f4a6b8';
 export const nextToken = '2b77e1d09c4f4a1e9a5d3c6b8f0e1d2c';
 
-/** The owner cannot be seen here; somebody checked. */
+/** Overrides the owner-connection guard, because the owner cannot be identified in these tests. */
 export const checked = ['--override', 'owner-connection=the pod is gone'] as const;
-/** Nobody watches for long in these tests. */
+/** Skips the renewal observation to keep tests fast. */
 export const unwatched = ['--observe', 'off', '--override', 'no-renewal=test'] as const;
 export const briefly = ['--verify', '300ms'] as const;
 
@@ -36,13 +36,15 @@ export interface ReleaseStage {
   /** `fencepost release ARGS` without a terminal. */
   release(...args: readonly string[]): Promise<Ran>;
   releaseOnTerminal(...args: readonly string[]): TerminalSession;
-  /** `--execute` with everything that a script must give. */
+  /** Returns `--execute` and the flags required without a terminal. */
   consent(name: string): Promise<readonly string[]>;
   readonly auditFile: string;
   auditLines(): Promise<readonly z.output<typeof auditLine>[]>;
 }
 
-/** Registers the hooks; the members work inside tests. The server and the log are empty for each test. */
+/**
+ * Registers hooks that empty the server and log before each test. Use the result only inside tests.
+ */
 export function useReleaseStage(spec: Partial<LabSpec> = {}): ReleaseStage {
   const lab = useLab({ system: 'redis', ...spec });
   let raw: Redis | undefined;

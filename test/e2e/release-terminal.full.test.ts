@@ -36,7 +36,7 @@ describe('a release on a terminal', () => {
   test.each([
     ['Ctrl-C', '\u0003'],
     ['the end of input', '\u0004'],
-  ])('%s at the question exits 130 and touches nothing', async (_what, keys) => {
+  ])('%s at the prompt exits 130 and changes nothing', async (_what, keys) => {
     await stage.raw.set('lock:job', token);
     const session = stage.releaseOnTerminal('lock:job', ...checked, '--execute');
     await session.shows(question);
@@ -59,7 +59,7 @@ describe('a release on a terminal', () => {
   });
 });
 
-describe('what changes between the plan and the typed name', () => {
+describe('changes between the plan and confirmation', () => {
   test('a lock that changed hands exits 6: the new owner keeps it', async () => {
     await stage.raw.set('lock:job', token);
     const session = stage.releaseOnTerminal('lock:job', ...checked, '--execute');
@@ -73,7 +73,7 @@ describe('what changes between the plan and the typed name', () => {
     expect(await stage.auditLines()).toEqual([]);
   });
 
-  test('a Redisson lock that its owner took once more meanwhile is another record', async () => {
+  test('a reentered Redisson lock counts as changed and exits 6', async () => {
     await stage.raw.hset('invoice:close', '7d1b-uuid:31', 2);
     await stage.raw.pexpire('invoice:close', 120_000);
     const session = stage.releaseOnTerminal(
@@ -91,7 +91,7 @@ describe('what changes between the plan and the typed name', () => {
     expect(await stage.raw.hget('invoice:close', '7d1b-uuid:31')).toBe('3');
   });
 
-  test('a lock that ended exits 6', async () => {
+  test('a deleted lock exits 6', async () => {
     await stage.raw.set('lock:job', token);
     const session = stage.releaseOnTerminal('lock:job', ...checked, '--execute');
     await session.shows(question);
@@ -127,7 +127,7 @@ describe('what changes between the plan and the typed name', () => {
 });
 
 describe('a replica as the target', () => {
-  test('its plan is refused for good, names the primary, and a promotion in between changes nothing', async () => {
+  test('is refused with the primary named, cannot be overridden, and keeps the lock', async () => {
     const [{ host, port }] = parseTarget(stage.lab.target).endpoints;
     const replica = rawRedis(other.target);
     await stage.raw.set('lock:job', token);

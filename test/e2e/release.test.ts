@@ -10,7 +10,7 @@ import { briefly, checked, nextToken, token, unwatched, useReleaseStage } from '
 const stage = useReleaseStage();
 
 describe('a release plan', () => {
-  test('says what executing would do and why it would be refused, exits 5 and touches nothing', async () => {
+  test('shows the action and refusal reasons, exits 5 and changes nothing', async () => {
     await stage.raw.set('lock:job', token);
     const plan = await stage.release('lock:job', '--expect', await stage.expect('lock:job'));
     expect(plan.code).toBe(5);
@@ -55,14 +55,14 @@ describe('a release plan', () => {
     clearInterval(renewal);
     expect(plan.code).toBe(5);
     expect(plan.stdout).toMatch(/REFUSED +no-renewal +the holder is alive: renewed/);
-    // Who overrides what the watch has shown need not wait for it again.
+    // The suggested command overrides no-renewal, so it need not observe again.
     expect(plan.stdout).toContain('--override no-renewal="…"');
     expect(plan.stdout).not.toContain('--observe');
   });
 
-  test('advises to wait for a lease that ends by itself soon', async () => {
+  test('suggests waiting for a lease that expires soon', async () => {
     await stage.raw.set('lock:job', token, 'PX', 9_000);
-    // However long the program takes to start, it finds this much.
+    // Keep the TTL constant regardless of startup time.
     const refill = setInterval(() => void stage.raw.pexpire('lock:job', 9_000), 100);
     const plan = await stage.release('lock:job', ...unwatched);
     clearInterval(refill);
@@ -71,7 +71,7 @@ describe('a release plan', () => {
     expect(plan.stdout).toContain('--wait-expiry');
   });
 
-  test('refuses a value that every holder shares, and a record that is no lock', async () => {
+  test('refuses a shared owner value and a record that is not a lock', async () => {
     await stage.raw.set('lock:import', 'worker');
     const shared = await stage.release('lock:import');
     expect(shared.code).toBe(5);
@@ -110,11 +110,11 @@ describe('an executed release', () => {
     expect(lines[1]?.previous).toBe(createHash('sha256').update(first).digest('hex'));
   });
 
-  test('does not watch a lease whose guard is overridden, and records that it did not', async () => {
+  test('skips observation if no-renewal is overridden, and logs that', async () => {
     await stage.raw.set('lock:job', token, 'PX', 900_000);
     const consent = await stage.consent('lock:job');
     const gone = ['--override', 'no-renewal=the pod is gone', ...checked];
-    // A watch would be told on stderr.
+    // An observation would be reported on stderr.
     expect(await stage.release('lock:job', ...consent, ...gone, ...briefly)).toMatchObject({
       code: 0,
       stderr: '',
@@ -131,7 +131,7 @@ describe('an executed release', () => {
     });
   });
 
-  test('of a fenced lock raises the fence in the same step, and says whom that fences', async () => {
+  test('increments the fencing token and notes that the resource must enforce it', async () => {
     const { lock, fence, history } = fencedKeys('job');
     await stage.raw.eval(acquireFenced, 3, lock, fence, history, token, 60_000);
     const done = await stage.release(
@@ -148,7 +148,7 @@ describe('an executed release', () => {
     expect(await stage.raw.get(fence)).toBe('2');
   });
 
-  test('tells the resource of the floor first, and deletes nothing when it does not listen', async () => {
+  test('notifies the resource of the floor first, and deletes nothing if that fails', async () => {
     const { lock, fence, history } = fencedKeys('job');
     await stage.raw.eval(acquireFenced, 3, lock, fence, history, token, 60_000);
     const ready = [...(await stage.consent('job')), ...checked, ...unwatched, ...briefly];
@@ -178,7 +178,7 @@ describe('an executed release', () => {
     ]);
   });
 
-  test('names who took the lock over', async () => {
+  test('names the new holder after a takeover', async () => {
     await stage.raw.set('lock:job', token);
     const consent = await stage.consent('lock:job');
     const running = stage.release(
@@ -207,7 +207,7 @@ describe('an executed release', () => {
     await stage.raw.set('lock:job', token);
     const consent = await stage.consent('lock:job');
     const running = stage.release('lock:job', ...consent, ...checked, '--verify', '5s');
-    // A watchdog that sets its key again whenever it is not there.
+    // Simulate a watchdog that recreates its missing key.
     await until('the lock is free', async () => {
       return (await stage.raw.set('lock:job', token, 'NX')) === 'OK';
     });
@@ -218,7 +218,7 @@ describe('an executed release', () => {
     expect((await stage.auditLines()).at(-1)?.outcome).toBe('came-back');
   });
 
-  test('with --hold puts the operator in the place of the owner in one step', async () => {
+  test('with --hold replaces the owner with the operator', async () => {
     await stage.raw.set('lock:job', token);
     const consent = await stage.consent('lock:job');
     const done = await stage.release(
@@ -235,7 +235,7 @@ describe('an executed release', () => {
     expect(await stage.raw.pttl('lock:job')).toBeGreaterThan(590_000);
   });
 
-  test('is refused a second time within ten minutes, by a guard that can be overridden', async () => {
+  test('is refused by not-again if repeated within ten minutes', async () => {
     for (const [owner, code] of [
       [token, 0],
       [nextToken, 5],
@@ -248,7 +248,7 @@ describe('an executed release', () => {
     }
   });
 
-  test('of a name with control characters works by its escaped form, and prints no raw byte', async () => {
+  test('accepts an escaped name and prints no raw control characters', async () => {
     const name = 'lock:\n\u001b[31mred';
     await stage.raw.set(name, token);
     const escaped = 'lock:\\n\\x1b[31mred';
@@ -265,8 +265,8 @@ describe('an executed release', () => {
   });
 });
 
-describe('a Redisson lock that its holder took twice', () => {
-  test('is refused; when overridden the whole record goes and the waiter is woken with 0', async () => {
+describe('a Redisson lock with a hold count of two', () => {
+  test('requires an override, then deletes the record and publishes 0 to the waiter', async () => {
     await stage.raw.hset('invoice:close', '7d1b-uuid:31', 2);
     await stage.raw.pexpire('invoice:close', 120_000);
     const waiter = rawRedis(stage.lab.target);
@@ -293,7 +293,7 @@ describe('a Redisson lock that its holder took twice', () => {
 describe('a Redisson lock that two readers share', () => {
   const [first, second] = ['r1-uuid:5', 'r2-uuid:9'] as const;
 
-  test('is released for the one that is named, and the other goes on holding it', async () => {
+  test('is released only for the named reader', async () => {
     await stage.raw.hset('catalog', { mode: 'read', [first]: 1, [second]: 1 });
     await stage.raw.pexpire('catalog', 600_000);
     for (const reader of [first, second]) {
@@ -317,8 +317,8 @@ describe('a Redisson lock that two readers share', () => {
   });
 });
 
-describe('waiting for the expiry instead', () => {
-  test('ends with 0 when the lease has run out, and deletes nothing', async () => {
+describe('--wait-expiry', () => {
+  test('exits 0 when the lease expires, and deletes nothing', async () => {
     await stage.raw.set('lock:job', token, 'PX', 6_000);
     const refill = setInterval(() => void stage.raw.pexpire('lock:job', 6_000), 100);
     const waiting = stage.release('lock:job', '--wait-expiry');
@@ -343,7 +343,7 @@ describe('waiting for the expiry instead', () => {
     expect(waited.stderr).not.toContain('release');
   });
 
-  test('exits 5 for a lease that has no end', async () => {
+  test('exits 5 for a lock without a TTL', async () => {
     await stage.raw.set('lock:job', token);
     const waited = await stage.release('lock:job', '--wait-expiry');
     expect(waited.code).toBe(5);

@@ -68,13 +68,13 @@ describe('the HTML report of a run', () => {
     ['json', 'latest/run.json'],
     ['junit', 'latest/junit.xml'],
     ['md', 'summary.md'],
-  ])('and the others: report -o %s of the stored run is what run wrote', async (format, name) => {
+  ])('report -o %s reproduces the file that run wrote', async (format, name) => {
     const { stdout, code } = await fencepost(['report', 'latest', '--out', folder, '-o', format]);
     expect(code).toBe(0);
     expect(stdout).toBe(readFileSync(join(folder, name), 'utf8'));
   });
 
-  test('judging a stored history again gives the verdicts of the run, byte for byte', async () => {
+  test("checking a saved history reproduces the run's verdicts byte for byte", async () => {
     const text = readFileSync(join(folder, 'latest', 'run.json'), 'utf8');
     const [cell] = storedRun.parse(JSON.parse(text)).cells;
     const executions = [cell.main, ...cell.controls.map(({ arm: execution }) => execution)];
@@ -88,7 +88,7 @@ describe('the HTML report of a run', () => {
     }
   });
 
-  test('shows nothing, nor signs a checklist, once a history of it is gone', async () => {
+  test('report and checklist reject a run with a missing history', async () => {
     const history = join(folder, 'latest', 'control-resource-accepts-any', 'history.jsonl');
     const kept = readFileSync(history);
     rmSync(history);
@@ -107,7 +107,7 @@ describe('the HTML report of a run', () => {
     }
   });
 
-  test('has a twin in text, under both names', async () => {
+  test('-o text matches the default output', async () => {
     const report = ['report', 'latest', '--out', folder];
     const [text, table] = [await fencepost([...report, '-o', 'text']), await fencepost(report)];
     expect(text.code).toBe(0);
@@ -115,13 +115,13 @@ describe('the HTML report of a run', () => {
     expect(text.stdout).toBe(table.stdout);
   });
 
-  test('draws the story in a browser, and fetches nothing', async () => {
+  test('renders the timeline in a browser without network requests', async () => {
     const { page, unwanted } = await openPage(browser, url);
     const picture = page.locator('.timeline').first();
     const bars = picture.locator(
       '.bar.held rect, .bar.record rect, .bar.believed rect, .band rect',
     );
-    // Two holds, the belief of the paused one, two records, the pause and the expiry.
+    // Two holds, the paused worker's assumed hold, two records, the pause and the expiry.
     expect(await bars.count()).toBe(7);
     for (const bar of await bars.all()) {
       expect((await bar.boundingBox())?.width).toBeGreaterThan(0);
@@ -132,7 +132,7 @@ describe('the HTML report of a run', () => {
     }
     const control = page.locator('summary', { hasText: 'control resource-accepts-any' });
     expect(await control.innerText()).toContain('failed as expected');
-    // A matrix of one column would say it twice.
+    // A single-column matrix would duplicate the verdict.
     const verdict = page.locator('td:visible', { hasText: /^mutual-exclusion:service$/ });
     expect(await verdict.count()).toBe(1);
     const top = (await picture.boundingBox())?.y ?? Infinity;
@@ -141,7 +141,7 @@ describe('the HTML report of a run', () => {
     await page.close();
   });
 
-  test('a control that went red shows the violation as an arrow', async () => {
+  test('a failed control shows the violation as an arrow', async () => {
     const { page } = await openPage(browser, url);
     const control = page.locator('details', { hasText: 'control resource-accepts-any' }).first();
     await control.locator('summary').first().click();
@@ -179,7 +179,7 @@ describe('the HTML report of a run', () => {
     await page.close();
   });
 
-  test('is readable in the dark, and prints', async () => {
+  test('supports dark mode and printing', async () => {
     const { page } = await openPage(browser, url);
     const ink = () => page.evaluate('getComputedStyle(document.body).color');
     const light = await ink();
@@ -191,8 +191,8 @@ describe('the HTML report of a run', () => {
   });
 });
 
-describe('the HTML report of anything', () => {
-  test('runs nothing that a server, a worker or a file put into it', async () => {
+describe('the HTML report of a synthetic history', () => {
+  test('escapes content from servers, workers and files', async () => {
     const owner = `${hostileText}-owner`;
     const history = new HistoryBuilder()
       .granted(hostileText, [0, 5], 1n)
@@ -212,7 +212,7 @@ describe('the HTML report of anything', () => {
     await page.close();
   });
 
-  test('with three events it shows them, and says that nothing is missing', async () => {
+  test('shows a three-event history without a truncation notice', async () => {
     const history = new HistoryBuilder()
       .granted('A', [0, 5], 7n)
       .observe(6, 'lock-state', { owner: 'A-owner', fence: 7n })
@@ -230,7 +230,7 @@ describe('the HTML report of anything', () => {
     await page.close();
   });
 
-  test('with thousands of events it says what it leaves out, and still zooms', async () => {
+  test('reports omitted operations in a large history and still zooms', async () => {
     const long = new HistoryBuilder();
     for (let round = 0; round < 750; round += 1) {
       const at = round * 40;

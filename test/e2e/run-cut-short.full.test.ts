@@ -1,4 +1,4 @@
-/** A run that somebody ends early: everything is undone, and what had happened can be looked at. */
+/** An interrupted run rolls back its faults and saves its history. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const judged = z.object({
 });
 
 test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
-  'a run that %s ends keeps its history, which is never judged as held',
+  'a run interrupted by %s saves a history that checks as inconclusive',
   async (signal) => {
     const out = join(folder, signal);
     const { child, ended } = startFencepost(

@@ -16,7 +16,7 @@ afterAll(() => {
 
 const nobody = '127.0.0.1:1,127.0.0.1:2,127.0.0.1:3';
 
-describe('fencepost run on a target that is not there', () => {
+describe('fencepost run with an unreachable target', () => {
   const server = useLab({ system: 'redis' });
 
   test.each([
@@ -26,11 +26,11 @@ describe('fencepost run on a target that is not there', () => {
     [`redlock://${nobody}`, 'cannot reach redis://127.0.0.1:'],
     [`etcd://${nobody}`, 'connection refused'],
     [`zk://${nobody}`, 'connection refused'],
-  ])('%s: says it as ls does, and writes nothing', async (target, says) => {
+  ])('%s: reports the error and writes nothing', async (target, says) => {
     await expectNothingBegun(target, says);
   });
 
-  test('a minority of a Redlock is no target either', async () => {
+  test('fails if only a minority of Redlock servers is reachable', async () => {
     const one = server.target.replace('redis://', 'redlock://');
     await expectNothingBegun(`${one},127.0.0.1:1,127.0.0.1:2`, '2 of 3 servers of redlock://');
   });

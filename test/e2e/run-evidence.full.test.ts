@@ -23,7 +23,7 @@ describe('a delay is not proven', () => {
     expectBypassDetected(lab.target, 'delay', mode),
   );
 
-  test('if it delayed only our probe', async () => {
+  test('if it delayed only the probe', async () => {
     const steps = [...baseScenario.steps, { delay: { worker: 'A', by: '300ms' } }];
     const cell = cellOf(await start({ steps }).ended);
     expect(cell).toMatchObject({ outcome: 'inconclusive', reasons: ['fault-not-proven'] });
@@ -110,7 +110,7 @@ describe("the user's programs", () => {
     expect(readFileSync(join(folder, 'calls'), 'utf8')).toBe('x\n');
   });
 
-  test('a dry run that started the worker says so', async () => {
+  test('a dry run reports that it started the worker', async () => {
     const worker = workerWith("require('fs').writeFileSync('started', '')");
     const { folder, ended } = startScenario({ worker }, ['--target', lab.target, '--dry-run']);
     const { stdout } = await ended;

@@ -1,4 +1,4 @@
-/** What a CI job steers a run with: folders, a filter, a deadline, an early end, a summary. */
+/** `run` options for CI: directories, --filter, --deadline, --fail-fast and --summary. */
 import {
   cpSync,
   existsSync,
@@ -59,7 +59,7 @@ describe('fencepost run in a CI job', () => {
     );
   });
 
-  test('tells its verdict where its reports cannot be written, and is no pass then', async () => {
+  test('prints the verdict but exits 3 if reports cannot be written', async () => {
     const full = ['--junit', '/dev/full', '--summary', '/dev/full'];
     const ran = await run(scenarios, ...full);
     expect(ran.stdout).toContain('every invariant as expected');
@@ -69,7 +69,7 @@ describe('fencepost run in a CI job', () => {
     expect(ran.code).toBe(3);
   });
 
-  test('keeps the verdict of one scenario beside another whose worker cannot be used', async () => {
+  test("an unusable worker does not affect another scenario's verdict", async () => {
     const mute = join(folder, 'mute.yaml');
     const text = readFileSync(classic, 'utf8').replace(/^name: .*$/m, 'name: mute');
     writeFileSync(mute, `${text}\nworker: { command: [echo, hello] }\n`);
@@ -81,9 +81,9 @@ describe('fencepost run in a CI job', () => {
     ]);
   });
 
-  test('begins nothing more after a failure when asked to, and keeps the logs of its servers', async () => {
+  test('--fail-fast starts no runs after a failure and saves the server logs', async () => {
     const failing = join(folder, 'failing.yaml');
-    // What holds was declared to break: that is a failure too.
+    // An invariant that holds when it is expected to be violated also fails the run.
     const broken = '{ verdict: violated, because: somebody thinks so }';
     const wrong = `expect: { no-foreign-renewal: ${broken} }\n\ninvariants:`;
     writeFileSync(failing, readFileSync(classic, 'utf8').replace('\ninvariants:', `\n${wrong}`));
@@ -114,7 +114,7 @@ describe('fencepost run in a CI job', () => {
     nothingIsLeft();
   });
 
-  test('refuses a filter that leaves nothing, and a folder without scenarios', async () => {
+  test('rejects a filter without matches and a directory without scenarios', async () => {
     const none = await run(scenarios, '--filter', 'split-*');
     expect([none.code, none.stdout]).toEqual([2, '']);
     expect(none.stderr).toContain('no scenario\'s name matches --filter "split-*"');

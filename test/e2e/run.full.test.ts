@@ -39,8 +39,8 @@ function run(...args: readonly string[]): Promise<Ran> {
   return fencepost(['run', ...args], env);
 }
 
-describe('fencepost run with the classic scenario', () => {
-  test('passes on throwaway servers: all held, every fault proven, both controls red', async () => {
+describe('fencepost run with paused-holder-resumes', () => {
+  test('passes in a lab with all faults proven and both controls failing as expected', async () => {
     const out = join(folder, 'pass');
     const junit = join(folder, 'result.xml');
     const ran = await run(classic, '--lab', '--seed', '7', '--out', out, '--junit', junit);
@@ -85,7 +85,7 @@ describe('fencepost run with the classic scenario', () => {
     for (const one of verdicts) expect(one).toEqual(verdicts[0]);
   });
 
-  test('passes on Redis, etcd and ZooKeeper, each with a control that went red', async () => {
+  test('passes on Redis, etcd and ZooKeeper, each with a control that fails as expected', async () => {
     const columns = ['redis', 'etcd', 'zookeeper'];
     const matrix = ['--matrix', columns.join(), '-o', 'json', '--out', folder];
     const ran = await run(classic, '--lab', ...matrix);
@@ -109,7 +109,7 @@ describe('fencepost run with the classic scenario', () => {
     for (const { main } of cells) expect(main.folder).not.toContain('/');
   }, 360_000);
 
-  test('keeps its verdict where a folder is called "latest"', async () => {
+  test('reports its verdict if a directory named "latest" blocks the link', async () => {
     const out = join(folder, 'taken');
     mkdirSync(join(out, 'latest', 'mine'), { recursive: true });
     const ran = await run(classic, '--lab', '--no-controls', '--out', out);
@@ -124,7 +124,7 @@ describe('fencepost run with the classic scenario', () => {
     expect(ran.stdout).toContain('control resource-accepts-any was not run');
   });
 
-  test('prints the plan with each undo and touches nothing on --dry-run', async () => {
+  test('--dry-run prints the plan and rollback steps and writes nothing', async () => {
     const out = join(folder, 'dry');
     const ran = await run(classic, '--lab', '--dry-run', '--seed', '7', '--out', out);
     expect(ran).toMatchObject({ code: 0, stderr: '' });
@@ -135,10 +135,10 @@ describe('fencepost run with the classic scenario', () => {
 
 const verdict = z.object({ invariant: z.string(), verdict: z.string() });
 
-describe('fencepost run against a target of the user', () => {
+describe('fencepost run with --target', () => {
   const server = useLab({ system: 'redis' });
 
-  test('plays a plan again and refuses to mix it with other scenarios', async () => {
+  test('loads a saved plan and rejects additional scenarios', async () => {
     const out = join(folder, 'planned');
     const first = await run(classic, '--target', server.target, '--seed', '8', '--out', out);
     expect(first.stderr).toContain('seed 8');
@@ -160,7 +160,7 @@ describe('fencepost run against a target of the user', () => {
     expect(left.stdout).toBe('');
   });
 
-  test('ends no differently when it is killed: the watchdog removes keys and workers', async () => {
+  test('the watchdog removes keys and workers if the run is killed', async () => {
     const { child, workers } = await startAndPause(['--target', server.target]);
     child.kill('SIGKILL');
     await until('every process of the run is gone', () => noneRuns(workers));
@@ -171,7 +171,7 @@ describe('fencepost run against a target of the user', () => {
 });
 
 describe('fencepost run that is interrupted', () => {
-  test('undoes everything on Ctrl-C, pressed again and again, and exits 130', async () => {
+  test('rolls back and exits 130 despite repeated Ctrl-C', async () => {
     const { child, workers, ended } = await startAndPause(['--lab']);
     child.kill('SIGINT');
     const again = setInterval(() => child.kill('SIGINT'), 50);
@@ -216,7 +216,7 @@ describe('fencepost run that is killed', () => {
   });
 });
 
-/** What stands in the files of a folder; nothing when there is no folder. */
+/** Concatenates the files in a directory. Returns an empty string if it does not exist. */
 function textOfFiles(folder: string): string {
   if (!existsSync(folder)) return '';
   return readdirSync(folder)
@@ -235,13 +235,13 @@ function environmentOf(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/environ`, 'latin1');
   } catch {
-    // It ended while we looked, or is another user's.
+    // The process has exited or belongs to another user.
     return '';
   }
 }
 
 describe('fencepost heal', () => {
-  test('kills a stopped worker that a run left, and until then no run starts', async () => {
+  test('kills an orphaned stopped worker, which blocks new runs until then', async () => {
     const orphan = spawn('sleep', ['1000'], { detached: true, stdio: 'ignore' });
     const pid = orphan.pid ?? 0;
     const startTime = await until('it runs', async () => (await reader.read(pid))?.startTime);
@@ -273,7 +273,7 @@ describe('fencepost heal', () => {
   });
 });
 
-test('a shipped scenario is known by its name in every folder', async () => {
+test('a bundled scenario is found by name from any directory', async () => {
   for (const named of ['paused-holder-resumes', 'scenarios/paused-holder-resumes.yaml']) {
     const planned = await inShell(`cd '${folder}' && fencepost run ${named} --lab --dry-run`, env);
     expect(planned.stdout).toMatch(/^paused-holder-resumes on redis: /);
@@ -281,7 +281,7 @@ test('a shipped scenario is known by its name in every folder', async () => {
   }
 });
 
-describe('fencepost run with input that cannot work', () => {
+describe('fencepost run with invalid input', () => {
   test.each([
     { what: 'no servers', args: [classic], code: 2, says: 'no servers were specified' },
     {
@@ -314,7 +314,7 @@ describe('fencepost run with input that cannot work', () => {
       code: 2,
       says: 'both have the scenario name "paused-holder-resumes"',
     },
-  ])('says so for $what', async ({ args, code, says }) => {
+  ])('reports an error for $what', async ({ args, code, says }) => {
     const ran = await run(...args, '--out', folder);
     expect(ran.code).toBe(code);
     expect(ran.stdout + ran.stderr).toContain(says);
@@ -328,12 +328,12 @@ function journals(): readonly string[] {
 
 interface Started {
   readonly child: ChildProcess;
-  /** Every process that the run started itself. */
+  /** PIDs of the run's direct children. */
   readonly workers: readonly number[];
   readonly ended: Promise<number | null>;
 }
 
-/** Starts the classic and returns once a worker of it is stopped. */
+/** Starts paused-holder-resumes and waits until a worker is stopped. */
 async function startAndPause(args: readonly string[]): Promise<Started> {
   const child = spawn(process.execPath, [program, 'run', classic, '--out', folder, ...args], {
     env: { ...process.env, ...env },
@@ -367,7 +367,7 @@ function readStatus(pid: string): Promise<string> {
   try {
     return Promise.resolve(readFileSync(`/proc/${pid}/status`, 'utf8'));
   } catch {
-    // It ended while we looked.
+    // The process has exited.
     return Promise.resolve('');
   }
 }

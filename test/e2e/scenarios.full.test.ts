@@ -1,6 +1,6 @@
 /**
- * Shipped scenarios, each once on the cheapest servers that show it: for every invariant and every
- * kind of policy one. test/soak has all of them.
+ * One bundled scenario per invariant and policy type, each on the cheapest suitable topology.
+ * test/soak runs all scenarios.
  */
 import { describeScenarios } from '../helpers/shipped-scenarios.ts';
 

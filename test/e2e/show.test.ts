@@ -26,8 +26,8 @@ beforeAll(async () => {
   );
 });
 
-describe('a lock in full', () => {
-  test('without a TTL it stays, and a shared owner value is a weak guard', async () => {
+describe('lock details', () => {
+  test('reports a missing TTL and a shared owner value', async () => {
     const { stdout, stderr, code } = await show('lock:import', '--observe', '1s');
     expect({ stderr, code }).toEqual({ stderr: '', code: 0 });
     expect(stdout).toMatch(/^lock:import {3}NO-TTL {3}plain string/);
@@ -36,19 +36,19 @@ describe('a lock in full', () => {
     expect(stdout).toMatch(/fence +none: without a fencing token, a stale holder can still write/);
   });
 
-  test('with a TTL it says when it frees itself', async () => {
+  test('reports the remaining TTL', async () => {
     const { stdout } = await show('lock:export', '--observe', 'off');
     expect(stdout).toMatch(/lease +1[45]m\d*s? left/);
     expect(stdout).toContain('the lease was not watched for renewals (--observe off)');
   });
 
-  test('two holds of one holder are told, and the waiters are counted', async () => {
+  test('reports the hold count and the number of waiters', async () => {
     const { stdout } = await show('invoice:close', '--observe', 'off');
     expect(stdout).toContain('2 holds');
     expect(stdout).toMatch(/waiters +0 \(count only/);
   });
 
-  test('a lease that ends soon is waited for, and what is left of it is left now', async () => {
+  test('suggests waiting for a short lease and shows the TTL after the observation', async () => {
     await redisDo(redis, ['SET', 'lock:short', 'f0f1f2f3f4f5', 'PX', '10000']);
     const { stdout } = await show('lock:short', '--observe', '500ms');
     const [, ended = ''] = /TTL fell from \S+ to (\S+) without/.exec(stdout) ?? [];
@@ -57,7 +57,7 @@ describe('a lock in full', () => {
     expect(stdout).toContain(`Next: the lock expires in ${left} unless it is renewed`);
     const wait = `fencepost release lock:short --target ${redis.target} --wait-expiry`;
     expect(stdout.trimEnd().split('\n').at(-1)).toBe(`  ${wait}`);
-    // The guard of a release gives the same advice.
+    // The expires-soon guard gives the same advice.
     await redisDo(redis, ['PEXPIRE', 'lock:short', '9000']);
     const plan = await fencepost([
       'release',
@@ -71,7 +71,7 @@ describe('a lock in full', () => {
     expect(plan.stdout).toContain(wait);
   });
 
-  test('a renewal during the watch proves that the holder lives', async () => {
+  test('a renewal during the observation shows that the holder is alive', async () => {
     await redisDo(redis, ['SET', 'lock:renewed', 'f0f1f2f3f4f5', 'PX', '30000']);
     const renewing = setInterval(() => {
       void redisDo(redis, ['PEXPIRE', 'lock:renewed', '30000']);
@@ -111,7 +111,7 @@ describe('a lock in full', () => {
     expect(screen.shown()).not.toContain('--expect');
   });
 
-  test('the command to type next takes exactly the name and grant that were shown', async () => {
+  test('the suggested command uses the displayed name and expect token', async () => {
     const { stdout } = await show('lock:export', '--observe', 'off');
     const expected = /expect +(\S+)/.exec(stdout)?.[1] ?? '';
     expect(stdout).toContain(
@@ -139,7 +139,7 @@ describe('a lock in full', () => {
     }).parse(JSON.parse(stdout));
   });
 
-  test('progress of the watch is shown on a terminal and leaves no trace', async () => {
+  test('shows observation progress on a terminal, then clears it', async () => {
     const args = ['show', 'lock:export', '--target', redis.target, '--observe', '1500ms'];
     const { stdout } = await onTerminal(args);
     expect(stdout).toContain('watching the lease: ');
@@ -149,26 +149,26 @@ describe('a lock in full', () => {
   });
 });
 
-describe('what is not there, or not a lock', () => {
-  test('a lock that is gone is exit code 6, never "no expiry"', async () => {
+describe('missing locks and other records', () => {
+  test('a missing lock exits 6', async () => {
     const { stdout, stderr, code } = await show('lock:gone');
     expect({ stdout, code }).toEqual({ stdout: '', code: 6 });
     expect(stderr).toContain(`"lock:gone": no such lock on ${redis.target}`);
   });
 
-  test('a slip in the name is answered with the lock that was meant', async () => {
+  test('suggests a similar lock name', async () => {
     const { stderr, code } = await show('import');
     expect(code).toBe(6);
     expect(stderr).toContain('did you mean "lock:import"?');
   });
 
-  test('a string where the forced layout wants a hash breaks that library: exit code 2', async () => {
+  test('exits 2 if the key is a string and --convention requires a hash', async () => {
     const { stdout, stderr, code } = await show('sku:12', '--convention', 'redisson');
     expect({ stdout, code }).toEqual({ stdout: '', code: 2 });
     expect(stderr).toMatch(/"sku:12" holds a string.*fail with WRONGTYPE/);
   });
 
-  test('a cache entry and a list are not called locks and get no release command', async () => {
+  test('a cache entry and a list are unrecognized and get no release command', async () => {
     for (const name of ['sku:12', 'queue:mail']) {
       const { stdout } = await show(name);
       expect(stdout).toMatch(/UNKNOWN {3}the lock format is not recognized/);
@@ -179,14 +179,14 @@ describe('what is not there, or not a lock', () => {
     }
   });
 
-  test('an unknown layout is refused with the known ones', async () => {
+  test('rejects an unknown convention and lists the available ones', async () => {
     const { stderr, code } = await show('lock:import', '--convention', 'curator');
     expect(code).toBe(2);
     expect(stderr).toMatch(/available conventions: .*redisson/);
   });
 });
 
-test('Ctrl-C during the watch ends it at once and closes the connection', async () => {
+test('Ctrl-C stops the observation and closes the connection', async () => {
   const { child, ended } = startFencepost([
     'show',
     'lock:export',
@@ -218,7 +218,7 @@ describe('pointed at a replica', () => {
     });
   });
 
-  test('the lock is shown with where to release it', async () => {
+  test('shows the lock and names the primary for release', async () => {
     const args = ['--target', replica.target];
     const shown = await fencepost(['show', 'lock:a', '--observe', 'off', ...args]);
     const where = `this server is a replica of 127.0.0.1:${redisPort(primary)}; it may lag by `;
@@ -232,7 +232,7 @@ describe('pointed at a replica', () => {
     expect(listed.stdout).toContain('lock:a');
   });
 
-  test('with the link down it says since when, and that this may be out of date', async () => {
+  test('reports how long the link has been down and warns of stale data', async () => {
     await primary.lab.kill(primary.lab.servers[0]?.name ?? '');
     const args = ['show', 'lock:a', '--observe', 'off', '--target', replica.target];
     await until('the replica notices', async () => {

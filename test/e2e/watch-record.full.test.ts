@@ -1,4 +1,4 @@
-/** `watch --record` and `--metrics`: what is kept of locks that change hands, whatever happens to us. */
+/** `watch --record` and `--metrics`, including recovery after the recorder is killed. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** Takes the lock for `owner`, after whoever held it gave it back. */
+/** Deletes the current grant and acquires the lock for `owner`. */
 async function handOverTo(owner: string, name = lock): Promise<void> {
   const client = await redisFenced.connect({
     target: parseTarget(redis.target),
@@ -76,14 +76,15 @@ function watch(...more: readonly string[]): Watching {
 }
 
 describe('a recorder', () => {
-  test('keeps what happened a second before it is killed, and the next one sees what was put back meanwhile', async () => {
+  test('persists changes within a second and detects a fence reset after a restart', async () => {
     await handOverTo('A');
     await handOverTo('B');
     const first = watch();
     await until('the lock is seen', () => first.shown().includes('"seen"'));
     await handOverTo('C');
     await until('the hand-over is told', () => first.shown().includes('"owner":"C"'));
-    // The promise is of one second, in which the recorder must have had its turn on this machine.
+    // Changes must be saved within one second. The next handover confirms that the recorder has
+    // been scheduled since.
     await delay(1000);
     await handOverTo('later', 'orders:43');
     await until('it goes on', () => first.shown().includes('"owner":"later"'));
@@ -113,7 +114,7 @@ describe('a recorder', () => {
     expect(stderr).toMatch(/not recorded from .*: the recorder exited unexpectedly/);
   });
 
-  test('a fence put back by hand is flagged by the look that shows its grant, and counted', async () => {
+  test('flags a fence reset in the same poll as its grant and counts it in metrics', async () => {
     const watching = watch('--metrics', '127.0.0.1:0');
     await until('metrics are served', () => /metrics at (\S+)/.test(watching.notes()));
     const url = /metrics at (\S+)/.exec(watching.notes())?.[1] ?? '';
@@ -139,7 +140,7 @@ describe('a recorder', () => {
     expect(execFileSync('promtool', ['check', 'metrics'], { input: scraped }).toString()).toBe('');
   });
 
-  test('a file that is no recording is left alone, and an address that is taken is told', async () => {
+  test('rejects a directory for --record, and --events without --metrics', async () => {
     const target = ['--target', redis.target];
     const foreign = await fencepost(['watch', ...target, '--record', join(folder, '..')]);
     expect(foreign).toMatchObject({ code: 2, stdout: '' });

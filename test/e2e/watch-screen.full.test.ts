@@ -22,10 +22,10 @@ function watch(pattern: string, rows = 24): TerminalSession {
   );
 }
 
-/** Pid of the program that watches these locks. */
+/** Returns the PID of the `watch` process for this pattern. */
 function programOf(pattern: string): number {
   const found = execFileSync('pgrep', ['-f', `watch ${pattern}.*${redis.target}`]).toString();
-  // `script` and its shell show the same words; only the program itself is node.
+  // `script` and its shell also match the pattern, so select the node process.
   const isNode = (pid: string): boolean => readlinkSync(`/proc/${pid}/exe`).includes('node');
   const pid = found.trim().split('\n').find(isNode);
   if (pid === undefined) throw new Error(`nobody watches ${pattern}`);
@@ -33,7 +33,7 @@ function programOf(pattern: string): number {
 }
 
 describe('the live screen', () => {
-  test('shows hand-overs as they happen, filters, and q gives the terminal back', async () => {
+  test('shows handovers, filters locks, and restores the terminal on q', async () => {
     await redisDo(
       redis,
       ['SET', 'lock:s1:a', 'pod-1', 'PX', '600000'],
@@ -52,7 +52,7 @@ describe('the live screen', () => {
     expect(session.shown().trimEnd().endsWith(left)).toBe(true);
   });
 
-  test('opens a lock, and releases it by the plan and its name typed', async () => {
+  test('shows lock details and releases after a plan and confirmation', async () => {
     await redisDo(redis, ['SET', 'lock:s2:job', 'worker']);
     const session = watch('lock:s2:*', 18);
     await session.shows('1 lock');
@@ -63,7 +63,7 @@ describe('the live screen', () => {
     expect(session.shown()).toContain('expect');
     session.type('\u001b');
     await until('the screen is back', () => session.shown().split(entered).length === 3);
-    // What is typed ahead answers no question.
+    // Typed-ahead input must not answer a prompt.
     session.type('rOPS-0\r');
     await session.shows(`release lock:s2:job on ${redis.target}`);
     await session.shows('Reason for the release');
@@ -86,7 +86,7 @@ describe('the live screen', () => {
     expect(await session.ended()).toBe(0);
   });
 
-  test('fits the terminal again when that gets another size', async () => {
+  test('redraws when the terminal is resized', async () => {
     const names = Array.from({ length: 12 }, (_, at) => `lock:s4:${at}`);
     await redisDo(redis, ...names.map((name) => ['SET', name, 'pod-1', 'PX', '600000']));
     const session = watch('lock:s4:*');
@@ -99,7 +99,7 @@ describe('the live screen', () => {
     expect(await session.ended()).toBe(0);
   });
 
-  test('gives the terminal back on SIGTERM, too', async () => {
+  test('restores the terminal on SIGTERM', async () => {
     await redisDo(redis, ['SET', 'lock:s3:a', 'pod-1', 'PX', '600000']);
     const session = watch('lock:s3:*');
     await session.shows('1 lock');

@@ -1,4 +1,4 @@
-/** `watch` as lines: what a script sees of locks that change. */
+/** Line-oriented `watch` output for scripts. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -27,8 +27,8 @@ function parsed(stdout: string): readonly Line[] {
   return lines.map((line) => lineShape.parse(JSON.parse(line)));
 }
 
-describe('lines of changes', () => {
-  test('tell each lock once as it is, then its hand-over, and SIGTERM ends them', async () => {
+describe('line output', () => {
+  test('reports the initial state and a handover, and stops on SIGTERM', async () => {
     await redisDo(redis, ['SET', 'lock:lines', 'pod-1', 'PX', '600000']);
     const { child, ended } = startFencepost(['watch', 'lock:lines', '--target', redis.target]);
     let shown = '';
@@ -49,13 +49,13 @@ describe('lines of changes', () => {
     ]);
   });
 
-  test('end quietly when nobody reads them, or after the time that was asked for', async () => {
+  test('stops quietly when the pipe closes or --for elapses', async () => {
     const target = `--target ${redis.target}`;
     await redisDo(redis, ['SET', 'lock:brief', 'pod-1', 'PX', '600000']);
     const file = join(mkdtempSync(join(tmpdir(), 'fencepost-lines-')), 'first');
     const read = inShell(`fencepost watch lock:brief ${target} --every 50ms | head -1 >${file}`);
     await until('a line was read', () => existsSync(file) && readFileSync(file).length > 0);
-    // At the next line the closed pipe shows.
+    // The closed pipe is detected on the next write.
     await redisDo(redis, ['DEL', 'lock:brief']);
     expect(await read).toMatchObject({ stderr: '', code: 0 });
     rmSync(dirname(file), { recursive: true });
@@ -68,7 +68,7 @@ describe('lines of changes', () => {
     expect(text.stdout).toMatch(/^\S+Z lock:quiet: held by pod-1\n$/);
   });
 
-  test('a screen without a terminal, and a target that is not there, are refused at once', async () => {
+  test('rejects -o screen without a terminal, and an unreachable target', async () => {
     const screen = await fencepost(['watch', '--target', redis.target, '-o', 'screen']);
     expect(screen).toMatchObject({ code: 2, stderr: expect.stringContaining('-o text') as string });
     const gone = await fencepost(['watch', '--target', 'redis://127.0.0.1:1']);

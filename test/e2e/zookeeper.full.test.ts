@@ -1,4 +1,4 @@
-/** `ls`, `show`, `history` and `release` on ZooKeeper, as they are typed. */
+/** The `ls`, `show`, `history` and `release` commands on ZooKeeper. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,10 @@ import { useLab } from '../helpers/servers.ts';
 
 const lab = useLab({ system: 'zookeeper' });
 const name = '/locks/build';
-/** What no terminal may get from a server: controls but the line break, and turned writing. */
+/**
+ * Characters that must not reach a terminal: controls except newline, and the right-to-left
+ * override.
+ */
 const unsafe = /[^\P{Cc}\n]|\u202e/u;
 let first: RawZooKeeper;
 let second: RawZooKeeper;
@@ -57,14 +60,14 @@ const nodeOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 describe('ls, show and history', () => {
   test.each(['/locks/', '/locks', '/loc*'])(
-    'ls takes %s for all that is below it',
+    'ls treats %s as a prefix',
     async (typed) => {
       await queue();
       expect((await run('ls', typed, '-o', 'name')).stdout).toBe(`${name}\n`);
     },
   );
 
-  test('ls has the holder, the number of waiters and the fence, with 64-bit numbers as text', async () => {
+  test('ls shows the holder, waiter count and fencing token, with 64-bit numbers as strings', async () => {
     const [a] = await queue();
     const czxid = (await first.read(a))?.czxid.toString();
     const table = await run('ls');
@@ -83,7 +86,7 @@ describe('ls, show and history', () => {
     });
   });
 
-  test('show has sessions in hexadecimal, client addresses, and who watches whom', async () => {
+  test('show prints hexadecimal session IDs, client addresses and watches', async () => {
     const [a, b] = await queue();
     const { code, stdout } = await show();
     expect(code).toBe(0);
@@ -97,7 +100,7 @@ describe('ls, show and history', () => {
     );
   });
 
-  test('history has the present contenders and says that the server keeps no more', async () => {
+  test('history lists current contenders and notes that past holders are not stored', async () => {
     await queue();
     const { code, stdout, stderr } = await run('history', name);
     expect(code).toBe(0);
@@ -123,7 +126,7 @@ describe('ls, show and history', () => {
     expect(shown.stdout).not.toMatch(unsafe);
   });
 
-  test('what is not there, cannot be reached or is no path has its exit code and prints no data', async () => {
+  test('a missing lock, an unreachable target and an invalid path have distinct exit codes', async () => {
     for (const [args, code, sentence] of [
       [['show', '/locks/none'], 6, '"/locks/none": no such lock'],
       [['ls', '--target', 'zk://127.0.0.1:1'], 4, 'connection refused'],
@@ -157,7 +160,7 @@ describe('release', () => {
       .map((line): unknown => JSON.parse(line));
   }
 
-  test('a plan says what would go, on which condition, who is next and that the owner lives on', async () => {
+  test('a plan shows the node, the condition, the next waiter and that the session remains open', async () => {
     const [a] = await queue();
     const czxid = (await first.read(a))?.czxid.toString() ?? '';
     const { code, stdout } = await run('release', name, '--observe', 'off');
@@ -171,7 +174,7 @@ describe('release', () => {
     expect(await first.read(a)).toBeDefined();
   });
 
-  test('of a node without a session, no plan says that a session lives on', async () => {
+  test('a plan for a persistent node does not say that a session remains open', async () => {
     await first.makePath('/shedlock');
     await first.create('/shedlock/nightly', '2999-01-01T00:00:00.000Z');
     const { stdout } = await run('release', '/shedlock/nightly', '--observe', 'off');
@@ -186,7 +189,7 @@ describe('release', () => {
     ],
     [['--end-session'], 'without the session password'],
     [['--fence-floor', '/floor'], 'on ZooKeeper, the minimum fencing token'],
-  ])('%j is refused for good, although everything else is granted', async (option, reason) => {
+  ])('%j is refused and cannot be overridden', async (option, reason) => {
     const [a] = await queue();
     const all = [...overrides, '--override=session-may-hold-newer-grant=test', ...option];
     const { code, stdout } = await run('release', name, ...all, ...(await consent()));
@@ -196,7 +199,7 @@ describe('release', () => {
     expect(await first.read(a)).toBeDefined();
   });
 
-  test('a release deletes that node alone, the next in line takes over, and the log has both', async () => {
+  test("deletes only the holder's node and logs the next waiter's takeover", async () => {
     const [a, b] = await queue();
     const done = await run('release', name, ...overrides, ...(await consent()));
     expect([done.code, done.stderr]).toEqual([0, '']);
@@ -208,7 +211,7 @@ describe('release', () => {
     expect(outcome).toMatchObject({ outcome: 'taken-over-by' });
   });
 
-  test('by a token of a grant that is over it deletes nothing: exit code 6', async () => {
+  test('a stale expect token exits 6 and deletes nothing', async () => {
     const [a, b] = await queue();
     const allowed = await consent();
     await first.remove(a);

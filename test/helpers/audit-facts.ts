@@ -1,4 +1,4 @@
-/** Facts of a sound Redis for audit tests, in which a test changes what it is about. */
+/** Audit facts for a healthy Redis server, with per-test overrides. */
 import { checksOf } from './audit-checks.ts';
 import type { RegisteredCheck } from '../../src/audit/registry.ts';
 import type { AuditFacts, LockSample } from '../../src/audit/check.ts';
@@ -93,7 +93,7 @@ export function facts({
   };
 }
 
-/** Everything refused, as an account without rights sees it. */
+/** Facts as seen by an account without permissions. */
 export function refusedFacts(): AuditFacts<RedisFacts> {
   const refused = unknown('it was refused (NOPERM)', 'needs +it');
   return facts({
@@ -154,7 +154,7 @@ export function lock(name: string, ttlMs: number | undefined): LockSnapshot {
   };
 }
 
-/** Declares all locks, so that no finding waits for their purpose. */
+/** Declares a purpose for all locks, so that no check is unknown for lack of one. */
 export const soundGroup: LockGroup = {
   names: ['*'],
   purpose: 'correctness',
@@ -163,7 +163,7 @@ export const soundGroup: LockGroup = {
   checkedBy: 'orders.last_fence',
 };
 
-/** The checks that ask a server: all but those that read nothing but the profile. */
+/** Returns the checks that query a server, excluding those that read only the profile. */
 export function serverChecksOf(kind: string): readonly RegisteredCheck[] {
   return checksOf(kind).filter(
     ({ reads }) => !reads.every((source) => source.startsWith('the profile')),

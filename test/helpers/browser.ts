@@ -1,10 +1,10 @@
-/** A real browser without a window: Chromium as the system's packages install it. */
+/** Headless Chromium from the system packages. */
 import { existsSync } from 'node:fs';
 import { chromium, type Browser, type Page } from 'playwright-core';
 
 const programs = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 
-/** @throws {Error} when there is none, with the package to install */
+/** @throws {Error} naming the package to install if no browser is found */
 export function openBrowser(): Promise<Browser> {
   const executablePath = programs.find((file) => existsSync(file));
   if (executablePath === undefined) {
@@ -23,11 +23,11 @@ export function openBrowser(): Promise<Browser> {
 
 export interface Opened {
   readonly page: Page;
-  /** Everything that the page asked for beside itself, and everything that went wrong in it. */
+  /** Additional requests, console messages, errors and dialogs from the page. */
   readonly unwanted: readonly string[];
 }
 
-/** Opens one file and notes what it tries to fetch, to say or to ask. */
+/** Opens a page and records its requests, console messages, errors and dialogs. */
 export async function openPage(browser: Browser, url: string): Promise<Opened> {
   const page = await browser.newPage({ viewport: { width: 1300, height: 900 } });
   const unwanted: string[] = [];

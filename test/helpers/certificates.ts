@@ -1,4 +1,4 @@
-/** Throwaway X.509 certificates for tests. Node makes keys and signatures; the few DER bytes are here. */
+/** X.509 test certificates. Node generates keys and signatures, and this file encodes the DER. */
 import { generateKeyPairSync, randomBytes, sign, type KeyObject } from 'node:crypto';
 
 export interface Certificate {
@@ -10,12 +10,12 @@ export interface Certificate {
   readonly privateKey: KeyObject;
 }
 
-/** Who may sign others. */
+/** Creates a self-signed certificate authority. */
 export function makeAuthority(name: string): Certificate {
   return make(name, undefined, [extension(oids.basicConstraints, sequence(yes), true)]);
 }
 
-/** For the server and the client side on 127.0.0.1; `dnsName` besides. Valid for a day. */
+/** Creates a server and client certificate for 127.0.0.1 and `dnsName`, valid for one day. */
 export function makeCertificate(
   name: string,
   authority: Certificate,

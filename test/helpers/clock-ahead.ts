@@ -13,7 +13,7 @@ import { findRedis } from '../../src/systems/redis/lab/program.ts';
 
 const source = fileURLToPath(new URL('../fixtures/clock-ahead.c', import.meta.url));
 
-/** Registers hooks that start and stop it; the port is known inside tests only. */
+/** Registers hooks that start and stop the server. The port is available only inside tests. */
 export function useClockAhead(): { readonly port: number } {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-clock-'));
   let port = 0;
@@ -39,7 +39,7 @@ export function useClockAhead(): { readonly port: number } {
         await raw.ping();
         return true;
       } catch {
-        // Not yet.
+        // The server is still starting.
         return false;
       } finally {
         raw.disconnect();

@@ -1,6 +1,6 @@
 /**
- * The console blocks of a page as one shell session: commands after `$ `, the output they print
- * after them, `exit N` for a code that is not 0, and `…` for lines left out.
+ * Parses a page's console blocks as one shell session. Commands start with `$ ` and are followed by
+ * their output. `exit N` gives a nonzero exit code, and `…` marks omitted lines.
  */
 import { blocksOf, type Block } from './documents.ts';
 
@@ -12,7 +12,7 @@ export interface ConsoleCommand {
   readonly exitCode: number;
 }
 
-/** Every command of every ```console block, in order. A command may go on after a `\` at its line's end. */
+/** Returns the commands of all console blocks, in order. A trailing `\` continues a command. */
 export function readConsoleBlocks(markdown: string): readonly ConsoleCommand[] {
   return blocksOf(markdown)
     .filter(({ language }) => language === 'console')
@@ -41,7 +41,9 @@ function commandsOf(block: Block): readonly ConsoleCommand[] {
   return commands;
 }
 
-/** What changes from run to run becomes a placeholder: numbers with or without units, ids, addresses. */
+/**
+ * Replaces values that vary between runs (numbers, durations, IDs, addresses) with placeholders.
+ */
 export function normalise(line: string): string {
   return line
     .replace(/\b\d{8}-\d{6}-\w{4}\b/g, '<run>')
@@ -52,7 +54,7 @@ export function normalise(line: string): string {
     .trimEnd();
 }
 
-/** Whether the printed lines are the documented ones; a documented `…` stands for any number of lines. */
+/** Compares actual and documented output. A documented `…` matches any number of lines. */
 export function sameOutput(documented: readonly string[], printed: readonly string[]): boolean {
   const pattern = documented.map(normalise);
   // `run` reports its retries, which depend on the machine.

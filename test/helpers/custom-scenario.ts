@@ -1,4 +1,4 @@
-/** Small scenarios that a test writes itself. */
+/** Small scenarios defined by tests. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { runReportShape } from '../../src/chaos/store/run-report-schema.ts';
 import type { CellReport } from '../../src/domain/run/run-report.ts';
 import { startFencepost, type Ran, type Running } from './fencepost.ts';
 
-/** Passes as it is: A's late write is rejected, and accepted in the control. */
+/** A passing scenario: A's late write is rejected, but accepted in the control. */
 export const baseScenario = {
   name: 'custom',
   title: 'Custom',

@@ -1,4 +1,4 @@
-/** Runs that are killed or stopped at one exact moment, without a watchdog, and then healed. */
+/** Kills or stops a run at an exact point, without a watchdog, and then heals it. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -17,13 +17,13 @@ const program = fileURLToPath(new URL('../fixtures/run-until.mjs', import.meta.u
 const scenarioFile = (name: string): string =>
   fileURLToPath(new URL(`../../scenarios/${name}.yaml`, import.meta.url));
 
-/** How many moments there are. */
+/** The number of interruption points of each kind. */
 const countsShape = z.object({ step: z.int().positive(), write: z.int().positive() });
 export type MomentCounts = z.output<typeof countsShape>;
 
 export type Signal = 'SIGKILL' | 'SIGSTOP';
 
-/** Runs the scenario to its end and counts its moments. */
+/** Runs the scenario to completion and counts its interruption points. */
 export async function countMoments(server: LabHandle, scenario: string): Promise<MomentCounts> {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-moments-'));
   const { stdout, ended } = start(server, scenario, folder, 'none', 'SIGKILL');
@@ -32,7 +32,7 @@ export async function countMoments(server: LabHandle, scenario: string): Promise
   return countsShape.parse(JSON.parse(stdout()));
 }
 
-/** Cuts a run short at `moment`, heals, and expects server and machine to be as before. */
+/** Interrupts a run at `moment`, heals, and expects the server and machine to be restored. */
 export async function expectHealed(
   server: LabHandle,
   scenario: string,
@@ -48,7 +48,7 @@ export async function expectHealed(
   expect(healed, healed.stderr).toMatchObject({ code: 0 });
   await until('no process is left', () => processesWith(folder).length === 0);
   expect(readdirSync(join(folder, 'fencepost', 'journals'))).toEqual([]);
-  // What hangs on a lease or session of a killed worker may go a little later.
+  // A killed worker's records may remain until its lease or session expires.
   await until(`${scenario} left nothing after ${moment}`, async () => {
     const now = await contentOf(server);
     return now === before;
@@ -98,12 +98,12 @@ function environmentOf(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/environ`, 'latin1');
   } catch {
-    // It ended while we looked, or is another user's.
+    // The process has exited or belongs to another user.
     return '';
   }
 }
 
-/** What it holds once the leases of the run before are over. */
+/** Returns the server contents after the previous run's leases have expired. */
 async function restingContent(server: LabHandle): Promise<string> {
   const port = server.lab.servers[0]?.port ?? 0;
   if (server.lab.spec.system === 'etcd') {
@@ -112,7 +112,7 @@ async function restingContent(server: LabHandle): Promise<string> {
   return contentOf(server);
 }
 
-/** Everything that the server holds, in its own words. */
+/** Returns a comparable summary of the server contents. */
 async function contentOf(server: LabHandle): Promise<string> {
   const port = server.lab.servers[0]?.port ?? 0;
   const { system } = server.lab.spec;

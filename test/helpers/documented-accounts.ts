@@ -1,4 +1,4 @@
-/** The rules of accounts that docs/targets-and-accounts.md gives, as words of a command: what a reader would type. */
+/** The ACL rules in docs/targets-and-accounts.md, as command arguments. */
 import { textOf } from './documents.ts';
 
 const text = textOf('docs/targets-and-accounts.md');
@@ -8,10 +8,10 @@ export const accounts: readonly (readonly string[])[] = [
   ...text.matchAll(/^ACL SETUSER .*$/gm),
 ].map(([line]) => line.replace('>…', '>secret').split(' '));
 
-/** What these accounts need besides on a Cluster. */
+/** Additional permissions required on a Cluster. */
 export const onCluster = rightsAfter(/^- A Cluster: `([^`]+)`/m);
 
-/** All that an account of a sentinel needs. */
+/** Permissions required on a sentinel. */
 export const onSentinel = rightsAfter(/^- A sentinel .* one with `([^`]+)`/m);
 
 function rightsAfter(sentence: RegExp): readonly string[] {

@@ -1,20 +1,20 @@
-/** The README and the pages under docs/, as the tests of what they say read them. */
+/** Loads the README and docs/ pages for the documentation tests. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 const root = new URL('../../', import.meta.url);
 
 export interface Page {
-  /** From the root of the repository: `docs/faults.md`. */
+  /** Path relative to the repository root, such as `docs/faults.md`. */
   readonly name: string;
   readonly text: string;
 }
 
 export interface Block {
-  /** 1-based line of what opens it. */
+  /** 1-based line number of the opening fence. */
   readonly line: number;
   readonly language: string;
   readonly lines: readonly string[];
-  /** Where a reader would save it, as `<!-- file: PATH -->` above it says. */
+  /** The path from a preceding `<!-- file: PATH -->` comment. */
   readonly file: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Facts of a sound etcd cluster for audit tests, in which a test changes what it is about. */
+/** Audit facts for a healthy etcd cluster, with per-test overrides. */
 import type { AuditFacts } from '../../src/audit/check.ts';
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from '../../src/systems/etcd/audit/facts.ts';
 import { known } from '../../src/domain/known.ts';

@@ -9,7 +9,7 @@ export const program = fileURLToPath(new URL('../../bin/fencepost.js', import.me
 export interface Ran {
   readonly stdout: string;
   readonly stderr: string;
-  /** Undefined when a signal ended it. */
+  /** Undefined if the process was killed by a signal. */
   readonly code: number | undefined;
 }
 
@@ -20,7 +20,7 @@ export interface Running {
 
 type Environment = Readonly<Record<string, string>>;
 
-/** Runs `fencepost ARGS` to its end without a terminal; `env` is added to ours. */
+/** Runs `fencepost ARGS` without a terminal. `env` extends the current environment. */
 export function fencepost(args: readonly string[], env: Environment = {}): Promise<Ran> {
   return startFencepost(args, env).ended;
 }
@@ -40,11 +40,11 @@ export function inShell(line: string, env: Environment = {}): Promise<Ran> {
 export interface Terminal {
   readonly columns?: number;
   readonly env?: Environment;
-  /** Typed once the screen shows `after`; without it nobody sits at the keyboard. */
+  /** Keys to type once the screen shows `after`. By default, there is no input. */
   readonly typed?: { readonly after: string; readonly keys: string };
 }
 
-/** Runs `fencepost ARGS` on a terminal: stdout holds what the screen shows, both streams. */
+/** Runs `fencepost ARGS` on a terminal. The result's stdout contains both streams. */
 export function onTerminal(
   args: readonly string[],
   { columns = 80, env = {}, typed }: Terminal = {},
@@ -85,5 +85,5 @@ function start(
   return { child, ended };
 }
 
-/** The test runner asks for colour, or against it: neither is the user's wish. */
+/** Clears the test runner's color and width settings. */
 const noColorWishes = { NO_COLOR: undefined, FORCE_COLOR: undefined, COLUMNS: undefined };

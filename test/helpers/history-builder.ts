@@ -1,4 +1,4 @@
-/** Writes small histories in milliseconds; events are numbered by time when built. */
+/** Builds small histories with times in milliseconds. Events are numbered in time order. */
 import type {
   Action,
   CompleteEvent,
@@ -64,7 +64,7 @@ export class HistoryBuilder {
     return this;
   }
 
-  /** An acquire that was granted with a token and a lease of 1000 ms. */
+  /** Adds a successful acquire with a fencing token. */
   granted(worker: string, times: readonly [number, number], fence: bigint, leaseMs = 1000): this {
     return this.op('acquire', worker, times, 'ok', { complete: { fence, grantedTtlMs: leaseMs } });
   }
@@ -124,7 +124,7 @@ export class HistoryBuilder {
     return this;
   }
 
-  /** One accepted row of the orders' ledger, unless said otherwise. */
+  /** Adds a row to the orders ledger, accepted by default. */
   row(atMs: number, order: bigint, fields: Partial<ObservationEvent> = {}): this {
     return this.observe(atMs, 'effect-row', {
       resource: 'orders',
@@ -155,7 +155,7 @@ export class HistoryBuilder {
     return this;
   }
 
-  /** A fault with its proven begin and, unless `toMs` is undefined, its proven end. */
+  /** Adds a proven fault. It has no end event if `toMs` is undefined. */
   fault(fault: string, target: string, fromMs: number, toMs: number | undefined): this {
     const evidence = [{ source: 'test', fact: 'seen', proves: fault, holds: true }];
     const base = { kind: 'fault', process: 'nemesis', source: 'driver', fault, target } as const;

@@ -1,11 +1,11 @@
-/** A report in which every text is an attack on whoever renders it. */
+/** A report with injection payloads, for testing renderers. */
 import type { RunReport } from '../../src/domain/run/run-report.ts';
 
-/** What a server, a worker or a scenario might say to take over a report. */
+/** An injection payload that could come from a server, worker or scenario. */
 export const hostileText = `<script>alert(1)</script>&"'\u001b[31m | \u0000 ]]>`;
 const hostile = hostileText;
 
-/** A failed run with that text wherever text can stand. */
+/** A failed run with the payload in its free-text fields. */
 export const hostileReport: RunReport = {
   schemaVersion: 1,
   runId: 'r1',

@@ -1,4 +1,4 @@
-/** Locks and looks for tests of what is seen over time: plain values, written short. */
+/** Builders for lock snapshots and poll results. */
 import { known, unknown } from '../../src/domain/known.ts';
 import type { Waiters } from '../../src/domain/lock/holder.ts';
 import type { Lease } from '../../src/domain/lock/lease.ts';
@@ -8,7 +8,7 @@ import type { Observation } from '../../src/locks/watch/observation.ts';
 
 export interface LockFacts {
   readonly name?: string;
-  /** Owners, in order; empty is nobody, undefined is unknown. */
+  /** Owners in order. Empty means no holder, and undefined means unknown. */
   readonly owners?: readonly string[] | undefined;
   readonly ttlMs?: number | 'never' | 'session';
   readonly grantedMs?: number;
@@ -19,7 +19,7 @@ export interface LockFacts {
   readonly source?: 'counter' | 'create-revision';
 }
 
-/** A lock as an adapter would give it. */
+/** Builds a snapshot as an adapter would return it. */
 export function lockOf(facts: LockFacts): LockSnapshot {
   const owners = 'owners' in facts ? facts.owners : ['A'];
   return {
@@ -75,7 +75,7 @@ function waitersOf(waiters: readonly string[] | number): Waiters {
   return { kind: 'exact', list };
 }
 
-/** A look that took no time, `atMs` after the beginning. */
+/** Builds an instantaneous poll result at `atMs` after the start. */
 export function inspect(
   atMs: number,
   locks: readonly LockSnapshot[],

@@ -1,6 +1,6 @@
 /**
- * Servers of a user: started by a few lines of shell, ended and started again by the commands that a
- * context has for them. No lab knows of them.
+ * User-managed servers outside any lab. Shell scripts start them, and a context's commands kill and
+ * restart them.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,9 +21,9 @@ interface OwnServer {
   readonly port: number;
   readonly program: Program;
   readonly args: readonly string[];
-  /** A fault may end it. */
+  /** Whether a fault may kill the server. */
   readonly commanded: boolean;
-  /** Words of the shell behind the arguments. */
+  /** Unquoted shell text appended to the arguments. */
   readonly more?: string;
   readonly promote?: string;
 }
@@ -32,18 +32,18 @@ export interface OwnServers {
   readonly folder: string;
   readonly target: string;
   readonly servers: readonly OwnServer[];
-  /** Whether they know each other, where that takes a while. */
+  /** Reports whether the servers have discovered each other. */
   readonly isSettled?: () => Promise<boolean>;
 }
 
-/** What a killed server had is there when it comes back. */
+/** Preserves data across a kill and restart. */
 const onDisk = ['--save', '', '--appendonly', 'yes'] as const;
 
 const sh = (line: string) => promisify(execFile)('sh', ['-c', line]);
 const pidFile = (folder: string, name: string): string => join(folder, `${name}.pid`);
 const scriptOf = (folder: string, name: string): string => join(folder, `${name}.sh`);
 
-/** Registers hooks that start and end the servers; inside tests only. */
+/** Registers hooks that start and stop the servers. Call the result only inside tests. */
 export function useOwnServers(plan: (folder: string) => Promise<OwnServers>): () => OwnServers {
   let own: OwnServers | undefined;
   const servers = (): OwnServers => {
@@ -67,17 +67,17 @@ export function useOwnServers(plan: (folder: string) => Promise<OwnServers>): ()
   return servers;
 }
 
-/** The command by which a user kills a server. */
+/** Returns the shell command that kills a server. */
 export function killing({ folder }: OwnServers, name: string): string {
   return `kill -9 $(cat ${pidFile(folder, name)})`;
 }
 
-/** A zombie that nobody waits for does not run. */
+/** Returns a shell test for a running server. A zombie does not count as running. */
 function running(folder: string, name: string): string {
   return `ps -o stat= -p "$(cat ${pidFile(folder, name)} 2>/dev/null)" 2>/dev/null | grep -q '^[^Z]'`;
 }
 
-/** Harmless when it runs already. */
+/** Returns a start script that does nothing if the server is already running. */
 function start({ name, program, args, more = '' }: OwnServer, folder: string): string {
   const env = Object.entries(program.env).map(([key, value]) => `export ${key}='${value}'`);
   const pid = pidFile(folder, name);
@@ -90,7 +90,7 @@ function start({ name, program, args, more = '' }: OwnServer, folder: string): s
   ].join('\n');
 }
 
-/** Whether each runs, in their order. */
+/** Reports whether each server is running, in order. */
 export async function upOf({ folder, servers }: OwnServers): Promise<readonly boolean[]> {
   const asked = servers.map(({ name }) =>
     sh(running(folder, name)).then(
@@ -101,7 +101,7 @@ export async function upOf({ folder, servers }: OwnServers): Promise<readonly bo
   return Promise.all(asked);
 }
 
-/** A config file with the context `staging` for them, as a user writes it. @returns its path */
+/** Writes a config file with a `staging` context for the servers and returns its path. */
 export function writeContext(own: OwnServers, marks: string): string {
   const { folder, target, servers } = own;
   const file = join(folder, 'config.yaml');
@@ -175,15 +175,15 @@ export async function ownSentinel(folder: string): Promise<OwnServers> {
     folder,
     target: `redis+sentinel://127.0.0.1:${watcher}/main`,
     servers: [...data, { ...sentinel, args: [config, '--sentinel'] }],
-    // It asks the primary for its replicas every ten seconds.
+    // Sentinel polls the primary for replicas every ten seconds.
     isSettled: async () =>
       /status=ok,.*,slaves=2,/.test(await queryRedis(watcher, [['INFO', 'sentinel']])),
   };
 }
 
 /**
- * Two Redis servers and the address that clients know, which the user's own command moves. The one that
- * is started again follows whoever has the address.
+ * Two Redis servers behind one address, which the promote command moves. A restarted server
+ * replicates from the server that has the address.
  */
 export async function ownMovingRedis(folder: string): Promise<OwnServers> {
   const program = required(findRedis(process.env));
@@ -224,7 +224,9 @@ function required(program: Program | undefined): Program {
   throw new Error('run `fencepost lab install` first');
 }
 
-/** No client gets one of them as its own while its server is down. They are given back with the folder. */
+/**
+ * Reserves ports that no client can take while a server is down. Removing the folder frees them.
+ */
 async function portsFor(folder: string, count: number): Promise<readonly number[]> {
   const reserved = await Promise.all(Array.from({ length: count }, () => reservePorts(folder)));
   return reserved.map(([port]) => port);

@@ -1,4 +1,4 @@
-/** A parsed history as the plain objects it stands for, so that tests can compare them. */
+/** Converts a parsed history to plain objects for comparison. */
 import { fieldNames, fields } from '../../src/history/model/event-fields.ts';
 import { rowOf } from '../../src/history/model/event-rows.ts';
 import type { EventTable } from '../../src/history/model/event-table.ts';
@@ -18,7 +18,7 @@ function plain(table: EventTable, row: number): HistoryEvent {
     ) as unknown as HistoryEvent;
   }
   const values = event as Partial<Record<(typeof fieldNames)[number], unknown>>;
-  // These two are told also where the line left them out.
+  // These fields have values even if the input line omits them.
   const always = ['seq', 'source'];
   const given = fieldNames.filter((name) => always.includes(name) || table.has(fields[name], row));
   return Object.fromEntries(given.map((name) => [name, values[name]])) as unknown as HistoryEvent;

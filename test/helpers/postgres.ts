@@ -16,7 +16,7 @@ export async function startPostgres(): Promise<Postgres> {
   return { url, password, stop: () => lab.stop() };
 }
 
-/** One statement on a connection of its own; the first column of its rows. */
+/** Runs a statement on a new connection and returns the first column. */
 export async function rowsOf(url: string, sql: string): Promise<readonly unknown[]> {
   const client = new pg.Client({ connectionString: url });
   await client.connect();

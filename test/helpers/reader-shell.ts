@@ -1,6 +1,6 @@
 /**
- * A shell as a reader of a page has it: a folder with the files that the page shows, `fencepost` and
- * `redis-cli` on PATH, and none of the servers that stand for the reader's own.
+ * A shell for documented commands. It has the page's files, and `fencepost` and `redis-cli` on
+ * PATH. The example servers do not exist.
  */
 import { spawn } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -12,13 +12,13 @@ import { program } from './fencepost.ts';
 import { findRedis } from '../../src/systems/redis/lab/program.ts';
 
 export interface Reader {
-  /** Runs a script to its end; both streams, as a terminal shows them. */
+  /** Runs a script and returns its combined stdout and stderr. */
   bash(script: string): Promise<string>;
-  /** Ends the labs of this reader, and removes the folder. */
+  /** Stops this shell's labs and removes its folder. */
   leave(): Promise<void>;
 }
 
-/** What a reader has before opening the page, by the path under which pages name it. */
+/** Files that the pages assume exist, keyed by documented path. */
 const possessions: Readonly<Record<string, () => string>> = {
   '/run/secrets/redis': () => 'secret\n',
   '/etc/ssl/redis-ca.pem': () => makeAuthority('the cache').cert,
@@ -45,7 +45,7 @@ export async function readerOf(page: Page): Promise<Reader> {
   };
 }
 
-/** The command with addresses at which nobody listens, and with the reader's files in its folder. */
+/** Replaces example addresses with a closed local port, and assumed file paths with local ones. */
 export function withoutServers(command: string): string {
   return Object.keys(possessions).reduce(
     (text, path) => text.replaceAll(path, basename(path)),
@@ -53,7 +53,7 @@ export function withoutServers(command: string): string {
   );
 }
 
-/** Path and text of the files that the page shows, or that it names and another page shows. */
+/** Returns the path and text of each file that the page shows or references from another page. */
 function filesFor(page: Page): readonly (readonly [string, string])[] {
   const shown = pages.flatMap((one) =>
     blocksOf(one.text).flatMap(({ file, lines }) =>
@@ -74,7 +74,7 @@ async function addPrograms(bin: string): Promise<void> {
   if (redis === undefined) throw new Error('no redis-server: run `fencepost lab install`');
   const programs = {
     fencepost: `exec "${process.execPath}" "${program}" "$@"`,
-    // The client beside the server; the shell itself stays as a user's is.
+    // Use the client installed with the server, without changing the shell's environment.
     'redis-cli': `LD_LIBRARY_PATH="${redis.env.LD_LIBRARY_PATH ?? ''}" exec "${dirname(redis.file)}/redis-cli" "$@"`,
   };
   for (const [name, command] of Object.entries(programs)) {

@@ -1,6 +1,6 @@
 /**
- * Redis as it is deployed: each topology over TLS, with a password, client certificates, and the
- * accounts that docs/targets-and-accounts.md gives.
+ * Tests Redis topologies with TLS, a password, client certificates, and the accounts in
+ * docs/targets-and-accounts.md.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,11 +25,11 @@ const unlocksLate = fileURLToPath(
 export interface Deployment {
   readonly system: string;
   readonly members: number;
-  /** What an account with `+@read` only can do. */
+  /** The result of listing with only `+@read`. */
   readonly readOnly: 'lists' | 'refused';
 }
 
-/** Registers the tests of each. */
+/** Registers the tests for each deployment. */
 export function describeDeployments(deployments: readonly Deployment[]): void {
   describe.each(deployments)(
     '$system over TLS, with a password and accounts',
@@ -45,7 +45,8 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
       const asUser = (user: string): string => {
         const url = handle.target.replace('://', `://${user}@`);
         if (system !== 'redis-sentinel') return url;
-        // A run asks the sentinels for more than the name of the primary: as their default user.
+        // A run requires more Sentinel permissions than discovery does, so it uses the default
+        // user.
         const named = user === 'worker' ? 'default' : 'watcher';
         return `${url}&sentinel-user=${named}&sentinel-password-file=${join(folder, named)}`;
       };
@@ -55,10 +56,10 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
           XDG_STATE_HOME: folder,
         });
       const seed = async (): Promise<void> => {
-        // In a Cluster each is taken by the node of its slot; replicas refuse both.
+        // In a Cluster, only the slot owner accepts each write. Replicas reject both.
         for (const server of holdingData()) await ask(server, ...seeds);
       };
-      /** What the servers refused since they were last asked. */
+      /** Returns and resets the ACL denials of all servers. */
       const refusals = async (): Promise<readonly string[]> => {
         const logs = handle.lab.servers.map(async (server) => {
           const log = await ask(server, ['ACL', 'LOG'], ['ACL', 'LOG', 'RESET']);
@@ -89,7 +90,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         rmSync(folder, { recursive: true });
       });
 
-      test('the inspector sees every lock, is refused nothing, and may not release', async () => {
+      test('the inspector reads every lock without ACL denials but cannot release', async () => {
         const listed = await run('inspector', 'ls', '-o', 'name');
         expect(listed.stdout.split('\n').sort(), listed.stderr).toEqual(['', ...names]);
         for (const name of names) {
@@ -106,7 +107,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         await refusals();
       });
 
-      test('the releaser releases what it saw, and is refused nothing', async () => {
+      test('the releaser releases locks without ACL denials', async () => {
         for (const name of names) {
           const shown = await run('releaser', 'show', name, '--observe', 'off', '-o', 'json');
           const expected = /"expect": "([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
@@ -124,7 +125,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         expect((await run('inspector', 'ls', '-o', 'name')).stdout).toBe('');
       });
 
-      test('an account with +@read only lists, with its holes named, or is refused clearly', async () => {
+      test('an account with only +@read lists locks or is rejected, and missing permissions are named', async () => {
         await seed();
         const listed = await run('reader', 'ls', '-o', 'name');
         if (readOnly === 'refused') {
@@ -143,8 +144,8 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         expect(ran.code, ran.stdout + ran.stderr).toBe(0);
       });
 
-      // The last: our own way to ask shows no certificate.
-      test('a client certificate is shown where the servers want one, and missed clearly', async () => {
+      // This test must run last because `ask` presents no client certificate.
+      test('presents a client certificate, and reports a missing one or a host name mismatch', async () => {
         for (const server of holdingData()) {
           expect(await ask(server, ['CONFIG', 'SET', 'tls-auth-clients', 'yes'])).toMatch(
             /OK.*OK/s,

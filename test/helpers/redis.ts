@@ -1,8 +1,11 @@
-/** Speaking to a lab's Redis in tests, for the set-up that a user's own programs would have made. */
+/** Sends setup commands to a lab Redis server. */
 import type { LabHandle } from './servers.ts';
 import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 
-/** Sends commands whose replies have one line each. @throws {Error} at the first refusal */
+/**
+ * Sends commands with single-line replies.
+ * @throws {Error} with the first error reply
+ */
 export async function redisDo(
   handle: LabHandle,
   ...commands: readonly (readonly string[])[]

@@ -12,7 +12,7 @@ export interface LabHandle {
   readonly target: string;
 }
 
-/** Fills in what most tests do not care about: the usual number of members, no TLS, no options. */
+/** Applies the defaults: the topology's default member count, no TLS and no options. */
 export function labSpec(spec: Pick<LabSpec, 'system'> & Partial<LabSpec>): LabSpec {
   return { members: defaultMembers(spec.system), tls: false, options: {}, ...spec };
 }
@@ -41,14 +41,14 @@ export function useLab(spec: Pick<LabSpec, 'system'> & Partial<LabSpec>): LabHan
   };
 }
 
-/** For how long a server may be silent before another takes over. */
+/** Failure detection timeout in milliseconds. */
 const timeouts = '60000';
 const patiently = {
   'redis-sentinel': ['SENTINEL', 'SET', 'mymaster', 'down-after-milliseconds', timeouts],
   'redis-cluster': ['CONFIG', 'SET', 'cluster-node-timeout', timeouts],
 } as const;
 
-/** The same where no server dies: one that a busy machine keeps waiting is not taken for dead. */
+/** Like `useLab`, with a long failure timeout so that machine load does not trigger a failover. */
 export function usePatientLab(system: keyof typeof patiently): LabHandle {
   const handle = useLab({ system });
   beforeAll(async () => {

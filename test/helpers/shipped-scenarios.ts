@@ -1,4 +1,7 @@
-/** Shipped scenarios by the built program, once each: each must pass, its faults proven and its control red. */
+/**
+ * Runs bundled scenarios through the built CLI. Each must pass with its faults proven and its
+ * controls failing as expected.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +10,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { fencepost } from './fencepost.ts';
 
-/** Registers hooks that make and remove the folder of a file's runs. @returns it, inside tests */
+/** Registers hooks that create and remove a run folder. Call the result only inside tests. */
 function useFolder(): () => string {
   let folder = '';
   beforeAll(() => {
@@ -41,7 +44,7 @@ async function runOnce(
   return report.parse(JSON.parse(ran.stdout)).cells;
 }
 
-/** Registers one test a column, in which its scenarios run a few at a time. */
+/** Registers one test per column, which runs its scenarios a few at a time. */
 export function describeScenarios(columns: Readonly<Record<string, readonly string[]>>): void {
   const folder = useFolder();
   test.each(Object.entries(columns))(
@@ -54,14 +57,14 @@ export function describeScenarios(columns: Readonly<Record<string, readonly stri
   );
 }
 
-/** The scenario of one fault, a column on which it runs, and what the run says of the fault. */
+/** A fault scenario, its matrix column, and the expected evidence in the output. */
 export type FaultRow = readonly [scenario: string, column: string, evidence: RegExp];
 
-/** Registers one test a row. */
+/** Registers one test per row. */
 export function describeFaultScenarios(rows: readonly FaultRow[]): void {
   const folder = useFolder();
   test.each(rows)(
-    '%s passes on %s, its fault proven and its control red',
+    '%s passes on %s with its fault proven and its control failing as expected',
     async (name, column, evidence) => {
       const env = { XDG_STATE_HOME: join(folder(), 'state') };
       const args = ['run', scenarioFile(name), '--lab', '--matrix', column, '--out', folder()];

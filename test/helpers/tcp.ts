@@ -1,4 +1,4 @@
-/** Small TCP servers for tests: one that never answers, and a relay that can lose what it carries. */
+/** TCP test servers: an unresponsive server and relays that can drop traffic. */
 import { createServer, connect, type AddressInfo, type Socket } from 'node:net';
 
 export interface TestServer {
@@ -8,22 +8,22 @@ export interface TestServer {
   stop(): Promise<void>;
 }
 
-/** Accepts connections and never says a word. */
+/** Accepts connections and never replies. */
 export function silentServer(): Promise<TestServer> {
   return listen(() => undefined);
 }
 
-/** Nothing listens here (`discard`): any free port could be another test's a moment later. */
+/** The unused `discard` port. An arbitrary free port could be taken by another test. */
 export const deadPort = 9;
 
 export interface RelayedConnection {
-  /** From now on nothing that the server says on this connection reaches the client. */
+  /** Drops all further replies on this connection. */
   dropReplies(): void;
-  /** The same for every connection, also later ones. */
+  /** Drops replies on all current and future connections. */
   dropAllReplies(): void;
 }
 
-/** Carries bytes between clients and `upstreamPort`; `onRequest` sees what clients send. */
+/** Forwards traffic to `upstreamPort` and passes client data to `onRequest`. */
 export async function relay(
   upstreamPort: number,
   onRequest: (bytes: Buffer, connection: RelayedConnection) => void,
@@ -53,13 +53,13 @@ export async function relay(
   });
 }
 
-/** A relay that can be shut: nothing comes through, and what was open is cut. */
+/** A relay that, when shut, closes existing connections and rejects new ones. */
 export interface Gate extends TestServer {
   shut(): void;
   open(): void;
 }
 
-/** Carries bytes between clients and `upstreamPort` while it is open. */
+/** Forwards traffic to `upstreamPort` while the gate is open. */
 export async function gate(upstreamPort: number): Promise<Gate> {
   let isOpen = true;
   const inside = new Set<Socket>();

@@ -17,7 +17,7 @@ export interface TerminalSession {
   ended(): Promise<number>;
 }
 
-/** Starts `fencepost ARGS` on a terminal; without a size it says that it has none. */
+/** Starts `fencepost ARGS` on a terminal. Without `size`, the terminal reports no dimensions. */
 export function onTerminal(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
@@ -26,7 +26,7 @@ export function onTerminal(
   return onCommand([process.execPath, program, ...args].map(shellQuote).join(' '), env, size);
 }
 
-/** What `onShell` shows when the shell waits: the exit code of the last command before it. */
+/** The `onShell` prompt, which contains the previous exit code. */
 export const prompt = (code: number): string => `[${code}]> `;
 
 /** Starts bash on a terminal, in which `fencepost` is the built program. */
@@ -35,7 +35,7 @@ export function onShell(
   size: { readonly columns: number; readonly rows: number },
 ): TerminalSession {
   const define = `fencepost() { ${[process.execPath, program].map(shellQuote).join(' ')} "$@"; }`;
-  // No bracketed paste, and no line that bash draws again when it is wider than the terminal.
+  // Disable bracketed paste, and line editing, which redraws lines wider than the terminal.
   const rc = `${define}; PS1='[$?]> '; bind 'set enable-bracketed-paste off'; set +o emacs`;
   return onCommand(`bash --rcfile <(echo ${shellQuote(rc)}) -i`, env, size);
 }

@@ -1,7 +1,10 @@
-/** Waiting for a condition with a deadline: the only way tests wait. */
+/** Polls for a condition with a deadline. Tests should use this instead of fixed sleeps. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Asks until the answer is neither false nor undefined. @throws {Error} naming `what` at the deadline */
+/**
+ * Polls until the result is neither false nor undefined.
+ * @throws {Error} naming `what` on timeout
+ */
 export async function until<T>(
   what: string,
   ask: () => T | Promise<T>,

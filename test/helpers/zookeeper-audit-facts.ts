@@ -1,4 +1,4 @@
-/** Facts of a sound ZooKeeper ensemble for audit tests, in which a test changes what it is about. */
+/** Audit facts for a healthy ZooKeeper ensemble, with per-test overrides. */
 import type { AuditFacts } from '../../src/audit/check.ts';
 import { known, unknown, type Known } from '../../src/domain/known.ts';
 import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
@@ -38,7 +38,7 @@ export interface MemberChanges extends Partial<
   readonly set?: Readonly<Record<string, string>>;
 }
 
-/** One of the three members; the first leads. */
+/** One of three members. Member 1 is the leader. */
 export function zkMember(number: 1 | 2 | 3, changes: MemberChanges = {}): ZooKeeperMemberFacts {
   const { numbers = {}, conf = {}, set = {}, ...rest } = changes;
   return {
@@ -90,7 +90,7 @@ export function zooKeeperFacts(
   };
 }
 
-/** Everything refused, as from a member that tells nothing to an account that may read nothing. */
+/** Facts from a member without diagnostics, as seen by an account without permissions. */
 export function refusedZooKeeper(): AuditFacts<ZooKeeperFacts> {
   const refused = unknown('it was refused', 'needs it');
   const silent = { role: refused, monitor: refused, settings: refused, properties: refused };

@@ -10,7 +10,7 @@ export interface Library {
   readonly system: 'redis' | 'etcd' | 'zookeeper';
   /** The calls that its program makes. */
   readonly usage: string;
-  /** It has no way to extend a lease. */
+  /** The library cannot extend a lease. */
   readonly fixedLease?: true;
 }
 

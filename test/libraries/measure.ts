@@ -19,7 +19,7 @@ export interface MeasuredTrial extends TrialReport {
   readonly output: readonly string[];
 }
 
-/** In these, B holds the lock while A continues. */
+/** In these trials, B holds the lock while A continues. */
 const pairs = ['pause work', 'pause renew', 'pause release', 'cut work', 'lose-reply release'];
 const singles = ['crash acquire', 'lose-reply acquire', 'lose-reply renew'];
 

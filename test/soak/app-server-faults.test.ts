@@ -25,7 +25,7 @@ describe('lose-primary', () => {
     await expectExit(0, example('payout-job/fixed'), '--max-pairs', '2');
   });
 
-  it('is needed for that bug, which a pause does not expose', async () => {
+  it('is required to find the payout-job bug, which a pause does not expose', async () => {
     await expectExit(0, example('payout-job/faulty'), '--fault', 'pause');
   });
 

@@ -1,4 +1,4 @@
-/** What a PostgreSQL of the user's own tells of refused work: to `history`, and to Prometheus. */
+/** A PostgreSQL log of rejected writes, as used by `history` and Prometheus metrics. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,7 +36,7 @@ afterAll(async () => {
 const attempt = (at: string, accepted: boolean, fence: string, code: string): string =>
   `INSERT INTO lock_attempts VALUES ('orders:42', ${at}, ${accepted}, ${fence}, 'o-42', ${code})`;
 
-test('history joins it with the events, and metrics count it', async () => {
+test('history merges the attempt log with events, and metrics count stale refusals', async () => {
   const asked = ['history', 'orders:42', '--events', events, '--resource', postgres.url];
   const none = await fencepost(asked);
   expect(none).toMatchObject({ code: 2, stdout: '' });
@@ -63,7 +63,7 @@ test('history joins it with the events, and metrics count it', async () => {
   child.stderr?.on('data', (text: string) => (notes += text));
   const url = await until('metrics are served', () => /metrics at (\S+)/.exec(notes)?.[1]);
   const scrape = async (): Promise<string> => (await fetch(url)).text();
-  // Those of before are not counted.
+  // Refusals from before the watch started are not counted.
   expect(await scrape()).not.toMatch(/^fencepost_resource_stale_refusals_total\{/m);
   await rowsOf(postgres.url, attempt('now()', false, '41', "'stale-token'"));
   await rowsOf(postgres.url, attempt('now()', false, '42', "'wrong-state'"));
@@ -77,7 +77,7 @@ test('history joins it with the events, and metrics count it', async () => {
   }
 });
 
-test('a resource that is not there is told without its password', async () => {
+test('reports an unreachable resource without its password', async () => {
   const url = 'postgres://shop:secret-word@127.0.0.1:1/shop';
   const ran = await fencepost(['history', 'orders:42', '--events', events, '--resource', url]);
   expect(ran).toMatchObject({ code: 4, stdout: '' });

@@ -1,4 +1,4 @@
-/** Every moment at which a run can be cut short: each step, and each line of its undo journal. */
+/** Interrupts a run at every step and every write to its undo journal. */
 import { describe, expect, test } from 'vitest';
 import { countMoments, expectHealed } from '../helpers/cut-short.ts';
 import { useLab } from '../helpers/servers.ts';

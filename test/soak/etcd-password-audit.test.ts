@@ -16,7 +16,7 @@ beforeAll(async () => {
 test.each([
   ['directly', (url: string) => Promise.resolve(url)],
   ['when Status requires a token', statusGate],
-])('no check is refused to root %s', async (_, route) => {
+])('root has permission for every check %s', async (_, route) => {
   const target = await route(lab.target.replace('//', '//root:pw@'));
   const { stdout } = await fencepost(['audit', '--target', target, '-o', 'json']);
   const { checks } = JSON.parse(stdout) as { checks: { id: string; state: string }[] };

@@ -1,4 +1,4 @@
-/** The release race at length on etcd: each layout on one member and on three. */
+/** The long release race on etcd, for each convention on one and three members. */
 import { describe } from 'vitest';
 import {
   openEtcdArena,

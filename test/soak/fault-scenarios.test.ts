@@ -1,4 +1,4 @@
-/** The shipped scenarios of the faults that test/e2e leaves out. */
+/** The bundled fault scenarios that test/e2e does not run. */
 import { describeFaultScenarios } from '../helpers/shipped-scenarios.ts';
 
 describeFaultScenarios([

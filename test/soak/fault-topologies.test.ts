@@ -1,4 +1,4 @@
-/** The contract of every fault on each way of deploying Redis; test/contract/chaos/faults has the rest. */
+/** Fault contracts on Sentinel, Cluster and Redlock. test/contract/chaos/faults covers the rest. */
 import { crashPrimary } from '../../src/systems/redis/faults/crash-primary.ts';
 import { evict } from '../../src/systems/redis/faults/evict.ts';
 import { failover } from '../../src/systems/redis/faults/failover.ts';

@@ -1,4 +1,4 @@
-/** The release race on Redis, in each layout that fencepost can release. */
+/** The release race on Redis, for each releasable convention. */
 import { useLab } from '../../../helpers/servers.ts';
 import { describeReleaseRace } from '../../locks/release/race.contract.ts';
 import { shortRace } from '../../locks/release/race-rounds.ts';

@@ -1,4 +1,4 @@
-/** Takes, renews and steals plain Redis locks by a raw client, and other raw access for Redis tests. */
+/** Raw Redis access for tests, including a seeder for plain locks. */
 import { Redis, type Cluster } from 'ioredis';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../../src/domain/text.ts';
@@ -15,7 +15,7 @@ export function openTarget(url: string): Promise<Backend> {
   return openBackend(parseTarget(url), testOptions);
 }
 
-/** A raw client of a lab's target. */
+/** Connects a raw client to a lab target. */
 export function rawRedis(url: string): Redis {
   const target = parseTarget(url);
   const [{ host, port }] = target.endpoints;

@@ -1,4 +1,4 @@
-/** The release race on each Redis topology of several servers, and where its actors find them. */
+/** The release race on each multi-server Redis topology. */
 import { Cluster } from 'ioredis';
 import { describe } from 'vitest';
 import { useLab, usePatientLab } from '../../../helpers/servers.ts';
@@ -16,7 +16,7 @@ import { openRedlockArena } from '../../locks/release/arenas/redlock-arena.ts';
 
 type OpenArena = (layout: RedisLayout) => Promise<ReleaseArena>;
 
-/** Every Redis layout that fencepost can release, by what a race of it is called. */
+/** The releasable Redis conventions, each with its test title. */
 export const redisLayouts = [
   ['a plain Redis string', plainLayout],
   ['a fenced Redis lock', fencedLayout],
@@ -25,7 +25,7 @@ export const redisLayouts = [
 
 const urlOf = ({ port }: { readonly port: number }): string => `redis://127.0.0.1:${port}`;
 
-/** Registers the race of each layout behind Sentinel and on a Cluster, and of Redlock. */
+/** Registers the race for each convention on Sentinel and Cluster, and for Redlock. */
 export function describeRedisTopologyRaces(length: number | RaceLength): void {
   for (const [where, useArenas] of [
     ['behind Sentinel', useSentinelArenas],
@@ -43,7 +43,7 @@ export function describeRedisTopologyRaces(length: number | RaceLength): void {
   });
 }
 
-/** Registers a lab of Sentinels; the actors work on the primary itself. */
+/** Registers a Sentinel lab. The actors connect directly to the primary. */
 function useSentinelArenas(): OpenArena {
   const sentinels = usePatientLab('redis-sentinel');
   return (layout) => {
@@ -53,7 +53,7 @@ function useSentinelArenas(): OpenArena {
   };
 }
 
-/** Registers a lab of a Cluster; every actor's client finds the server of each lock itself. */
+/** Registers a Cluster lab. Each actor's client routes its own requests. */
 function useClusterArenas(): OpenArena {
   const cluster = usePatientLab('redis-cluster');
   return (layout) => {
@@ -62,7 +62,7 @@ function useClusterArenas(): OpenArena {
   };
 }
 
-/** Registers a lab of five servers that know nothing of each other. */
+/** Registers a lab of five independent servers. */
 function useRedlockArena(): () => Promise<ReleaseArena> {
   const five = useLab({ system: 'redlock' });
   return () => openRedlockArena(five.target, five.lab.servers.map(urlOf));

@@ -1,4 +1,4 @@
-/** What Redlock does when some of its servers are silent, slow, or have somebody else's record. */
+/** Redlock with servers that are unresponsive, slow, or hold another owner's record. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/chaos/workers/open-proxy.ts';
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
@@ -34,7 +34,7 @@ afterEach(async () => {
   await Promise.all(proxies.map((proxy) => proxy.close()));
 });
 
-/** The proxies to the servers of these numbers. */
+/** Returns the proxies for these server indexes. */
 function to(...servers: readonly number[]): ProxyGroup {
   return groupOf(proxies.filter((_, index) => servers.includes(index)));
 }
@@ -47,7 +47,7 @@ async function put(owner: string, ...servers: readonly number[]): Promise<void> 
   }
 }
 
-test('two silent servers of five do not keep it from a grant and a release', async () => {
+test('acquires, renews and releases with two of five servers unresponsive', async () => {
   to(3, 4).cut('both');
   const taken = await client.acquire(request);
   if (taken.outcome !== 'ok') throw new Error(taken.code);
@@ -57,7 +57,7 @@ test('two silent servers of five do not keep it from a grant and a release', asy
   expect(await observer.state(lock)).toEqual({ kind: 'absent' });
 });
 
-test('three silent servers of five keep it from a grant, and what it got it gives back', async () => {
+test('rolls back a partial acquisition with three of five servers unresponsive', async () => {
   to(2, 3, 4).cut('to-server');
   expect(await client.acquire(request)).toMatchObject({
     outcome: 'unknown',
@@ -67,7 +67,7 @@ test('three silent servers of five keep it from a grant, and what it got it give
   expect(await observer.state(lock)).toEqual({ kind: 'absent' });
 });
 
-test('a renewal that reaches a minority tells the holder that it lost the lock', async () => {
+test('reports the lock as lost if a renewal reaches only a minority', async () => {
   const taken = await client.acquire(request);
   if (taken.outcome !== 'ok') throw new Error(taken.code);
   const told: string[] = [];
@@ -78,12 +78,12 @@ test('a renewal that reaches a minority tells the holder that it lost the lock',
   expect(told).toEqual(['the renewal reached 2 of 5 servers']);
 });
 
-test('the time that the servers took is not part of the grant', async () => {
+test('subtracts acquisition time from the validity period', async () => {
   to(0, 1, 2, 3, 4).delay('to-worker', 250);
   const reply = await client.acquire({ ...request, leaseMs: 200 });
   expect(reply).toMatchObject({ outcome: 'fail', code: 'no-validity' });
   to(0, 1, 2, 3, 4).delay('to-worker', 0);
-  // One hundredth and 2 ms for clocks that run apart; a busy machine may add to what is seen here.
+  // The clock drift allowance is 1% plus 2 ms. A busy machine may inflate the measurement.
   await until('a validity shorter than the lease by the drift', async () => {
     const startNs = process.hrtime.bigint();
     const taken = await client.acquire({ ...request, leaseMs: 1000 });
@@ -93,7 +93,7 @@ test('the time that the servers took is not part of the grant', async () => {
   });
 });
 
-test('records of others are no majority for anybody, are left alone and are told', async () => {
+test('reports a split between other owners and leaves their records unchanged', async () => {
   await put('x', 0, 1);
   await put('y', 2, 3);
   const split = { kind: 'absent', partial: 'split: x on 2, y on 2 of 5 servers' };
@@ -104,7 +104,7 @@ test('records of others are no majority for anybody, are left alone and are told
   expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: 'x' });
 });
 
-test('without the first server there is no number, so no fenced grant', async () => {
+test('a fenced acquisition fails without the first server, which issues the token', async () => {
   to(0).cut('both');
   expect(await client.acquire(request)).toMatchObject({ outcome: 'fail', code: 'no-fence' });
   expect(await observer.state(lock)).toEqual({ kind: 'absent' });

@@ -1,4 +1,4 @@
-/** What happens to a release on its way: interrupted, its reply lost, its record gone. */
+/** Failures during a release: interruption, a lost reply, a missing audit log. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -64,7 +64,7 @@ async function plan(backend: Backend, log: AuditLog): Promise<ReleasePlan> {
   return made;
 }
 
-/** Plans, then executes by `altered`: the same adapter with one method changed. */
+/** Plans a release, then executes it with the backend methods overridden by `altered`. */
 async function execute(
   backend: Backend,
   altered: Partial<Backend>,
@@ -96,7 +96,7 @@ async function withBackend(url: string, use: (backend: Backend) => Promise<void>
 }
 
 describe('executing a release', () => {
-  test('an interruption between the record and the write touches nothing, and is recorded', async () => {
+  test('an interrupt between logging the intent and writing changes nothing and is logged', async () => {
     await withBackend(lab.target, async (backend) => {
       const abort = new AbortController();
       const interrupting: Backend['release'] = (seen, how, signal) => {
@@ -110,7 +110,7 @@ describe('executing a release', () => {
     });
   });
 
-  test('an interruption after the write ends the look, keeps the outcome, and is no success', async () => {
+  test('an interrupt after the write stops verification, logs the outcome and exits 130', async () => {
     await withBackend(lab.target, async (backend) => {
       const abort = new AbortController();
       const releasing: Backend['release'] = async (seen, how, signal) => {
@@ -125,10 +125,10 @@ describe('executing a release', () => {
     });
   });
 
-  test('a lost reply that no look can settle is unknown, never success', async () => {
+  test('the outcome is unknown if the reply is lost and verification fails', async () => {
     const [{ port }] = parseTarget(lab.target).endpoints;
     const between = await relay(port, (bytes, controls) => {
-      // The release script is the only request that names DEL.
+      // Only the release script contains DEL.
       if (bytes.includes("'DEL'")) controls.dropReplies();
     });
     try {
@@ -145,7 +145,7 @@ describe('executing a release', () => {
     }
   });
 
-  test('a log that fails after the write is told, and hides no outcome', async () => {
+  test('a log failure after the write is reported along with the outcome', async () => {
     await withBackend(lab.target, async (backend) => {
       const report = await execute(backend, {
         release: async (seen, how, signal) => {
@@ -158,10 +158,10 @@ describe('executing a release', () => {
     });
   });
 
-  test('a log that fails before the write refuses it', async () => {
+  test('a log failure before the write refuses the release', async () => {
     await withBackend(lab.target, async (backend) => {
       const report = await execute(backend, {
-        // The last look before the record.
+        // The last read before the intent is logged.
         inspect: async (ref, signal) => {
           await rm(dirname(file), { recursive: true });
           return backend.inspect(ref, signal);
@@ -172,7 +172,7 @@ describe('executing a release', () => {
     });
   });
 
-  test('a server that was restarted since the plan is another one', async () => {
+  test('is refused if the server restarted after planning', async () => {
     await withBackend(lab.target, async (backend) => {
       const report = await execute(backend, {
         probe: async (signal) => ({

@@ -1,7 +1,4 @@
-/**
- * The release race on every topology, at a length that shows it works there: replicas behind
- * Sentinel, a Cluster, Redlock, and three members of etcd and of ZooKeeper.
- */
+/** A short release race on Sentinel, Cluster, Redlock, and three-member etcd and ZooKeeper. */
 import { describe } from 'vitest';
 import { useLab } from '../../../helpers/servers.ts';
 import { openEtcdArena, queueLayout } from '../../locks/release/arenas/etcd-arenas.ts';

@@ -1,4 +1,4 @@
-/** Every check of ZooKeeper, passed and failed by servers that a lab was made to run. */
+/** Passing and failing cases of each ZooKeeper audit check, against lab servers. */
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,7 +34,7 @@ async function judgements(url: string, leaseMs = 8000): Promise<Judgements> {
 
 const contender = (): string => `_c_${randomUUID()}-lock-`;
 
-describe('a careless server', () => {
+describe('a misconfigured server', () => {
   const files = mkdtempSync(join(tmpdir(), 'fencepost-audit-'));
   let lab: Lab;
   let raw: RawZooKeeper;
@@ -67,7 +67,7 @@ describe('a careless server', () => {
     rmSync(files, { recursive: true });
   });
 
-  test('fails for what it is, and for locks that nobody could let go', async () => {
+  test('fails for its configuration and for persistent lock nodes', async () => {
     await raw.makePath('/locks/a');
     await raw.create(`/locks/a/${contender()}`, 'web-1', 'sequential');
     await raw.create('/some-lock', 'what');
@@ -79,7 +79,7 @@ describe('a careless server', () => {
     });
   });
 
-  test('fails a long session, an empty node, a number near its end and a waiter without a watch', async () => {
+  test('fails a long session, an empty node, a sequence near overflow and a waiter without a watch', async () => {
     await raw.makePath('/locks/a');
     const first = await raw.create(`/locks/a/${contender()}2000000001`, '', 'ephemeral');
     await waiter.create(`/locks/a/${contender()}2000000002`, '', 'ephemeral');
@@ -89,7 +89,7 @@ describe('a careless server', () => {
     expect((await judgements(lab.target)).get('Z07')?.state).toBe('pass');
   });
 
-  test('passes locks as they should be', async () => {
+  test('passes well-formed locks', async () => {
     await app.makePath('/locks/a');
     await app.create(`/locks/a/${contender()}`, '10.0.3.7', 'ephemeral-sequential');
     const good = [
@@ -109,7 +109,7 @@ describe('a careless server', () => {
     expect(statesOf(await judgements(lab.target), good)).toEqual(all('pass', good));
   });
 
-  test('tells what an application may do with its locks, by the ACLs of their parents', async () => {
+  test("reports an application's permissions from the ACLs of the lock parents", async () => {
     const rights = async (user: string) => {
       const how = { leaseMs: 8000 };
       const found = await auditOf(
@@ -139,7 +139,7 @@ describe('a careless server', () => {
     });
   });
 
-  test('fails timeouts that it would not grant', async () => {
+  test('fails a session timeout above the server maximum', async () => {
     const found = await judgements(lab.target, 120_000);
     expect(found.get('Z05')).toMatchObject({
       state: 'fail',
@@ -148,14 +148,14 @@ describe('a careless server', () => {
   });
 
   test('fails a latency beyond a third of the lease', async () => {
-    // Some request of all that came before took longer than nothing.
+    // The check requires at least one earlier request with nonzero latency.
     await until('a request took a while', async () => {
       await raw.setData('/zookeeper', '').catch(() => undefined);
       return (await judgements(lab.target, 0.001)).get('Z06')?.state === 'fail';
     });
   });
 
-  test('fails an address that uses up its connections', async () => {
+  test('fails an address that is near its connection limit', async () => {
     const many = await Promise.all(Array.from({ length: 14 }, () => RawZooKeeper.open(lab.target)));
     const found = await judgements(lab.target);
     await Promise.all(many.map((session) => session.close()));
@@ -171,7 +171,7 @@ describe('a careless server', () => {
     }
     await app.makePath('/locks/a');
     await app.create(`/locks/a/${contender()}`, '10.0.3.7', 'ephemeral-sequential');
-    // On a busy machine a sample may end before it comes to the lock: that is no word on the folder.
+    // On a busy machine, sampling may stop before it reaches the lock. The result is then unknown.
     await until(
       'the sample has the lock',
       async () => {
@@ -184,7 +184,7 @@ describe('a careless server', () => {
   }, 120_000);
 });
 
-test('a member that tells nothing of itself fails for it, and leaves the rest unknown', async () => {
+test('a member with diagnostics disabled fails Z11, and dependent checks are unknown', async () => {
   const found = await judgements(silent.target);
   expect(found.get('Z11')?.state).toBe('fail');
   const hidden = ['Z05', 'Z06', 'Z12', 'Z13', 'Z15'];
@@ -206,7 +206,7 @@ describe('an ensemble of three', () => {
     );
   });
 
-  test('is not passed by the word of one member', async () => {
+  test('does not pass Z02 when only one member is queried', async () => {
     const one = `zk://127.0.0.1:${three.lab.servers[2]?.port ?? 0}?admin=off`;
     expect((await judgements(one)).get('Z02')?.state).not.toBe('pass');
   });

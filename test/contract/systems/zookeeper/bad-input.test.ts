@@ -1,4 +1,4 @@
-/** Targets and nodes that are not as they should be: users, chroots, ACLs, numbers that overflow. */
+/** Unusual targets and nodes: users, chroots, ACLs and sequence overflow. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend, ListTally } from '../../../../src/locks/backend.ts';
 import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
@@ -52,14 +52,14 @@ describe('nodes that an ACL hides', () => {
     await app.create('/locks/half/lock-', 'w3', 'ephemeral-sequential');
   });
 
-  test('are counted, not left out without a word: an open lock beside them is listed', async () => {
+  test('are counted as hidden while readable locks are listed', async () => {
     const { rows, tally } = await list(lab.target);
     expect(names(rows)).toContain('/locks/open');
     expect(names(rows)).not.toContain('/locks/closed');
     expect(tally.hidden).toBeGreaterThan(0);
   });
 
-  test('are said to hide who holds the lock, whose order is known all the same', async () => {
+  test('produce a note for a hidden holder and an error for a hidden parent', async () => {
     await through(lab.target, async (backend) => {
       const seen = await backend.inspect({ name: parseText('/locks/half') }, forever);
       expect(seen).toMatchObject({ state: 'held' });
@@ -73,19 +73,19 @@ describe('nodes that an ACL hides', () => {
     });
   });
 
-  test('are read by the user that they are for', async () => {
+  test('are visible to the authorized user', async () => {
     const { rows, tally } = await list(lab.target.replace('zk://', 'zk://app:pw@'));
     expect(names(rows).toSorted()).toEqual(['/locks/closed', '/locks/half', '/locks/open']);
     expect(tally.hidden).toBe(0);
   });
 
-  test('stay hidden from a user with the wrong password: ZooKeeper takes any, and so it is counted', async () => {
+  test('are counted as hidden with a wrong password, which ZooKeeper does not reject', async () => {
     const { rows, tally } = await list(lab.target.replace('zk://', 'zk://app:wrong@'));
     expect(names(rows)).not.toContain('/locks/closed');
     expect(tally.hidden).toBeGreaterThan(0);
   });
 
-  test('are mentioned by the program, which never prints its password', async () => {
+  test('are reported by the CLI without printing the password', async () => {
     const target = lab.target.replace('zk://', 'zk://app:s3cret-word@');
     const ran = await fencepost(['ls', '--target', target]);
     expect(ran.stdout).toContain('/locks/open');
@@ -94,7 +94,7 @@ describe('nodes that an ACL hides', () => {
   });
 });
 
-test('a chroot that is not there is told in one sentence with exit code 4, not an empty list', async () => {
+test('a missing chroot is an error with exit code 4', async () => {
   const [host] = lab.target.split('?');
   const ran = await fencepost(['ls', '--target', `${host ?? ''}/nope?admin=off`]);
   expect([ran.code, ran.stdout]).toEqual([4, '']);
@@ -103,7 +103,7 @@ test('a chroot that is not there is told in one sentence with exit code 4, not a
   );
 });
 
-test('names below a chroot are those that its users know', async () => {
+test('lock names are relative to the chroot', async () => {
   await raw.makePath('/apps/one/locks/a');
   const path = await raw.create('/apps/one/locks/a/lock-', 'w1', 'ephemeral-sequential');
   const [host, query] = lab.target.split('?');
@@ -118,7 +118,7 @@ test('names below a chroot are those that its users know', async () => {
   expect(await raw.read(path)).toBeUndefined();
 });
 
-test('the number after 2147483647 is negative, and still later than it', async () => {
+test('an overflowed sequence number sorts after 2147483647', async () => {
   await raw.makePath('/locks/old');
   for (const [name, owner] of [
     ['lock--2147483648', 'after'],
@@ -134,7 +134,7 @@ test('the number after 2147483647 is negative, and still later than it', async (
   });
 });
 
-test('contenders that vanish between the walk and the read are left out, and nothing fails', async () => {
+test('skips contenders that are deleted during a listing', async () => {
   const parents = Array.from({ length: 40 }, (_, index) => `/locks/busy-${index}`);
   for (const parent of parents) await raw.makePath(parent);
   const churning = new AbortController();

@@ -1,4 +1,4 @@
-/** A lock on three members outlives the member that its holder, its waiter and its observer talk to. */
+/** A lock in a three-member ensemble survives the loss of the member that its clients use. */
 import { expect, test } from 'vitest';
 import { attach } from '../../../../src/systems/zookeeper/client/lean-attach.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
@@ -10,7 +10,7 @@ import { parseTarget } from '../../../../src/systems/registry.ts';
 
 const ensemble = useLab({ system: 'zookeeper', members: 3 });
 
-test('a lock and its queue outlive the member that everybody was connected to', async () => {
+test('a lock and its queue survive the loss of the member that all clients use', async () => {
   const { lab } = ensemble;
   const context = {
     target: parseTarget(lab.target),
@@ -34,7 +34,7 @@ test('a lock and its queue outlive the member that everybody was connected to', 
       return children.length === 2;
     });
     reader.drop('seen');
-    // Members are asked in their order, so everybody talks to the first.
+    // Clients try members in order, so all are connected to the first.
     await lab.kill(lab.servers[0]?.name ?? '');
     await until('the holder is heard again', async () => {
       const reply = await a.renew(lock, grant, 10_000);

@@ -1,4 +1,4 @@
-/** Situations from the field, set up as zkCli would, seen through the adapter. */
+/** Real-world cases, set up as with zkCli and read through the adapter. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
@@ -63,14 +63,14 @@ describe('readers and a writer, with four-letter words off and admin=off', () =>
     });
   });
 
-  test('two contenders of one session are worth a note that names both', async () => {
+  test('a note names two contenders that share a session', async () => {
     const notes = (await look()).notes.filter(({ code }) => code === 'same-session');
     expect(notes).toHaveLength(1);
     expect(notes[0]?.text).toMatch(/33cc.*22bb.*one session/);
     expect(notes[0]?.text).toContain(hex(second));
   });
 
-  test('a listing, which does not read who waits, says nothing of their sessions', async () => {
+  test('a listing does not read waiters, so it has no same-session note', async () => {
     const third = await first.create('/locks/stock/_c_44dd-__WRIT__', 'w1', 'ephemeral-sequential');
     const [row] = await collect(backend.list(everyLock, forever).locks);
     await first.remove(third);
@@ -78,7 +78,7 @@ describe('readers and a writer, with four-letter words off and admin=off', () =>
     expect(row?.notes.map(({ code }) => code)).not.toContain('same-session');
   });
 
-  test('of two readers each has the fence of its own node', async () => {
+  test('each reader has the fencing token of its own node', async () => {
     await first.makePath('/locks/read');
     const enter = (): Promise<string> =>
       first.create('/locks/read/_c_55ee-__READ__', 'w1', 'ephemeral-sequential');
@@ -90,7 +90,7 @@ describe('readers and a writer, with four-letter words off and admin=off', () =>
     expect(past.map(({ fence }) => fence)).toMatchObject(tokens.map((token) => ({ token })));
   });
 
-  test('client addresses are unknown for the reason that the server gives, which is not parsed as data', async () => {
+  test("client addresses are unknown, with the server's refusal as the reason", async () => {
     expect(await look()).toMatchObject({
       holders: { value: [{ place: refused }] },
       waiters: { list: [{ place: refused }, { place: refused }] },

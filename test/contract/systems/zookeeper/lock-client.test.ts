@@ -1,6 +1,6 @@
 /**
- * What only the ZooKeeper lock clients promise, beyond the contract of all protocols: who watches
- * whom, what is told of a loss, and what the observer can tell of ends and of what it missed.
+ * ZooKeeper-specific lock client behavior: watches, loss notification, and the observer's reports
+ * of ended and missed grants.
  */
 import { randomBytes } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -30,7 +30,7 @@ const context = () => ({
 });
 const owner = (name: string) => stringToText(`${name}-${randomBytes(4).toString('hex')}`);
 
-test('a chroot that is not there is a target that cannot be used: exit code 4', async () => {
+test('a missing chroot fails with exit code 4', async () => {
   const target = { ...context().target, path: 'nope' };
   const refused = { code: 'no-chroot', exitCode: 4 };
   const shared = { ...context(), target };
@@ -50,7 +50,7 @@ describe('the ZooKeeper queue', () => {
     opened.push(() => one.close());
     return { client: one };
   };
-  /** A client behind a proxy of its own. */
+  /** Connects a client through a dedicated proxy. */
   const proxied = async (requestTimeoutMs: number) => {
     const { target } = context();
     const { wire } = zooKeeperSequential;
@@ -69,7 +69,7 @@ describe('the ZooKeeper queue', () => {
     if (proxy === undefined) throw new Error('no proxy');
     return { client: one, proxy };
   };
-  /** A session that does what nobody should, or what no lock client does. */
+  /** Opens a raw session for operations outside the lock protocol. */
   const stranger = async (): Promise<LeanConnection> => {
     const one = await attach({ ...context(), session: undefined, wishMs: 4000, lastZxid: 0n });
     opened.push(() => {
@@ -89,17 +89,17 @@ describe('the ZooKeeper queue', () => {
     await observer.close();
   });
 
-  test('a lease shorter than two ticks is granted as two ticks, and said so', async () => {
+  test('raises a short lease to two ticks', async () => {
     const grant = await take(await client(), lock, owner('a'), 100);
     expect(grant.grantedTtlMs).toBe(1000);
   });
 
-  test('a lease longer than twenty ticks is granted as twenty, and said so', async () => {
+  test('caps a long lease at twenty ticks', async () => {
     const grant = await take(await client(), lock, owner('a'), 60_000);
     expect(grant.grantedTtlMs).toBe(10_000);
   });
 
-  test('each waiter watches the contender before it and nobody else', async () => {
+  test('each waiter watches only its predecessor', async () => {
     const [a, b, c, reader] = [await client(), await client(), await client(), await stranger()];
     await take(a, lock, owner('a'));
     const queue = async () => {
@@ -146,7 +146,7 @@ describe('the ZooKeeper queue', () => {
     await waiting;
   });
 
-  test('a holder whose node is deleted by another is told, and the observer says removed', async () => {
+  test("deleting a holder's node notifies the holder and is observed as removed-early", async () => {
     const [a, other] = [await client(), await stranger()];
     const told: string[] = [];
     a.client.onLost((name) => told.push(name));
@@ -162,7 +162,7 @@ describe('the ZooKeeper queue', () => {
     expect(await observer.end(lock, grant.owner)).toMatchObject({ cause: 'removed-early' });
   });
 
-  test('a holder that hears nothing for a whole lease is told, and gives up', async () => {
+  test('a holder reports the lock as lost after a full lease without a reply', async () => {
     const a = await proxied(200);
     const told: string[] = [];
     a.client.onLost((_, reason) => told.push(reason));
@@ -177,7 +177,7 @@ describe('the ZooKeeper queue', () => {
     expect(await a.client.renew(lock, grant, 1000)).toMatchObject({ code: 'not-owner' });
   });
 
-  test('a lost renewal costs the connection, not the session', async () => {
+  test('the session survives a lost renewal reply', async () => {
     const { client: one, proxy } = await proxied(1000);
     const grant = await take({ client: one }, lock, owner('a'), 6000);
     const lost = proxy.arm({ what: 'reply', action: 'renew', nth: 1 });
@@ -187,7 +187,7 @@ describe('the ZooKeeper queue', () => {
     expect(await observer.state(lock)).toMatchObject({ owner: grant.owner, fence: grant.fence });
   });
 
-  test('a session that its client ends before its time is told apart from one that ran out', async () => {
+  test('the observer distinguishes a closed session from an expired one', async () => {
     const [other, name] = [await stranger(), owner('a')];
     const [top = ''] = lock.split('/');
     await other.create(`/${top}`, Buffer.alloc(0), 'persistent');
@@ -205,7 +205,7 @@ describe('the ZooKeeper queue', () => {
     await observer.state(lock);
     const name = owner('b');
     const path = `/${lock}/${namePrefix(name)}0000000009`;
-    // Both leave at once: the node is gone before anybody told of it can look.
+    // Pipeline both requests so that the node is deleted before a watcher can read it.
     await Promise.all([other.create(path, Buffer.from(name), 'persistent'), other.remove(path, 0)]);
     const end = await observer.end(lock, name);
     expect(end).toMatchObject({ cause: 'unknown' });

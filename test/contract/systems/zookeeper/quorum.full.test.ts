@@ -15,7 +15,7 @@ let backend: Backend;
 beforeAll(async () => {
   const raw = await RawZooKeeper.open(lab.target);
   await raw.makePath('/locks/a');
-  // Persistent: it outlives every session and every member.
+  // A persistent node survives the loss of sessions and members.
   await raw.create('/locks/a/lock-', 'w1', 'sequential');
   await raw.close();
 });
@@ -32,7 +32,7 @@ afterEach(async () => {
 });
 
 describe('with one member of three down', () => {
-  test('the others answer, and the probe names the one that does not', async () => {
+  test('listing works, and the probe names the unreachable member', async () => {
     const [gone] = lab.lab.servers;
     if (gone === undefined) throw new Error('an ensemble has members');
     await lab.lab.kill(gone.name);
@@ -44,7 +44,7 @@ describe('with one member of three down', () => {
 });
 
 describe('without a quorum', () => {
-  test('reading and releasing end with a sentence and exit code 4, in time, and nothing is released', async () => {
+  test('listing and release fail with exit code 4', async () => {
     const seen = await backend.inspect({ name }, forever);
     if (seen === undefined) throw new Error(`${name} is not there`);
     const [, ...others] = lab.lab.servers;

@@ -54,7 +54,7 @@ function release(seen: LockDetail, timeoutMs = 5_000): Promise<ReleaseResult> {
 }
 
 describe('a name with a GUID', () => {
-  test('is deleted by one request that compares its data version, also after its owner wrote it', async () => {
+  test('is deleted by one versioned request, even if its owner wrote it after the snapshot', async () => {
     await take(unique);
     const seen = await look('/locks/a');
     await owner.setData(unique, 'w1 still');
@@ -63,7 +63,7 @@ describe('a name with a GUID', () => {
     expect([relay.count('delete'), relay.count('setData')]).toEqual([1, 0]);
   });
 
-  test('that its owner writes at the same moment stays, and is not tried again', async () => {
+  test('is preserved without a retry if its owner writes it concurrently', async () => {
     await take(unique);
     const seen = await look('/locks/a');
     relay.next('delete', unique, async () => {
@@ -76,7 +76,7 @@ describe('a name with a GUID', () => {
     expect(relay.count('delete')).toBe(1);
   });
 
-  test('whose queue goes on is told as the next holder’s by now', async () => {
+  test('reports the new holder if the queue has advanced', async () => {
     await take(unique);
     const next = `/locks/a/${guid}lock-0000000001`;
     await take(next, 'w2', other);
@@ -103,7 +103,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     await admin.close();
   });
 
-  test('is written sixteen times and then deleted, each under the version before', async () => {
+  test('is written sixteen times, then deleted at the resulting version', async () => {
     await take(solo);
     const result = await release(await look(solo));
     expect(result).toMatchObject({
@@ -113,7 +113,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     expect([relay.count('setData'), relay.count('delete')]).toEqual([16, 1]);
   });
 
-  test('replaced before the release, at the same data version, is not touched at all', async () => {
+  test('is untouched if replaced at the same data version before the release', async () => {
     await take(solo);
     const seen = await look(solo);
     await owner.remove(solo);
@@ -126,10 +126,11 @@ describe('a reusable name, without CREATE on the parent', () => {
     expect([relay.count('setData'), relay.count('delete')]).toEqual([0, 0]);
   });
 
-  test('replaced right before the write keeps its node, and gets its own data back', async () => {
+  test('is preserved and its data restored if replaced just before the write', async () => {
     await take(solo);
     const seen = await look(solo);
-    // After the refused transaction, one read checks the node and the next travels with the write.
+    // After the refused transaction, one read checks the node and the next is pipelined with the
+    // write.
     const thenOnRead = (act: () => Promise<Fate>) => (): Promise<Fate> => {
       relay.next('getData', solo, act);
       return Promise.resolve('passes');
@@ -149,7 +150,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     expect(relay.count('delete')).toBe(0);
   });
 
-  test('replaced in the very step of the write keeps its node, and what became of its data is said', async () => {
+  test('is preserved if replaced during the write, and the overwrite is reported', async () => {
     for (const data of ['w1', 'w2']) {
       await take(solo);
       const seen = await look(solo);
@@ -169,7 +170,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     expect(relay.count('delete')).toBe(0);
   });
 
-  test('replaced between the write and the delete stays: the delete names the raised version', async () => {
+  test('is preserved if replaced between the write and the delete', async () => {
     await take(solo);
     const seen = await look(solo);
     relay.next('delete', solo, async () => {
@@ -181,7 +182,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     expect(await other.read(solo)).toMatchObject({ data: 'w2', version: 0 });
   });
 
-  test('below a parent that was created again is refused', async () => {
+  test('is refused if its parent was recreated', async () => {
     await take('/locks/p/lock-0000000000');
     const seen = await look('/locks/p');
     await owner.removeTree('/locks/p');
@@ -193,8 +194,8 @@ describe('a reusable name, without CREATE on the parent', () => {
   });
 });
 
-describe('what was lost on the way', () => {
-  test('a lost reply to the delete is unknown although the node is gone, and nothing is sent again', async () => {
+describe('lost messages', () => {
+  test('a lost delete reply gives an unknown outcome and no retry', async () => {
     await take(unique);
     const seen = await look('/locks/a');
     relay.next('delete', unique, () => Promise.resolve('reply-lost'));
@@ -205,7 +206,7 @@ describe('what was lost on the way', () => {
     expect(relay.count('delete')).toBe(1);
   });
 
-  test('a delete that never arrived is unknown as well, and is not made up for', async () => {
+  test('a lost delete request gives an unknown outcome and no retry', async () => {
     await take(unique);
     const seen = await look('/locks/a');
     relay.next('delete', unique, () => Promise.resolve('request-lost'));
@@ -228,8 +229,8 @@ describe('what was lost on the way', () => {
   });
 });
 
-describe('rights and records that stand in the way', () => {
-  test('without the right to write the node nothing weaker is tried, although the delete would work', async () => {
+describe('refused releases', () => {
+  test('does not fall back to a plain delete without WRITE permission', async () => {
     const app = await RawZooKeeper.open(lab.target, {
       auth: 'app:pw',
       acl: aclOf('app:pw', 'world-reads'),
@@ -240,12 +241,12 @@ describe('rights and records that stand in the way', () => {
     expect(result).toMatchObject({ outcome: 'refused' });
     expect(result.outcome === 'refused' && result.reason).toContain('may not write the node');
     expect([relay.count('setData'), relay.count('delete')]).toEqual([1, 0]);
-    // The parent is open: a delete by version alone would have gone through.
+    // The parent has an open ACL, so a plain versioned delete would have succeeded.
     await owner.remove('/locks/w/lock-0000000000', 0);
     await app.close();
   });
 
-  test('without the right to delete below the parent it says that the version was raised', async () => {
+  test('reports the raised version if DELETE permission is missing', async () => {
     const app = await RawZooKeeper.open(lab.target, {
       auth: 'app:pw',
       acl: aclOf('app:pw', 'world-reads'),
@@ -265,7 +266,7 @@ describe('rights and records that stand in the way', () => {
     await open.close();
   });
 
-  test('a lock node with children is refused: nothing is deleted with its children', async () => {
+  test('refuses a lock node with children', async () => {
     await owner.makePath('/locks/c/lock-0000000000/below');
     const result = await release(await look('/locks/c'));
     expect(result).toMatchObject({ outcome: 'refused', reply: 'nothing was sent' });
@@ -273,7 +274,7 @@ describe('rights and records that stand in the way', () => {
     expect(await owner.read('/locks/c/lock-0000000000/below')).toBeDefined();
   });
 
-  test('a hold, the end of a session and a fence floor are refused for good, with the reason', async () => {
+  test('refuses a hold, ending the session, and a fence floor', async () => {
     await take(unique);
     const seen = await look('/locks/a');
     const hold = { owner: parseText('me'), ttlMs: 60_000 };
@@ -288,8 +289,8 @@ describe('rights and records that stand in the way', () => {
   });
 });
 
-describe('who is released', () => {
-  test('a waiter is no holder; once it holds, its token is another', async () => {
+describe('holder selection', () => {
+  test('a waiter cannot be released, and its expect token changes when it becomes the holder', async () => {
     await take(unique);
     const next = `/locks/a/${guid}lock-0000000001`;
     await take(next, 'w2', other);
@@ -303,7 +304,7 @@ describe('who is released', () => {
     expect(await other.read(next)).toBeDefined();
   });
 
-  test('of several readers the one named by its path goes, and its own session is the lease', async () => {
+  test('selects one of several readers by path and reports its session as the lease', async () => {
     const paths = ['0', '1'].map((n) => `/locks/rw/${guid}__READ__000000000${n}`);
     await take(paths[0] ?? '', 'r1');
     await take(paths[1] ?? '', 'r2', other);
@@ -322,7 +323,7 @@ describe('who is released', () => {
     expect(await other.read(paths[1] ?? '')).toBeUndefined();
   });
 
-  test('the next in line is named, with whether anybody will tell it, and gets a greater fence', async () => {
+  test('names the next waiter and warns if it has no watch; its fencing token is greater', async () => {
     await take(unique);
     const [second, third] = ['1', '2'].map((n) => `/locks/a/${guid}lock-000000000${n}`);
     await take(second ?? '', 'w2', other);
@@ -344,7 +345,7 @@ describe('who is released', () => {
     expect(after.token).toBeGreaterThan(before.token);
   });
 
-  test('what else its session has is told by the members', async () => {
+  test("reports the other nodes of the holder's session", async () => {
     await take(unique);
     await take('/members/node-1');
     const { lease } = await look('/locks/a');
@@ -360,7 +361,7 @@ describe('who is released', () => {
 });
 
 describe('the client library’s transactions', () => {
-  test('delete a node at version 3 when asked for version 0; a release by a stale look does not', async () => {
+  test('ignore an expected version of 0, but a release from a stale snapshot is safe', async () => {
     const at3 = async (path: string): Promise<void> => {
       await take(path);
       for (const data of ['a', 'b', 'c']) await owner.setData(path, data);
@@ -389,7 +390,7 @@ describe('the client library’s transactions', () => {
     expect(await owner.read('/tx-lock')).toMatchObject({ data: 'c', version: 3 });
   });
 
-  test('delete at version 0 is right outside of them', async () => {
+  test('differ from a plain delete, which checks version 0', async () => {
     await take('/plain-lock');
     await owner.setData('/plain-lock', 'a');
     await expect(owner.remove('/plain-lock', 0)).rejects.toMatchObject({

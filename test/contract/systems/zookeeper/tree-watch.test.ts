@@ -1,4 +1,4 @@
-/** A watch on ZooKeeper hears of a lock before its next look. */
+/** A ZooKeeper watch reports changes before the next poll. */
 import { expect, test } from 'vitest';
 import type { LockChange } from '../../../../src/locks/watch/changes.ts';
 import { followDefaults } from '../../../../src/locks/watch/follow.ts';
@@ -10,7 +10,7 @@ import { openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
 
 const lab = useLab({ system: 'zookeeper' });
 
-test('a lock is told when it is taken, handed over and freed', async () => {
+test('reports when a lock is acquired, handed over and freed', async () => {
   const raw = await RawZooKeeper.open(lab.target);
   await raw.makePath('/locks/deploy');
   const backend = await openTarget(lab.target);
@@ -18,7 +18,7 @@ test('a lock is told when it is taken, handed over and freed', async () => {
   const changes: LockChange[] = [];
   let looks = 0;
   const watching = (async () => {
-    // Nothing that is told within the test comes from a look of its own accord.
+    // The long interval ensures that no change is detected by a periodic poll.
     const options = { ...followDefaults, everyMs: 600_000, query: everyLock };
     for await (const step of watchLocks([backend], () => options, end.signal)) {
       looks += 1;

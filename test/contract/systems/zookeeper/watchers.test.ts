@@ -1,4 +1,4 @@
-/** Who watches whom, as an account that may only read sees it; and what is said where nobody tells. */
+/** Waiter watches as seen by a read-only account, with and without server diagnostics. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
 import { parseText } from '../../../../src/domain/text.ts';
@@ -30,7 +30,7 @@ afterAll(async () => {
   await Promise.all([holder, waiter, observer].map((session) => session.close()));
 });
 
-/** Through a session of its own, which may read everything and change nothing. */
+/** Inspects the lock through a new read-only session. */
 async function inspect(url: string): Promise<LockDetail> {
   const backend = await openTarget(url);
   try {
@@ -46,7 +46,7 @@ const strandedIn = ({ notes }: LockDetail): readonly string[] =>
   notes.flatMap(({ code, text }) => (code === 'stranded-waiter' ? [text] : []));
 
 describe('a waiter', () => {
-  test('is stranded although another session watches what it waits for', async () => {
+  test('is stranded if only another session watches its predecessor', async () => {
     await observer.watch(paths[0]);
     const seen = await inspect(lab.target);
     expect(strandedIn(seen)).toEqual([expect.stringContaining('lock-0000000001')]);
@@ -55,7 +55,7 @@ describe('a waiter', () => {
     });
   });
 
-  test('that watches what it waits for is not, whoever else watches', async () => {
+  test('is not stranded if it watches its predecessor', async () => {
     await observer.watch(paths[0]);
     await waiter.watch(paths[0]);
     const seen = await inspect(lab.target);
@@ -65,7 +65,7 @@ describe('a waiter', () => {
     });
   });
 
-  test('is judged by four-letter words with admin=off', async () => {
+  test('is checked with four-letter words when admin=off', async () => {
     const url = lab.target.replace(/\?.*$/, '?admin=off');
     expect(strandedIn(await inspect(url))).toHaveLength(1);
     await waiter.watch(paths[0]);
@@ -76,7 +76,7 @@ describe('a waiter', () => {
 describe('with four-letter words off and admin=off', () => {
   const closed = useLab({ system: 'zookeeper', options: { '4lw': 'off' } });
 
-  test('whether a waiter is stranded is unknown, with the reason, and no warning is made up', async () => {
+  test('watches are unknown with a reason, and no waiter is reported as stranded', async () => {
     const url = closed.target.replace(/\?.*$/, '?admin=off');
     const raw = await RawZooKeeper.open(url);
     await raw.makePath('/locks/a');

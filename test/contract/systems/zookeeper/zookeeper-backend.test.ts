@@ -1,13 +1,13 @@
 /**
- * The ZooKeeper adapter against the contract of all backends, once for each procedure of release:
- * queues whose names hold a GUID, and queues of plain numbers. Everybody may read, one user writes.
+ * The backend contract for each ZooKeeper release procedure: names with a GUID and plain sequence
+ * numbers. Nodes are world-readable and writable by one user.
  */
 import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { describeBackend } from '../../locks/backend/backend.contract.ts';
 import { aclOf, openTarget, queueSeeder } from './zookeeper-seeder.ts';
 
-// The longest session of a server is 20 of its ticks unless it is told otherwise.
+// The default maximum session timeout is 20 ticks.
 const lab = useLab({ system: 'zookeeper', options: { maxSessionTimeout: '60000' } });
 const as = (user: string): string => lab.target.replace('zk://', `zk://${user}:pw@`);
 

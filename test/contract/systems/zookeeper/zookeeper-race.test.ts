@@ -1,4 +1,4 @@
-/** The release race on ZooKeeper, in each kind of name that fencepost can release. */
+/** The release race on ZooKeeper, for each releasable naming scheme. */
 import { useLab } from '../../../helpers/servers.ts';
 import { describeReleaseRace } from '../../locks/release/race.contract.ts';
 import { shortRace } from '../../locks/release/race-rounds.ts';

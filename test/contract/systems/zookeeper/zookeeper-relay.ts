@@ -1,6 +1,6 @@
 /**
- * A relay in front of one ZooKeeper member that counts requests of each kind, can do something while
- * one request is on its way to the server, and can lose a request or its reply.
+ * A relay for one ZooKeeper member. It counts requests by type, runs hooks while a request is in
+ * flight, and can drop a request or its reply.
  */
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { parseTarget } from '../../../../src/systems/registry.ts';
@@ -15,7 +15,10 @@ const opcodes = {
 } as const;
 type Request = keyof typeof opcodes;
 
-/** `request-lost`: the connection ends before it arrives; `reply-lost`: it arrives, and nobody hears. */
+/**
+ * `request-lost` closes the connection before delivery. `reply-lost` delivers the request and drops
+ * replies.
+ */
 export type Fate = 'passes' | 'request-lost' | 'reply-lost';
 
 interface Waiting {
@@ -27,9 +30,9 @@ interface Waiting {
 export interface ZooKeeperRelay {
   /** `zk://127.0.0.1:port?admin=…`, or with `user:password@`. */
   url(credentials?: string): string;
-  /** Requests of this kind so far, from all clients of the relay. */
+  /** Returns the number of requests of this type from all clients. */
   count(request: Request): number;
-  /** Does `act` while the next request of this kind on this path is on its way, and decides its fate. */
+  /** Runs `act` before forwarding the next matching request. Its result decides the delivery. */
   next(request: Request, path: string, act: () => Promise<Fate>): void;
   close(): Promise<void>;
 }
@@ -70,7 +73,7 @@ export async function zooKeeperRelay(upstreamUrl: string): Promise<ZooKeeperRela
       upstream.write(frame);
     };
     client.on('data', (bytes) => {
-      // `srvr` and the like come without frames.
+      // Four-letter words such as `srvr` are not framed.
       isWord ||= first && /^[a-z]{4}/.test(bytes.toString('latin1', 0, 4));
       if (isWord) upstream.write(bytes);
       else for (const frame of splitter.push(bytes)) turn = turn.then(() => pass(frame));
@@ -113,7 +116,7 @@ export async function zooKeeperRelay(upstreamUrl: string): Promise<ZooKeeperRela
   };
 }
 
-/** Every request with a path begins its body with it. */
+/** Returns the path, which is the first body field of any request that has one. */
 function pathOf(frame: Buffer): string {
   const length = frame.length >= 16 ? frame.readInt32BE(12) : 0;
   return frame.toString('utf8', 16, 16 + Math.max(0, length));

@@ -1,4 +1,4 @@
-/** Takes, ends and steals ZooKeeper locks by a raw client, and other raw access for ZooKeeper tests. */
+/** Raw ZooKeeper access for tests, including a lock seeder. */
 import { createHash, randomUUID } from 'node:crypto';
 import zookeeper, { type Client } from 'node-zookeeper-client';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -16,7 +16,7 @@ export function openTarget(url: string): Promise<Backend> {
   return openBackend(parseTarget(url), testOptions);
 }
 
-/** Everything for this digest user, and reading for everybody or nobody else. */
+/** Grants all permissions to this digest user, and optionally READ to everyone. */
 export function aclOf(auth: string, others: 'world-reads' | 'nobody'): readonly zookeeper.ACL[] {
   const [user = ''] = auth.split(':');
   const digest = createHash('sha1').update(auth).digest('base64');
@@ -34,12 +34,12 @@ const modes = { persistent: 0, ephemeral: 1, sequential: 2, 'ephemeral-sequentia
 export interface RawOptions {
   /** `user:password` for digest. */
   readonly auth?: string;
-  /** Of everything that is created. Default: open to everybody. */
+  /** ACL of created nodes. Defaults to an open ACL. */
   readonly acl?: readonly zookeeper.ACL[];
   readonly sessionTimeoutMs?: number;
 }
 
-/** A session of the client library itself, with promises. */
+/** A promise wrapper for a client library session. */
 export class RawZooKeeper {
   readonly client: Client;
   readonly #acl: zookeeper.ACL[];
@@ -76,7 +76,7 @@ export class RawZooKeeper {
     });
   }
 
-  /** Persistent nodes down to `path`; those that are there stay. */
+  /** Creates `path` and any missing ancestors as persistent nodes. */
   async makePath(path: string): Promise<void> {
     const names = path.split('/').slice(1);
     for (let depth = 1; depth <= names.length; depth += 1) {
@@ -92,21 +92,21 @@ export class RawZooKeeper {
     });
   }
 
-  /** The node and everything below it; what vanishes meanwhile is no failure. */
+  /** Deletes a subtree, ignoring nodes that no longer exist. */
   async removeTree(path: string): Promise<void> {
     const children = await this.children(path).catch(undefinedIfGone);
     for (const name of children ?? []) await this.removeTree(`${path === '/' ? '' : path}/${name}`);
     if (path !== '/') await this.remove(path).catch(undefinedIfGone);
   }
 
-  /** Everything but ZooKeeper's own nodes. */
+  /** Deletes everything except /zookeeper. */
   async removeAll(): Promise<void> {
     for (const name of await this.children('/')) {
       if (name !== 'zookeeper') await this.removeTree(`/${name}`);
     }
   }
 
-  /** Names, in no order. */
+  /** Returns the child names, unordered. */
   children(path: string): Promise<string[]> {
     return ask((done) => {
       this.client.getChildren(path, (error, children) => {
@@ -115,7 +115,7 @@ export class RawZooKeeper {
     });
   }
 
-  /** Watches the node's data and its end, as waiters do with their predecessor. */
+  /** Watches for a change or deletion, as a waiter does on its predecessor. */
   watch(path: string): Promise<void> {
     return ask((done) => {
       this.client.exists(path, ignoreEvent, (error) => {
@@ -124,7 +124,7 @@ export class RawZooKeeper {
     });
   }
 
-  /** Runs a transaction of the client library. Mind that it sends any version for version 0. */
+  /** Runs a client library transaction. The library sends version 0 as "any version". */
   commit(build: (transaction: zookeeper.Transaction) => zookeeper.Transaction): Promise<void> {
     return ask((done) => {
       build(this.client.transaction()).commit((error) => {
@@ -178,17 +178,14 @@ function ask<T>(send: (done: (error: Failure, value: T) => void) => void): Promi
 }
 
 function ignoreEvent(): void {
-  // Only that the server has the watch matters.
+  // The watch only needs to be registered on the server.
 }
 
 function codeOf(error: unknown): unknown {
   return typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
 }
 
-/**
- * Whether it was done; false when the server said that the node is there, gone, of another version,
- * or that others are below it.
- */
+/** Returns true on success, or false on NODE_EXISTS, NO_NODE, BAD_VERSION or NOT_EMPTY. */
 export async function attempt(work: Promise<unknown>): Promise<boolean> {
   const { NODE_EXISTS, NO_NODE, BAD_VERSION, NOT_EMPTY } = zookeeper.Exception;
   const answers: readonly unknown[] = [NODE_EXISTS, NO_NODE, BAD_VERSION, NOT_EMPTY];
@@ -217,7 +214,7 @@ interface QueuedGrant extends SeededGrant {
   readonly czxid: bigint;
 }
 
-/** Contenders of one queue under a parent; `guid` as Curator names them, else `lock-` and a number. */
+/** Seeds queue locks. `guid` uses Curator's node names, and `plain` uses `lock-` and a number. */
 export async function queueSeeder(
   url: string,
   names: 'guid' | 'plain',

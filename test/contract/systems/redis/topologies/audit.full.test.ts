@@ -1,4 +1,4 @@
-/** Checks of sentinels, of a cluster and of Redlock, passed and failed by real servers. */
+/** Sentinel, Cluster and Redlock audit checks against real servers. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
@@ -33,13 +33,13 @@ async function judgements(kind: string, url: string, leaseMs = 10_000): Promise<
 const portOf = ({ lab }: LabHandle, name: string): number =>
   lab.servers.find((server) => server.name === name)?.port ?? 0;
 
-/** Does something on one server by a client of its own. */
+/** Runs `work` on a dedicated connection to one server. */
 async function on<T>(port: number, work: (raw: Redis) => Promise<T>): Promise<T> {
   const raw = rawRedis(`redis://127.0.0.1:${port}`);
   try {
     return await work(raw);
   } finally {
-    // A sentinel knows no QUIT.
+    // Sentinel does not support QUIT.
     raw.disconnect();
   }
 }
@@ -50,7 +50,7 @@ describe('sentinels', () => {
   const lab = useLab({ system: 'redis-sentinel' });
   const kind = 'redis-sentinel';
 
-  test('pass while they agree, and a lock without a fence fails that outlives a failover', async () => {
+  test('pass while they agree; S03 fails for an unfenced lock that outlives a failover', async () => {
     await on(portOf(lab, 'redis'), (raw) => raw.set('a:lock', token, 'PX', 600_000));
     const found = await judgements(kind, lab.target, 60_000);
     const good = ['S01', 'S02', 'S04', 'S05', 'R09'];
@@ -65,7 +65,7 @@ describe('sentinels', () => {
     expect((await judgements(kind, lab.target, 60_000)).get('S03')?.state).toBe('pass');
   });
 
-  test('fail when one of them watches another primary by itself', async () => {
+  test('fail when one monitors a different primary', async () => {
     const astray = Number(/:(\d+)\//.exec(lab.target)?.[1]);
     const other = String(portOf(lab, 'replica-1'));
     const goAstray = (): Promise<unknown> =>
@@ -74,7 +74,7 @@ describe('sentinels', () => {
         await raw.call('SENTINEL', 'MONITOR', 'mymaster', '127.0.0.1', other, '2');
       });
     const bad = ['S01', 'S04', 'S05'];
-    // Within two seconds, perhaps at once, the others introduce themselves to it, and count again.
+    // The other sentinels are rediscovered within two seconds, sometimes immediately.
     await until('it is seen alone', async () => {
       await goAstray();
       return isDeepStrictEqual(statesOf(await judgements(kind, lab.target), bad), all('fail', bad));
@@ -93,11 +93,11 @@ describe('a cluster', () => {
   const kind = 'redis-cluster';
   const first = (): number => Number(/:(\d+),/.exec(lab.target)?.[1]);
 
-  test('passes while it is whole', async () => {
+  test('passes when healthy', async () => {
     const { lock, fence } = fencedKeys('a');
     for (const { port } of lab.lab.servers) {
       await on(port, async (raw) => {
-        // The node that serves their slot takes them; the others answer MOVED.
+        // Only the node that owns the slot accepts these writes. The others reply MOVED.
         const fields = { owner: token, fence: '7', grantedAt: '1', leaseMs: '600000' };
         await raw.hset(lock, fields).catch(() => undefined);
         await raw.pexpire(lock, 600_000).catch(() => undefined);
@@ -109,13 +109,13 @@ describe('a cluster', () => {
     expect(statesOf(found, good)).toEqual(all('pass', good));
   });
 
-  test('one node of it is refused: it is one of several', async () => {
+  test('rejects a single node as the target', async () => {
     await expect(judgements('redis', `redis://127.0.0.1:${first()}`)).rejects.toThrow(
       'runs in cluster mode, and is only one server of a group',
     );
   });
 
-  test('fails for a setting, a move and a queue in another slot', async () => {
+  test('fails for an unsafe setting, a slot migration and a cross-slot companion key', async () => {
     const port = first();
     await on(port, async (raw) => {
       await raw.call('CONFIG', 'SET', 'cluster-allow-reads-when-down', 'yes');
@@ -135,7 +135,7 @@ describe('a cluster', () => {
     const owner = '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51';
     for (const { port: each } of lab.lab.servers) {
       await on(each, async (raw) => {
-        // Each command on the node that serves its slot; the others answer MOVED.
+        // Only the node that owns the slot accepts each write. The others reply MOVED.
         await raw.hset('{split', owner, '1').catch(() => undefined);
         await raw.pexpire('{split', 60_000).catch(() => undefined);
         await raw.set('redisson_lock_token:{split', '7').catch(() => undefined);
@@ -162,7 +162,7 @@ describe('a cluster', () => {
     );
   });
 
-  test('fails when slots are served by nobody', async () => {
+  test('fails when a slot is unassigned', async () => {
     await on(first(), async (raw) => {
       const own = String(await raw.call('CLUSTER', 'NODES'))
         .split('\n')
@@ -182,13 +182,13 @@ describe('Redlock', () => {
   const kind = 'redlock';
   const ports = (): readonly number[] => lab.lab.servers.map(({ port }) => port);
 
-  test('passes on servers of their own with whole locks, and not on one machine', async () => {
+  test('passes for independent servers with complete locks, but fails K03 on one machine', async () => {
     for (const port of ports()) await on(port, (raw) => raw.set('a:lock', token, 'PX', 600_000));
     const found = await judgements(kind, lab.target, 1);
     const good = ['K01', 'K02', 'K05'];
     expect(statesOf(found, [...good, 'K03'])).toEqual({ ...all('pass', good), K03: 'fail' });
     expect(found.get('K06')?.state).not.toBe('unknown');
-    // The lab writes nothing at once, and has not run for as long as the lock is to live.
+    // The lab does not sync every write, and its uptime is shorter than the lock's TTL.
     expect(found.get('K04')?.state).toBe('fail');
     for (const port of ports()) await on(port, (raw) => raw.del('a:lock'));
     expect(statesOf(await judgements(kind, lab.target, 1), ['K04'])).toEqual({ K04: 'pass' });
@@ -199,7 +199,7 @@ describe('Redlock', () => {
     expect((await judgements(kind, lab.target)).get('K05')?.state).toBe('fail');
   });
 
-  test('fails an application that one server will not let release', async () => {
+  test('fails if one server denies the application permission to release', async () => {
     const [first = 0, ...more] = ports();
     for (const port of ports()) {
       await on(port, async (raw) => {
@@ -224,7 +224,7 @@ describe('Redlock', () => {
     for (const port of [first, ...more]) await on(port, (raw) => raw.del('app:lock'));
   });
 
-  test('fails a server whose clock is not that of the others', async () => {
+  test('fails a server with clock skew', async () => {
     const [one = 0, two = 0] = ports();
     const url = `redlock://127.0.0.1:${one},127.0.0.1:${two},127.0.0.1:${ahead.port}`;
     const found = (await judgements(kind, url)).get('K06');
@@ -232,7 +232,7 @@ describe('Redlock', () => {
     expect(found?.state === 'fail' && found.found).toMatch(/^(?:59|60)\d{3} ms apart$/);
   });
 
-  test('fails one server under two names, and an even number', async () => {
+  test('fails for duplicate servers and an even server count', async () => {
     const [one = 0, two = 0] = ports();
     const url = `redlock://127.0.0.1:${one},localhost:${one},127.0.0.1:${two},localhost:${two}`;
     const bad = ['K01', 'K02'];

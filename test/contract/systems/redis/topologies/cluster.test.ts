@@ -1,4 +1,4 @@
-/** The Redis adapter on a Cluster: the contract of all backends, then what slots and nodes add. */
+/** The backend contract and slot handling on Redis Cluster. */
 import { Cluster as RawCluster, Redis } from 'ioredis';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { slotOf } from '../../../../../src/systems/redis/client/hash-slot.ts';
@@ -18,7 +18,7 @@ const node = (index: number): Redis => new Redis({ host: '127.0.0.1', port: port
 
 function rawCluster(): RawCluster {
   const raw = new RawCluster(ports().map((port) => ({ host: '127.0.0.1', port })));
-  // A node that is killed on purpose is no news.
+  // Connection errors are expected because the tests kill nodes.
   raw.on('error', () => undefined);
   return raw;
 }
@@ -61,7 +61,7 @@ describeBackend('Redis Cluster', {
   pattern: (beginning) => parseText(`contract:${beginning}*`),
 });
 
-/** A name in a slot of the node of that number (0, 1 or 2). */
+/** Returns a name that hashes to the given primary (0, 1 or 2). */
 function nameOn(primary: number, word: string): Text {
   for (let number = 0; ; number += 1) {
     const name = stringToText(`${word}-${number}:lock`);
@@ -96,7 +96,7 @@ describe('a lock in a cluster', () => {
     await raw.close();
   });
 
-  test('is followed while its slot is on its way to another node, and released there', async () => {
+  test('is found during a slot migration and released on the new node', async () => {
     const name = nameOn(0, 'moving');
     const slot = slotOf(name);
     const [source, goal] = [node(0), node(1)];
@@ -135,10 +135,10 @@ describe('a lock in a cluster', () => {
     goal.disconnect();
   });
 
-  test('whose queue lies in another slot is flagged, and is not released', async () => {
+  test('is flagged and cannot be released if its queue is in another slot', async () => {
     const raw = rawCluster();
     const owner = '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:51';
-    // With a brace in the name Redisson adds none, so that queue and lock share no hash tag.
+    // Redisson adds no braces to a name that contains one, so the queue and lock share no hash tag.
     await raw.hset('{split', owner, '1');
     await raw.pexpire('{split', 60_000);
     await raw.rpush('redisson_lock_queue:{split', '0f9e8d7c-6b5a-4938-8271-605f4e3d2c1b:7');
@@ -157,7 +157,7 @@ describe('a lock in a cluster', () => {
 });
 
 describe('a cluster', () => {
-  test('of which one node is asked alone has locks that are not shown, and that is told', async () => {
+  test('warns of an incomplete listing when a single node is the target', async () => {
     const backend = await openTarget(`redis://127.0.0.1:${ports()[0]}`);
     const listing = backend.list({ ...everyLock, pattern: parseText('nothing*') }, forever);
     expect(await collect(listing.locks)).toEqual([]);
@@ -167,7 +167,7 @@ describe('a cluster', () => {
     await backend.close();
   });
 
-  test('is told by its size, its health and an id that a failover does not change', async () => {
+  test('reports its size, its health and an ID that survives a failover', async () => {
     const backend = await openTarget(lab.target);
     const probe = await backend.probe(forever);
     expect(probe).toMatchObject({
@@ -188,14 +188,14 @@ describe('a cluster', () => {
     await backend.close();
   });
 
-  test('whose primary was replaced since the lock was seen wants it seen again', async () => {
+  test('requires a new snapshot before release if the primary changed', async () => {
     const raw = seeder();
     const grant = await raw.take(nameOn(1, 'replaced'), 'owner-1', 60_000);
     const backend = await openTarget(lab.target);
     const seen = await backend.inspect(grant.ref, forever);
     if (seen === undefined) throw new Error('it was just taken');
     const replica = node(4);
-    // Without FORCE: it waits for all that the primary has written.
+    // Without FORCE, the replica first catches up with the primary.
     await replica.call('CLUSTER', 'FAILOVER');
     await until('the replica is a primary', async () =>
       String(await replica.call('ROLE')).startsWith('master'),
@@ -219,7 +219,7 @@ describe('a cluster', () => {
     await raw.close();
   });
 
-  test('is refused to an account that may not ask for the slots', async () => {
+  test('rejects an account without permission for CLUSTER SLOTS', async () => {
     const backend = await openTarget(lab.target.replace('://', '://blind:pw@'));
     await expect(collect(backend.list(everyLock, forever).locks)).rejects.toMatchObject({
       exitCode: 4,
@@ -230,8 +230,8 @@ describe('a cluster', () => {
   });
 });
 
-// These two are the last: they take the lab apart.
-test('with a replica down it is the same cluster, and a lock that was seen before is released', async () => {
+// These two tests must run last because they kill lab servers.
+test('losing a replica neither changes the cluster identity nor blocks a release', async () => {
   const raw = seeder();
   const grant = await raw.take(nameOn(0, 'watched'), 'owner-1', 60_000);
   const backend = await openTarget(lab.target);
@@ -250,7 +250,7 @@ test('with a replica down it is the same cluster, and a lock that was seen befor
   await raw.close();
 });
 
-test('with a shard down the locks of the others are listed, and what is missing is said', async () => {
+test('with a shard down, lists the other shards and reports the missing one', async () => {
   const raw = seeder();
   const names = [0, 1, 2].map((primary) => nameOn(primary, 'shard'));
   for (const name of names) await raw.take(name, 'owner-1', 120_000);

@@ -1,4 +1,4 @@
-/** Locks whose slot is on its way to another node: part of the slot's keys is there, part is not yet. */
+/** Locks in a migrating slot, whose keys are split between two nodes. */
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../../src/locks/backend.ts';
@@ -33,13 +33,13 @@ afterAll(async () => {
 interface Move {
   readonly from: Redis;
   readonly to: Redis;
-  /** Sends keys ahead. */
+  /** Migrates these keys. */
   send(...keys: readonly string[]): Promise<void>;
-  /** From now on the slot is served where it went. */
+  /** Assigns the slot to the destination node. */
   end(): Promise<void>;
 }
 
-/** Opens the way of this key's slot to the next node; keys go one by one. */
+/** Starts migrating the key's slot to the next node. Keys are moved individually. */
 async function beginMove(key: string): Promise<Move> {
   const slot = slotOf(stringToText(key));
   const at = Math.floor((slot * 3) / 16_384);
@@ -66,7 +66,7 @@ async function beginMove(key: string): Promise<Move> {
   };
 }
 
-/** What the node to which the slot goes answers about one of its keys. */
+/** Runs a command on the destination node, preceded by ASKING. */
 async function ahead({ to }: Move, command: string, ...args: readonly string[]): Promise<unknown> {
   const answers = await to.pipeline([['asking'], [command, ...args]]).exec();
   return answers?.[1]?.[1];
@@ -90,8 +90,8 @@ async function takeFenced(node: Redis | undefined, name: string): Promise<readon
 const homeOf = (key: string): Redis | undefined =>
   nodes[Math.floor((slotOf(stringToText(key)) * 3) / 16_384)];
 
-describe('a plain lock whose slot is on its way', () => {
-  test('is shown, listed and released where it is, once it has gone ahead', async () => {
+describe('a plain lock in a migrating slot', () => {
+  test('is shown, listed and released on the destination once its key has moved', async () => {
     const name = 'ahead:lock';
     await homeOf(name)?.set(name, token, 'PX', 60_000);
     const move = await beginMove(name);
@@ -113,7 +113,7 @@ describe('a plain lock whose slot is on its way', () => {
     expect(await ahead(move, 'exists', name)).toBe(0);
   });
 
-  test('is released where it was, while it has not left yet, and is said to be', async () => {
+  test('is released on the source before its key has moved', async () => {
     const name = 'behind:lock';
     await homeOf(name)?.set(name, token, 'PX', 60_000);
     const move = await beginMove(name);
@@ -130,8 +130,8 @@ describe('a plain lock whose slot is on its way', () => {
   });
 });
 
-describe('a fenced lock whose slot is on its way', () => {
-  test('is replaced and released in one step while all of it is on one node', async () => {
+describe('a fenced lock in a migrating slot', () => {
+  test('is replaced and released atomically while all its keys are on one node', async () => {
     const name = 'whole';
     const [lock = '', fence = ''] = await takeFenced(homeOf(fencedKeys(name).lock), name);
     const move = await beginMove(lock);
@@ -147,7 +147,7 @@ describe('a fenced lock whose slot is on its way', () => {
     expect(await move.from.get(fence)).toBe('9');
   });
 
-  test('is not released while its parts are on two nodes, and the reason is told', async () => {
+  test('is refused with a reason while its keys are on two nodes', async () => {
     const name = 'torn';
     const keys = await takeFenced(homeOf(fencedKeys(name).lock), name);
     const [lock = '', fence = '', history = ''] = keys;
@@ -169,7 +169,7 @@ describe('a fenced lock whose slot is on its way', () => {
   });
 });
 
-test('a slot that changes its node during a listing is told: locks may have been missed', async () => {
+test('a listing is reported as incomplete if a slot moves during it', async () => {
   const name = 'leaving:lock';
   await homeOf(name)?.set(name, token, 'PX', 60_000);
   const query = { ...everyLock, pattern: parseText('leaving:*') };
@@ -188,12 +188,12 @@ test('a slot that changes its node during a listing is told: locks may have been
   });
 });
 
-test('a copy that was left on a node that serves the slot no more is no lock', async () => {
+test('ignores a stale key on a node that no longer owns the slot', async () => {
   const name = 'stale:lock';
   const slot = slotOf(stringToText(name));
   const old = homeOf(name);
   await old?.set(name, token, 'PX', 60_000);
-  // As after a lost configuration: given away without its keys.
+  // Reassign the slot without its keys, as after a lost configuration.
   for (const node of nodes) await node.call('CLUSTER', 'DELSLOTS', slot);
   const other = nodes.find((node) => node !== old);
   await other?.call('CLUSTER', 'ADDSLOTS', slot);
@@ -208,7 +208,7 @@ test('a copy that was left on a node that serves the slot no more is no lock', a
   expect(await backend.inspect({ name: parseText(name) }, forever)).toBeUndefined();
 });
 
-describe('nodes that tell no address of their own', () => {
+describe('nodes that announce no address', () => {
   const announceAs = async (what: string) => {
     for (const node of nodes) await node.config('SET', 'cluster-preferred-endpoint-type', what);
   };
@@ -216,7 +216,7 @@ describe('nodes that tell no address of their own', () => {
   beforeAll(() => announceAs('unknown-endpoint'));
   afterAll(() => announceAs('ip'));
 
-  test('are followed at the one they are reached by', async () => {
+  test('are reached at the host of the current connection', async () => {
     const name = 'nameless:lock';
     await homeOf(name)?.set(name, token, 'PX', 60_000);
     const move = await beginMove(name);
@@ -232,7 +232,7 @@ describe('nodes that tell no address of their own', () => {
     }
   });
 
-  test('are followed by the workers of scenarios, through their proxies', async () => {
+  test('are reached by scenario workers through their proxies', async () => {
     const target = parseTarget(byName());
     const protocol = await openProtocol('redis-set-nx', target.kind);
     const context = { target, requestTimeoutMs: 5_000, clientName: 'fencepost-observer' };

@@ -1,4 +1,4 @@
-/** The Redlock adapter against the contract of all backends, with five servers. */
+/** The backend contract for Redlock with five servers. */
 import { beforeAll } from 'vitest';
 import { parseText } from '../../../../../src/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
@@ -26,14 +26,14 @@ describeBackend('Redlock', {
     holderIs: 'owner-value',
     lease: 'ttl',
     whenFree: 'gone',
-    // No step puts the operator's record in the place of the lock on all servers at once.
+    // An operator hold cannot replace the lock atomically on all servers.
     hold: 'refused',
     history: 'present-holder',
     fence: 'none',
     readOnlyAccount: 'refused',
   },
   open: () => openTarget(lab.target),
-  // Two more that nobody answers on: a majority is missing either way.
+  // Two unreachable ports ensure that there is no majority.
   openAt: (port) => openTarget(targetOf([port, 1, 2])),
   async openThrough(through) {
     return openTarget(targetOf(await Promise.all(ports().map((port) => through(port)))));

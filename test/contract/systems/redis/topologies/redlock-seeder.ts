@@ -1,9 +1,9 @@
-/** Takes, renews and steals Redlock locks by raw clients, on all of the servers at once. */
+/** Acquires, renews and steals Redlock locks on all servers with raw clients. */
 import type { Redis } from 'ioredis';
 import type { SeededGrant, Seeder } from '../../../locks/backend/subject.ts';
 import { plainSeeder } from '../redis-seeder.ts';
 
-/** Every act of the plain seeder on each of `servers`; a grant is there while a majority has it. */
+/** Runs each plain seeder operation on all `servers`. A grant exists while a majority has it. */
 export function redlockSeeder(servers: readonly Redis[]): Seeder {
   const seeders = servers.map((server) => plainSeeder(server));
   const [first] = seeders;

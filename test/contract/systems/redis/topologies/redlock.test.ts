@@ -1,4 +1,4 @@
-/** Independent servers that share locks by majority: what is held, partial and split, and its release. */
+/** Redlock states (held, partial, split) and release. */
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../../src/locks/backend.ts';
@@ -28,7 +28,7 @@ afterAll(async () => {
   await backend.close();
 });
 
-/** Takes `name` on the servers of these numbers. */
+/** Acquires `name` on the servers with these indexes. */
 async function take(name: string, value: string, servers: readonly number[], ttlMs = 60_000) {
   for (const index of servers) await raw[index]?.set(name, value, 'PX', ttlMs, 'NX');
 }
@@ -42,7 +42,7 @@ async function look(name: string): Promise<LockDetail> {
 const listed = () => collect(backend.list(everyLock, forever).locks);
 
 describe('a lock on five servers', () => {
-  test('is held by the owner that a majority has, until the majority expires', async () => {
+  test('is held by the majority owner until the majority expires', async () => {
     await take('held:lock', token, [0, 1, 2], 60_000);
     await take('held:lock', token, [3], 20_000);
     const seen = await look('held:lock');
@@ -59,7 +59,7 @@ describe('a lock on five servers', () => {
     });
   });
 
-  test('is shown with what each server has, and with its clock', async () => {
+  test('is shown with the record and clock offset of each server', async () => {
     await take('each:lock', token, [0, 1, 2]);
     await take('each:lock', other, [3]);
     const { copies = [] } = await look('each:lock');
@@ -76,7 +76,7 @@ describe('a lock on five servers', () => {
     for (const one of raw) await one.del('each:lock');
   });
 
-  test('is partial when nobody has a majority, and split when several have a part', async () => {
+  test('without a majority, is partial with one owner and split with several', async () => {
     await take('partial:lock', token, [0, 1]);
     await take('split:lock', token, [0, 1]);
     await take('split:lock', other, [2, 3]);
@@ -86,7 +86,7 @@ describe('a lock on five servers', () => {
     expect(split.notes.filter(({ code }) => code === 'other-owner')).toHaveLength(2);
   });
 
-  test('is listed once, whichever of the servers have it', async () => {
+  test('is listed once, regardless of which servers have it', async () => {
     await take('listed:lock', token, [1, 2, 4]);
     const names = (await listed()).map(({ ref }) => ref.name).sort();
     expect(names).toEqual(['held:lock', 'listed:lock', 'partial:lock', 'split:lock']);
@@ -97,8 +97,8 @@ describe('a lock on five servers', () => {
   });
 });
 
-describe('its release', () => {
-  test('deletes the grant on every server that has it, and no other owner’s', async () => {
+describe('Redlock release', () => {
+  test("deletes the grant on every server and preserves other owners' records", async () => {
     await take('freed:lock', token, [0, 1, 2]);
     await take('freed:lock', other, [3]);
     const seen = await look('freed:lock');
@@ -108,7 +108,7 @@ describe('its release', () => {
     for (const index of [0, 1, 2]) expect(await raw[index]?.get('freed:lock')).toBeNull();
   });
 
-  test('leaves a lock that changed hands on a majority as it is', async () => {
+  test('preserves a lock whose owner changed on a majority', async () => {
     await take('moved:lock', token, [0, 1, 2]);
     const seen = await look('moved:lock');
     for (const index of [0, 1, 2]) await raw[index]?.set('moved:lock', other, 'PX', 60_000);
@@ -128,7 +128,7 @@ describe('its release', () => {
     for (const index of [0, 1, 2]) expect(await raw[index]?.get('demoted:lock')).toBe(token);
   });
 
-  test('that one server refuses is told of that server, and counts by the majority', async () => {
+  test('succeeds by majority and reports the server that refused', async () => {
     await take('rest:lock', token, [0, 1, 2]);
     const seen = await look('rest:lock');
     await raw[2]?.call('REPLICAOF', '127.0.0.1', '1');
@@ -141,7 +141,7 @@ describe('its release', () => {
     expect(await raw[2]?.get('rest:lock')).toBe(token);
   });
 
-  test('cannot hold: nothing is sent', async () => {
+  test('refuses a hold and leaves the lock unchanged', async () => {
     await take('kept:lock', token, [0, 1, 2]);
     const seen = await look('kept:lock');
     const hold = { owner: stringToText('operator'), ttlMs: 60_000 };
@@ -158,7 +158,7 @@ describe('one server under two names', () => {
     `redlock://${user}127.0.0.1:${port(0)},localhost:${port(0)},127.0.0.1:${port(1)}`;
   const names = (): string => `127.0.0.1:${port(0)} and localhost:${port(0)}`;
 
-  test('is refused, with both names, by whatever would count its votes', async () => {
+  test('is rejected by every read operation, with both names in the error', async () => {
     const doubled = await openTarget(url());
     const refusal = {
       exitCode: 2,
@@ -175,7 +175,7 @@ describe('one server under two names', () => {
     }
   });
 
-  test('is doubted where the account may not read which server it is', async () => {
+  test('causes a warning if the account cannot read run IDs', async () => {
     for (const one of raw) {
       await one.call('ACL', 'SETUSER', 'blind', 'on', '>pw', '~*', '&*', '+@all', '-info');
     }
@@ -202,9 +202,9 @@ describe('one server under two names', () => {
   });
 });
 
-// The last: servers go down one after the other.
+// These tests must run last because they kill servers one by one.
 describe('with servers down', () => {
-  test('two of five: the lock is shown with what could not be read, and released', async () => {
+  test('two of five: reports the unreadable servers and releases the lock', async () => {
     await take('late:lock', token, [0, 1, 2, 3, 4]);
     await lab.lab.kill('redis-4');
     await lab.lab.kill('redis-5');
@@ -214,7 +214,7 @@ describe('with servers down', () => {
     expect(await backend.release(seen, how, forever)).toMatchObject({ outcome: 'released' });
   });
 
-  test('a majority: what is deleted proves nothing, and what is not seen is not called gone', async () => {
+  test('a majority: the release outcome is unknown and inspection fails', async () => {
     await take('last:lock', token, [0, 1, 2]);
     const seen = await look('last:lock');
     await lab.lab.kill('redis-3');
@@ -227,7 +227,7 @@ describe('with servers down', () => {
     ).rejects.toMatchObject({ exitCode: 4 });
   });
 
-  test('a majority: a lock that the others may have is not called partial, and none seen is not none', async () => {
+  test('a majority: a possibly held lock is unknown, and an empty listing is an error', async () => {
     await take('unread:lock', token, [0, 1]);
     const [seen] = (await listed()).filter(({ ref }) => ref.name === 'unread:lock');
     expect(seen).toMatchObject({ state: 'unknown' });

@@ -1,4 +1,4 @@
-/** A failover while a connection is open: the old primary goes on taking writes, which are lost. */
+/** Failover with an open connection: the old primary still accepts writes, which are lost. */
 import { expect, test } from 'vitest';
 import { stringToText } from '../../../../../src/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
@@ -10,7 +10,7 @@ const lab = useLab({ system: 'redis-sentinel' });
 const urlOf = (name: string): string =>
   `redis://127.0.0.1:${lab.lab.servers.find((server) => server.name === name)?.port ?? 0}`;
 
-test('nothing is released or cleaned on the old primary once the sentinels name another', async () => {
+test('refuses to release or clean on the old primary after a failover', async () => {
   const old = urlOf('redis');
   const seeder = plainSeeder(old);
   const backend = await openTarget(lab.target);

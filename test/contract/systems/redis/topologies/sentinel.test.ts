@@ -1,4 +1,4 @@
-/** The Redis adapter behind Sentinel: the contract of all backends, then what sentinels add. */
+/** The backend contract and Sentinel-specific behavior of the Redis adapter. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { valueOf } from '../../../../../src/domain/known.ts';
 import { stringToText } from '../../../../../src/domain/text.ts';
@@ -48,8 +48,8 @@ describeBackend('Redis behind Sentinel', {
   pattern: (beginning) => parseText(`contract:${beginning}*`),
 });
 
-describe('what the sentinels say', () => {
-  test('is shown with every answer: who named the server, and how many agree', async () => {
+describe('Sentinel discovery', () => {
+  test('reports the primary name and how many sentinels agree', async () => {
     const seeder = plainSeeder(primary());
     const grant = await seeder.take(stringToText('seen:lock'), 'owner-1', 60_000);
     const backend = await openTarget(lab.target);
@@ -68,7 +68,7 @@ describe('what the sentinels say', () => {
     await seeder.close();
   });
 
-  test('a primary that they do not know is a mistake in the target', async () => {
+  test('an unknown primary name is a usage error', async () => {
     const backend = await openTarget(lab.target.replace('/mymaster', '/theirs'));
     await expect(collect(backend.list(everyLock, forever).locks)).rejects.toMatchObject({
       exitCode: 2,
@@ -78,14 +78,14 @@ describe('what the sentinels say', () => {
     await backend.close();
   });
 
-  test('a target without a primary’s name is refused before anything is asked', async () => {
+  test('a target without a primary name is rejected on open', async () => {
     const open = (url: string): Promise<unknown> => Promise.resolve().then(() => openTarget(url));
     await expect(open(lab.target.replace('/mymaster', ''))).rejects.toMatchObject({
       code: 'bad-target',
     });
   });
 
-  test('nat= leads to where an announced address is reached from here', async () => {
+  test('nat= remaps an announced address', async () => {
     const announced = `127.0.0.1:${portOf('redis')}`;
     const backend = await openTarget(`${lab.target}?nat=${announced}~127.0.0.1:1`);
     await expect(backend.probe(forever)).rejects.toMatchObject({ code: 'target-unreachable' });
@@ -93,7 +93,7 @@ describe('what the sentinels say', () => {
   });
 });
 
-test('a release says how many replicas have heard of it', async () => {
+test('a release reports how many replicas acknowledged it', async () => {
   const seeder = plainSeeder(primary());
   const backend = await openTarget(lab.target);
   const release = async (word: string) => {
@@ -120,9 +120,9 @@ test('a release says how many replicas have heard of it', async () => {
   await seeder.close();
 });
 
-// The last: it takes the lab apart.
+// This test must run last because it kills lab servers.
 describe('when the primary is killed', () => {
-  test('its release is refused at the new primary, and a sentinel that is down is told', async () => {
+  test('refuses a release from the old snapshot and reports an unreachable sentinel', async () => {
     const seeder = plainSeeder(primary());
     const grant = await seeder.take(stringToText('lost:lock'), 'owner-1', 60_000);
     const backend = await openTarget(lab.target);
