@@ -1,7 +1,7 @@
 /** Splits a Redis connection into RESP values. */
 import { type Framing, splitterBy } from '../../proxy/framing.ts';
 
-/** How many further values a RESP header announces, and how many bytes of its own follow it. */
+/** The number of nested values and payload bytes that follow a RESP header. */
 function respBody(
   type: string,
   count: number,
@@ -12,12 +12,12 @@ function respBody(
   const values = Number.isInteger(count) && count > 0 ? count : 0;
   if (type === '*' || type === '~' || type === '>') return { values, bytes: 0 };
   if (type === '%') return { values: 2 * values, bytes: 0 };
-  // Attributes stand before the value they describe.
+  // Attributes precede the value they describe.
   if (type === '|') return { values: 2 * values + 1, bytes: 0 };
   return { values: 0, bytes: 0 };
 }
 
-/** @see the RESP2 and RESP3 specifications: every value opens with a type and ends its header by CRLF */
+/** Every RESP2 and RESP3 header starts with a type byte and ends with CRLF. */
 function respEnd(bytes: Buffer): number | undefined {
   let at = 0;
   for (let pending = 1; pending > 0; pending -= 1) {

@@ -12,7 +12,7 @@ const watchEventXid = -1;
 export const zooKeeperFraming: Framing = {
   id: 'zookeeper',
   splitter: () => splitterBy(prefixedEnd),
-  /** The connect request and its response both open with protocol version 0: they pair as well. */
+  /** The connect request and response both start with protocol version 0, so they also pair. */
   pairKey(frame) {
     const xid = frame.length >= 8 ? frame.readInt32BE(4) : 0;
     return xid === watchEventXid ? undefined : String(xid);

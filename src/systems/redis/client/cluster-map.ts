@@ -35,7 +35,7 @@ export class ClusterMap {
   /** The reporting node's epoch. It increases with each failover and slot migration. */
   readonly epoch: number;
   readonly health: Ability;
-  /** Primaries that serve slots, then replicas; each once. */
+  /** Primaries that serve slots, then replicas, without duplicates. */
   readonly nodes: readonly ClusterNode[];
   readonly #ranges: readonly SlotRange[];
 
@@ -90,7 +90,7 @@ export class ClusterMap {
     return this.nodes.filter(({ primary }) => primary);
   }
 
-  /** Undefined: no node serves that slot now. */
+  /** Returns undefined if no node serves the slot. */
   ownerOf(slot: number): ClusterNode | undefined {
     return this.#ranges.find(({ first, last }) => slot >= first && slot <= last)?.owner;
   }

@@ -16,7 +16,7 @@ import { permissionRemedy, refusedAction } from '../backend/missing-rights.ts';
 export interface ErrorContext {
   /** The target without secrets. */
   readonly display: string;
-  /** `connect`: nothing was sent yet. `read`: has no effect anyway. `write`: may have happened. */
+  /** `connect`: nothing was sent. `read`: has no side effects. `write`: may have been executed. */
   readonly doing: 'connect' | 'read' | 'write';
   readonly tls: boolean;
   readonly username: string | undefined;
@@ -188,7 +188,7 @@ const socketSentences: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'the host name could not be resolved',
 };
 
-/** Any error of ioredis, Node's sockets or our own deadlines as a FencepostError. */
+/** Converts an ioredis, socket or timeout error to a FencepostError. */
 export function toFencepostError(error: unknown, at: ErrorContext): FencepostError {
   if (error instanceof FencepostError) return error;
   if (!(error instanceof Error)) {
@@ -269,7 +269,7 @@ export function requestTimeout(timeoutMs: number, at: ErrorContext): TargetError
   });
 }
 
-/** A key that the ACL hides from this account: it may exist or not. */
+/** The error for a key that the ACL hides from this account. The key may not exist. */
 export function unreadable(key: Text): PermissionError {
   return new PermissionError(`this account may not read the key "${key}"`, {
     code: 'permission-denied',

@@ -1,4 +1,4 @@
-/** Hash slots of Redis Cluster: keys of one slot are always on one node, and can change in one step. */
+/** Redis Cluster hash slots. Keys in one slot share a node and can be updated atomically. */
 import calculateSlot from 'cluster-key-slot';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 

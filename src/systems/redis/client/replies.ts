@@ -9,7 +9,10 @@ export function asBuffer(reply: unknown, what: string): Buffer {
   throw badReply(what);
 }
 
-/** A server's number: an integer reply, or digits in a string. @throws {TargetError} `bad-reply` */
+/**
+ * Parses an integer reply or a numeric string.
+ * @throws {TargetError} `bad-reply`
+ */
 export function asNumber(reply: unknown, what: string): number {
   const number = typeof reply === 'number' ? reply : Number(asBuffer(reply, what).toString());
   if (Number.isNaN(number)) throw badReply(what);

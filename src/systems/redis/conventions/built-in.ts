@@ -1,4 +1,4 @@
-/** Redis conventions, most specific first; of two that are equally sure the first one is named. */
+/** Redis conventions, most specific first. With equal confidence, the earlier one wins. */
 import { bullmq } from './bullmq.ts';
 import { distributedLockMutex } from './distributed-lock-mutex.ts';
 import { distributedLockReadWrite } from './distributed-lock-read-write.ts';

@@ -1,6 +1,6 @@
 /**
- * The lock of a BullMQ job that a worker is at: a string `<prefix>:<queue>:<job>:lock`. The job's own
- * hash names the worker. Without its lock the job counts as stalled and is given to another worker.
+ * The lock of an active BullMQ job: a string `<prefix>:<queue>:<job>:lock`. The job's hash
+ * identifies the worker. A job without its lock is considered stalled and is reassigned.
  * @see taskforcesh/bullmq@352d3c7 src/commands, src/classes/worker.ts
  */
 import type { LockNote } from '../../../domain/lock/lock.ts';
@@ -25,7 +25,7 @@ const base = stringLock({
     if (key.startsWith('bull:')) return 'high';
     return token.test(value) ? 'medium' : undefined;
   },
-  // Workers wait for jobs.
+  // Workers wait for jobs, not for this lock.
   waiters: 'nobody',
   warnings: [
     'after the release, BullMQ treats the job as stalled and restarts it, possibly while the current worker is still running it',

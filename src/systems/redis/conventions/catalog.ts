@@ -130,7 +130,7 @@ function parsePush(
   return { push: wake.push, value, ttlMs: wake.expires ?? 1_000 };
 }
 
-/** A key that belongs to the lock leads back to it, and is not the lock itself. */
+/** An auxiliary key must identify its lock and differ from the lock key. */
 function checkHelperKey(
   entry: FileEntry,
   file: Fields,

@@ -1,4 +1,4 @@
-/** A convention on Redis from a team's description: a string or a hash, its fence and its wake-up. */
+/** Builds a custom Redis convention: a string or hash, its fencing counter and notifications. */
 import type { Fence, FencingToken } from '../../../domain/lock/fence.ts';
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown } from '../../../domain/known.ts';
@@ -46,7 +46,7 @@ export function customRedis(description: CustomRedis): RedisConvention {
   };
 }
 
-/** The captures of a key in this layout, and the whole key as `key`. */
+/** The key pattern's captures, plus the whole key as `key`. */
 function capturesOf({ key: template }: CustomRedis, key: Text): Captures | undefined {
   const captures = matchTemplate(template, key);
   return captures && new Map(captures).set(wholeKey, key);
@@ -58,7 +58,7 @@ function wakeWords(wake: Wake): string {
     : `LPUSH ${wake.push.source} ${wake.value.source}`;
 }
 
-/** Keys that belong to a lock. */
+/** The templates of a lock's auxiliary keys. */
 function helperTemplates({ fence, wake }: CustomRedis): readonly Template[] {
   const lists = wake.flatMap((one) => ('push' in one ? [one.push] : []));
   return fence === undefined ? lists : [fence, ...lists];
@@ -81,7 +81,7 @@ function lockOfHelper(key: Template, helpers: readonly Template[], name: Text): 
   return undefined;
 }
 
-/** What people type for the lock: its key, or the one capture in it. */
+/** Resolves a lock name, which is either the key or the pattern's only capture. */
 function keyOf(key: Template, name: Text): Text {
   const [only, ...others] = key.captures;
   if (only === undefined || others.length > 0 || matchTemplate(key, name)) return name;
@@ -126,7 +126,7 @@ function decode(description: CustomRedis, record: RedisRecord): Decoded {
   };
 }
 
-/** A release compares the whole record, so what stands beside the owner counts as well. */
+/** A release compares more than the owner, so any strong compared value is sufficient. */
 function weaknessOf(
   { owner, grantFields }: CustomRedis,
   record: RedisRecord,
@@ -210,7 +210,7 @@ function release(description: CustomRedis, record: RedisRecord): RedisRelease {
   };
 }
 
-/** Only where the whole value is the owner is it known how the operator's token is written. */
+/** The operator's token can be written only if the owner is the whole value. */
 function holdOf({ type, owner, id }: CustomRedis): RedisRelease['hold'] {
   return type === 'string' && owner.json === undefined && owner.pattern === undefined
     ? { as: 'string' }

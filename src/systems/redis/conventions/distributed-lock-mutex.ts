@@ -1,6 +1,6 @@
 /**
- * The mutex of DistributedLock (.NET): a string `<machine>_<pid>_<32 hex>`, so the value itself names
- * the process. Renewed every third of its lease; waiters poll.
+ * The DistributedLock (.NET) mutex: a string `<machine>_<pid>_<32 hex>` that identifies the
+ * process. It is renewed every third of its lease. Waiters poll.
  * @see madelson/DistributedLock@3da3eaf RedisMutexPrimitive.cs, RedLockHelper.cs
  */
 import type { OwnerPlace } from '../../../domain/lock/holder.ts';
@@ -11,12 +11,12 @@ import { everyThird } from '../../../locks/conventions/renewal.ts';
 
 const handle = /^(.+)_(\d{1,10})_[0-9a-f]{32}$/;
 
-/** A handle of this library: its mutex, its readers and writers, and its semaphores have the same. */
+/** The library uses one handle format for mutexes, read/write locks and semaphores. */
 export function isHandle(value: Text): boolean {
   return value.length > 34 && handle.test(value);
 }
 
-/** Machine and process in a handle. */
+/** Extracts the host and process ID from a handle. */
 export function handlePlace(value: Text): Known<OwnerPlace> {
   const [, host, pid] = handle.exec(value) ?? [];
   return host === undefined

@@ -1,7 +1,7 @@
 /**
- * The read/write lock of DistributedLock (.NET): `<name>.writer`, a string, and `<name>.readers`, a
- * set of handles with one TTL for all of them. A writer that waits has its handle in the string, too,
- * with `_WRITERWAITING` behind it: that is no hold.
+ * The DistributedLock (.NET) read/write lock. `<name>.writer` is a string, and `<name>.readers` is
+ * a set of handles that share one TTL. A writer handle with the suffix `_WRITERWAITING` marks a
+ * waiter, not a holder.
  * @see madelson/DistributedLock@3da3eaf RedisReaderWriterLockPrimitives.cs
  */
 import type { Holder } from '../../../domain/lock/holder.ts';
@@ -28,7 +28,7 @@ export const distributedLockReadWrite: RedisConvention = {
   system: 'redis',
   types: ['string', 'set', 'none'],
   matches: (record) => (isOurs(record) ? 'high' : undefined),
-  // Both, whichever of them the record is.
+  // Read both keys, because the record can be either one.
   siblings: ({ key }) => {
     const name = nameOf(key) ?? key;
     return [writerSuffix, readersSuffix].map((suffix) => ({
@@ -140,7 +140,7 @@ function leaseOf(record: RedisSibling | undefined): Lease {
     : { kind: 'ttl', ttlMs: record.ttlMs, grantedMs: unknown('not recorded') };
 }
 
-/** Of the others only a writer that waits leaves a mark. */
+/** Only a waiting writer is recorded. */
 function waitersOf(writer: Writer | undefined): Decoded['waiters'] {
   if (writer?.waiting !== true)
     return { kind: 'unknown', reason: 'waiters poll, so Redis has no list of them' };

@@ -1,14 +1,13 @@
 /**
- * Our own fenced lock on Redis, as bytes on the server: three keys under one hash tag, so that one
- * script may touch them all. Key names and field names only; how they are read or written is the
- * adapter's and the protocol's business.
+ * Key and field names of fencepost's fenced Redis lock. The keys share a hash tag so that one
+ * script can access all three.
  *
- * - `fencepost:{NAME}:lock`     HASH `owner`, `fence`, `grantedAt`, `leaseMs`, with a TTL: the grant
- * - `fencepost:{NAME}:fence`    STRING, integer, no TTL, never deleted: the highest token given
- * - `fencepost:{NAME}:history`  STREAM, capped: one entry per grant, release or forced release
+ * - `fencepost:{NAME}:lock`: the grant, a hash with a TTL (see `fencedFields`)
+ * - `fencepost:{NAME}:fence`: the highest token issued, an integer that is never removed
+ * - `fencepost:{NAME}:history`: a capped stream of grants, releases and forced releases
  *
- * A token is taken (INCR) and written into the record and the stream by the script that grants.
- * Asking again with the same owner token gives the same grant: the record is the answer.
+ * The acquire script increments the counter and writes the token to the record and the stream. A
+ * retry with the same owner token returns the same grant.
  */
 
 export interface FencedKeys {
@@ -20,7 +19,7 @@ export interface FencedKeys {
 const prefix = 'fencepost:{';
 const suffixes = { lock: '}:lock', fence: '}:fence', history: '}:history' } as const;
 
-/** Fields of the lock record. `grantedAt`: epoch ms by the server's TIME; `leaseMs`: as asked for. */
+/** Lock record fields. `grantedAt` is server time in epoch ms. `leaseMs` is the requested lease. */
 export const fencedFields = {
   owner: 'owner',
   fence: 'fence',
@@ -58,7 +57,7 @@ export function fencedKeys(name: string): FencedKeys {
   };
 }
 
-/** Which lock a key belongs to and as what; undefined when it is none of ours. */
+/** Returns the lock name and the key's role, or undefined for an unrelated key. */
 export function parseFencedKey(
   key: string,
 ): { readonly name: string; readonly part: keyof FencedKeys } | undefined {

@@ -1,6 +1,6 @@
 /**
- * Our own fenced lock (domain/fenced-layout.ts has the keys): the record carries owner, fence and
- * grant time; the counter beside it outlives every grant; a capped stream keeps the history.
+ * fencepost's fenced lock (see fenced-layout.ts). The record stores the owner, fencing token and
+ * grant time. The counter outlives every grant, and a capped stream stores the history.
  */
 import {
   fencedEntryFields,
@@ -32,7 +32,7 @@ export const fencepostFenced: RedisConvention = {
   recognises: 'fencepost:{<name>}:lock, hash with owner and fence',
   system: 'redis',
   types: ['hash', 'none'],
-  // A renewal may set another lease length.
+  // A renewal may change the lease length.
   grantFields: [field.owner, field.fence, field.grantedAt],
   matches(record) {
     if (parseFencedKey(record.key)?.part !== 'lock') return undefined;

@@ -1,8 +1,9 @@
 /**
- * Laravel's cache locks: a string of sixteen letters and digits under the application's cache prefix.
- * A lock taken for 0 seconds has no TTL. Unique jobs and scheduler mutexes are such locks by name; a
- * concurrency limiter is one string for each of its slots.
- * @see laravel/framework@bd71b45 Illuminate/Cache/RedisLock.php, Redis/Limiters/ConcurrencyLimiter.php
+ * Laravel cache locks: 16 alphanumeric characters under the application's cache prefix. A lock
+ * acquired for 0 seconds has no TTL. Unique jobs and scheduler mutexes are recognized by key name.
+ * A concurrency limiter has one key per slot.
+ * @see laravel/framework@bd71b45 Illuminate/Cache/RedisLock.php,
+ * Redis/Limiters/ConcurrencyLimiter.php
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';

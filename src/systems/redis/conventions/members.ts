@@ -1,7 +1,6 @@
 /**
- * Holders that are members of a sorted set, each with the time at which its hold ends as its score:
- * how semaphores are kept. A member whose time has passed holds nothing; it lingers until the
- * next acquire removes it.
+ * Semaphore holders stored in a sorted set, with expiry times as scores. An expired member is not a
+ * holder, but remains until the next acquire removes it.
  */
 import type { Holder, OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -13,16 +12,16 @@ import type { RedisGrant, RedisLeftover, RedisRecord, RedisSibling } from './typ
 
 export interface ScoredHolders {
   readonly holders: readonly Holder[];
-  /** Members whose time has passed. */
+  /** The number of expired members. */
   readonly expired: number;
   /** There are more members than were read. */
   readonly capped: boolean;
 }
 
-/** The latest time that a score can mean: Redisson writes it for "never". */
+/** The score that Redisson writes for a member that never expires. */
 const neverScore = 922_337_203_685_477;
 
-/** Who holds, with each one's own lease by the server's clock. */
+/** Returns the unexpired holders, with leases measured by the server's clock. */
 export function scoredHolders(
   record: RedisRecord,
   placeOf: (member: Text) => Known<OwnerPlace>,
@@ -47,7 +46,7 @@ export function scoredHolders(
   };
 }
 
-/** `Decoded.holders` of them. */
+/** Converts to `Decoded.holders`. */
 export function knownHolders({ holders, capped }: ScoredHolders): Decoded['holders'] {
   return capped
     ? {
@@ -80,7 +79,7 @@ export function longestLease(holders: readonly Holder[]): Lease | undefined {
   return longest;
 }
 
-/** The member that `holder` is, to be taken out alone. */
+/** The grant for releasing only the member of `holder`. */
 export function memberGrant(
   { key, type, members = [] }: RedisSibling,
   holder: Text | undefined,
@@ -97,14 +96,14 @@ export function memberGrant(
   return { key, type, want, exact: false, part: { remove: want, idle: [] } };
 }
 
-/** An id of sixteen raw bytes is shown as hex digits; any other as it is. */
+/** Formats a 16-byte binary ID as hex. Other members are unchanged. */
 export function shownMember(member: Text): Text {
   if (!member.includes('\\')) return member;
   const bytes = textToBytes(member);
   return bytes.length === 16 ? stringToText(Buffer.from(bytes).toString('hex')) : member;
 }
 
-/** A note on members whose time has passed, if there are some. */
+/** A note about expired members, if any. */
 export function expiredNote(expired: number): readonly LockNote[] {
   if (expired === 0) return [];
   const text =
@@ -120,7 +119,7 @@ export function expiredNote(expired: number): readonly LockNote[] {
   ];
 }
 
-/** Members whose time has passed by the server's clock. */
+/** Members that have expired by the server's clock. */
 export function expiredMembers(record: RedisRecord): readonly RedisLeftover[] {
   const now = valueOf(record.serverTimeMs);
   if (now === undefined) return [];
@@ -131,7 +130,7 @@ export function expiredMembers(record: RedisRecord): readonly RedisLeftover[] {
   );
 }
 
-/** How many sleep on a channel of a lock whose record is gone, as far as they were counted. */
+/** The number of subscribers waiting for a lock that has no record, or 0 if unknown. */
 export function orphansOn(record: RedisRecord, channel: Text): number {
   if (record.type !== 'none') return 0;
   const subscribers = record.siblings.get(channel)?.subscribers;

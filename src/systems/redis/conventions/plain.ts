@@ -1,6 +1,6 @@
 /**
- * The home-made lock: one string, `SET name owner NX PX ttl`, released by compare-and-delete. Any
- * string fits, so it never claims one by itself: the name or the caller does.
+ * A generic lock: `SET name owner NX PX ttl`, released by compare-and-delete. Any string matches,
+ * so the match alone never classifies a key as a lock.
  */
 import { stringLock } from './string-lock.ts';
 import type { RedisConvention } from './types.ts';
@@ -13,6 +13,6 @@ export const plainRedis: RedisConvention = {
     matches: () => 'low',
     warnings: ['the lock may reappear if the client library recreates the key when it renews'],
   }),
-  // Also one whose value is too big to be fetched.
+  // Also matches a value that is too large to fetch.
   matches: ({ type }) => (type === 'string' ? 'low' : undefined),
 };

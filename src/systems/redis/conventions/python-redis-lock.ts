@@ -1,6 +1,6 @@
 /**
- * python-redis-lock: a string `lock:<name>`; its waiters sleep in BLPOP on the list
- * `lock-signal:<name>`, into which a release pushes one element. A signal list alone is no lock.
+ * python-redis-lock: a string `lock:<name>`. Waiters block in BLPOP on `lock-signal:<name>`, and a
+ * release pushes one element to that list. A signal list alone is not a held lock.
  * @see ionelmc/python-redis-lock@e448f12 src/redis_lock/__init__.py
  */
 import type { Waiters } from '../../../domain/lock/holder.ts';
@@ -23,7 +23,7 @@ const base = stringLock({
   matches(value, key) {
     if (!key.startsWith(prefix)) return undefined;
     if (tokenShape(value) === 'base64-18') return 'high';
-    // The caller may choose the id: any word fits.
+    // The application may choose its own ID.
     return looksLikeData(value) ? undefined : 'low';
   },
 });
@@ -69,7 +69,7 @@ function signalOf({ key, siblings }: RedisRecord): RedisSibling | undefined {
   return signal?.type === 'list' ? signal : undefined;
 }
 
-/** The server tells how many clients sleep in BLPOP, and not on which list: only none is certain. */
+/** Redis does not report which list a client is blocked on, so only a count of zero is exact. */
 function waitersOf({ key, siblings }: RedisRecord): Waiters {
   const blocked = siblings.get(signalKey(key))?.blocked;
   if (blocked === undefined) {

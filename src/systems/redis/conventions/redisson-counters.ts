@@ -1,7 +1,7 @@
 /**
- * Redisson's RSemaphore and RCountDownLatch: a bare number. Nothing tells such a key from any other
- * counter, so neither is ever recognised: only the caller's word makes it one, or those who sleep on
- * its channel although the key is gone.
+ * Redisson's RSemaphore and RCountDownLatch store an integer that looks like any other counter.
+ * They match only if the user selects the convention, or if the key is absent and its channel has
+ * subscribers.
  * @see redisson/redisson@66863978 RedissonSemaphore, RedissonCountDownLatch
  */
 import { known, unknown } from '../../../domain/known.ts';
@@ -14,7 +14,7 @@ import { heldForUnknown, weakNote } from './string-lock.ts';
 import type { RedisConvention, RedisRecord, RedisRelease } from './types.ts';
 
 const semaphoreChannel = (name: Text): Text => prefixed('redisson_sc', name);
-/** Always with braces. */
+/** Unlike `prefixed`, always adds braces. */
 const latchChannel = (name: Text): Text => parseText(`redisson_countdownlatch__channel__{${name}}`);
 
 export const redissonSemaphore: RedisConvention = {
@@ -114,7 +114,7 @@ function orphanNotes(record: RedisRecord, channel: Text, remedy: string): LockNo
       ];
 }
 
-/** A holder that died never gives its permit back: what would let the others go on is said. */
+/** A crashed holder never returns its permit, so the note explains how to add one. */
 function semaphoreNotes(record: RedisRecord, free: number | undefined): LockNote[] {
   const { key, type } = record;
   const channel = semaphoreChannel(key);

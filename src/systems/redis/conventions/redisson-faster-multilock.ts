@@ -1,7 +1,7 @@
 /**
- * Redisson's FasterMultiLock: one HASH for a group of values; for each value locked three fields,
- * `<hash>` → owner, `<hash>:<owner>:expire_time` and `<hash>:<owner>:lock_count`. Each value has its
- * own end; the key's TTL is only the latest of them.
+ * Redisson's FasterMultiLock: one hash for a group of values. Each locked value has three fields:
+ * `<hash>` → owner, `<hash>:<owner>:expire_time` and `<hash>:<owner>:lock_count`. Values expire
+ * separately, and the key expires with the last one.
  * @see redisson/redisson@66863978 RedissonFasterMultiLock
  */
 import type { Holder } from '../../../domain/lock/holder.ts';
@@ -93,7 +93,7 @@ function toHolder(record: RedisRecord, one: LockedValue): Holder {
   };
 }
 
-/** Every value of one owner: its renewals change only the times, which are not compared. */
+/** Covers all values of one owner. Expiry times are not compared, because renewals change them. */
 function grantOf(record: RedisRecord, holder: Text | undefined): RedisGrant | undefined {
   const all = valuesOf(record);
   const owners = new Set(all.map(({ owner }) => owner));

@@ -1,6 +1,6 @@
 /**
- * Names that Redisson derives from a lock's name. A name that holds `{` already is its own hash
- * tag: it gets no braces around it.
+ * Names that Redisson derives from a lock name. It adds hash tag braces unless the name already
+ * contains `{`.
  * @see redisson/redisson@66863978 RedissonObject.prefixName, suffixName
  */
 import { parseText, type Text } from '../../../domain/text.ts';
@@ -21,7 +21,7 @@ export function suffixed(name: Text, suffix: string): Text {
   return parseText(name.includes('{') ? `${name}:${suffix}` : `{${name}}:${suffix}`);
 }
 
-/** The name in `prefix:{name}` or `prefix:na{me}`; undefined when the key is not of this prefix. */
+/** The name in `prefix:{name}` or `prefix:na{me}`, or undefined for any other key. */
 export function nameAfterPrefix(prefix: string, key: Text): Text | undefined {
   if (!key.startsWith(`${prefix}:`)) return undefined;
   const rest = key.slice(prefix.length + 1);
@@ -33,7 +33,7 @@ export function nameAfterPrefix(prefix: string, key: Text): Text | undefined {
 /** `<client uuid>:<thread id>`; the uuid is random for each client process. */
 export const exactOwner = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}:\d+$/;
 
-/** The same shape with an id of some other kind (a custom id generator, a test). */
+/** The same format with a non-UUID client ID, as from a custom ID generator or a test. */
 export const looseOwner = /^[0-9A-Za-z]+(?:-[0-9A-Za-z]+)+:\d+$/;
 
 /** A hold count, or undefined. */

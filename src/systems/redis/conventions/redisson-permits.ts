@@ -1,7 +1,7 @@
 /**
- * Redisson's RPermitExpirableSemaphore: a string `name` counts the permits that are free, and the
- * sorted set `{name}:timeout` has a random id for each permit given, with the time at which it ends.
- * The set is the record here: it alone names who holds.
+ * Redisson's RPermitExpirableSemaphore. The string `name` counts free permits. The sorted set
+ * `{name}:timeout` stores the random ID and expiry time of each issued permit. The set is the lock
+ * record, because only it identifies holders.
  * @see redisson/redisson@66863978 RedissonPermitExpirableSemaphore
  */
 import { unknown } from '../../../domain/known.ts';
@@ -58,7 +58,7 @@ export const redissonPermits: RedisConvention = {
   leftovers(record) {
     const entries = expiredMembers(record);
     const name = nameOf(record.key) ?? record.key;
-    // As the library does at its next acquire: the permits go back, and the new count is told.
+    // Return the permits and publish the new count, as the library's next acquire would.
     return entries.length === 0
       ? undefined
       : { entries, counter: name, wake: { channel: channelOf(name), message: '1' } };
@@ -131,7 +131,7 @@ function orphanNote(name: Text): LockNote {
   };
 }
 
-/** The permit goes back to the count, and the new count is told. */
+/** Returns the permit to the counter and publishes the new count. */
 function release({ key }: RedisRecord): RedisRelease {
   const name = nameOf(key) ?? key;
   return {

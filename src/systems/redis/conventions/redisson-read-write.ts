@@ -1,6 +1,6 @@
 /**
- * Redisson's RReadWriteLock: one HASH with a field `mode`, readers `<owner>` and a writer
- * `<owner>:write`; each read hold has a string of its own whose TTL is that hold's lease.
+ * Redisson's RReadWriteLock: one hash with the fields `mode`, `<owner>` for each reader and
+ * `<owner>:write` for the writer. Each read hold has a separate key whose TTL is its lease.
  * @see redisson/redisson@66863978 RedissonReadLock, RedissonWriteLock
  */
 import type { Holder } from '../../../domain/lock/holder.ts';
@@ -24,7 +24,7 @@ import type {
 const channelPrefix = 'redisson_rwlock';
 const modeField = stringToText('mode');
 const writeSuffix = ':write';
-/** Timeout keys that are read for one reader. */
+/** The maximum number of timeout keys read per reader. */
 const maxHolds = 4;
 
 export const redissonReadWrite: RedisConvention = {
@@ -66,7 +66,7 @@ function channelOf(name: Text): Text {
   return prefixed(channelPrefix, name);
 }
 
-/** Nobody holds it, and somebody sleeps on its channel. */
+/** Whether the lock is free but its channel has subscribers. */
 function isOrphaned(record: RedisRecord): boolean {
   return orphansOn(record, channelOf(record.key)) > 0;
 }
@@ -153,7 +153,7 @@ function toHolder(record: RedisRecord, one: Hold): Holder {
   };
 }
 
-/** A reader's own lease: the longest of its holds. Undefined for a writer: the record's counts. */
+/** The longest lease of a reader's holds. Undefined for a writer, which uses the record's TTL. */
 function leaseOf(record: RedisRecord, one: Hold): Lease | undefined {
   if (one.mode === 'write') return undefined;
   const keys = timeoutKeys(record.key, one);
@@ -172,7 +172,7 @@ function ownersOf(record: RedisSibling): readonly Text[] {
   return [...new Set(holdersOf(record).map((one) => one.owner))];
 }
 
-/** The only owner has the whole record; one of several its own fields. */
+/** The grant is the whole record for a sole owner, and otherwise only the owner's fields. */
 function grantOf(record: RedisRecord, holder: Text | undefined): RedisGrant | undefined {
   const owners = ownersOf(record);
   const owner = holder ?? (owners.length === 1 ? owners[0] : undefined);
@@ -194,7 +194,7 @@ function release(record: RedisRecord, _: Decoded, holder?: Text): RedisRelease {
   const alsoDelete = mine
     .flatMap((one) => timeoutKeys(record.key, one))
     .filter((key) => record.siblings.has(key));
-  // Old versions of the library give readers no times of their own: theirs have not run out.
+  // Old library versions have no reader timeout keys. Do not treat their readers as expired.
   const timed = alsoDelete.length > 0 && all.every((one) => one.mode === 'read');
   return {
     alsoDelete,
@@ -216,7 +216,7 @@ function release(record: RedisRecord, _: Decoded, holder?: Text): RedisRelease {
   };
 }
 
-/** The times of those who stay count from now on, as the library leaves it. */
+/** Limits the lock's TTL to the leases of the remaining readers, as the library does. */
 function remainingLease(key: Text): RedisTidy {
   const argument = suffixed(key, '*:rwlock_timeout:');
   return { command: 'OUTLIVE', key, argument, when: 'remaining' };

@@ -1,7 +1,7 @@
 /**
- * Redisson's exclusive locks: RLock, spin, non-reentrant, fair and fenced all are one HASH
- * `name` of `<client uuid>:<thread>` → hold count. The fair lock adds a queue and its timeouts, the
- * fenced lock a token counter; without these siblings they look like the plain lock.
+ * Redisson's exclusive locks: RLock, spin, non-reentrant, fair and fenced. Each is a hash `name` of
+ * `<client uuid>:<thread>` → hold count. The fair lock adds a queue with timeouts, and the fenced
+ * lock adds a token counter. Only these keys distinguish them from RLock.
  * @see redisson/redisson@66863978 RedissonLock, RedissonFairLock, RedissonFencedLock
  */
 import type { Fence } from '../../../domain/lock/fence.ts';
@@ -88,7 +88,7 @@ function matches(record: RedisRecord): Confidence | undefined {
   return record.ttlMs === undefined ? 'low' : 'medium';
 }
 
-/** Nobody holds it, and something of it is there: a queue, its times, a token, or somebody asleep. */
+/** Whether a free lock still has a queue, timeouts, a token counter or subscribers. */
 function isLeftover(record: RedisRecord): boolean {
   if (namesSharingKeys(record.key).some((other) => record.siblings.get(other)?.type === 'hash'))
     return false;
@@ -102,7 +102,7 @@ function isOrphaned(record: RedisRecord): boolean {
   return left || sleepers(record) > 0;
 }
 
-/** Subscribers of the lock's channel, as far as they were counted. */
+/** The number of subscribers of the lock's channel, or 0 if unknown. */
 function sleepers({ key, siblings }: RedisRecord): number {
   const subscribers = siblings.get(prefixed(channelPrefix, key))?.subscribers;
   return (subscribers && valueOf(subscribers)) ?? 0;
@@ -158,7 +158,7 @@ function fenceOf(token: Text | undefined): Fence {
     : { kind: 'unknown', reason: 'the fencing token key does not contain a number' };
 }
 
-/** Waiters of the plain lock sleep on a channel; only their number is known, never their names. */
+/** Waiters of a non-fair lock subscribe to a channel, so only their number is known. */
 function subscribed(record: RedisRecord): Waiters {
   const channel = prefixed(channelPrefix, record.key);
   const subscribers = record.siblings.get(channel)?.subscribers;
@@ -210,7 +210,7 @@ function notesOf(record: RedisRecord, waiters: Waiters): LockNote[] {
   return held || !isOrphaned(record) ? [] : [orphanNote(record, head)];
 }
 
-/** What would unblock those who wait although nobody holds it. */
+/** Explains how to notify the waiters of a free lock. */
 function orphanNote({ key }: RedisRecord, head: Waiter | undefined): LockNote {
   const channel = prefixed(channelPrefix, key);
   const wake = head === undefined ? channel : `${channel}:${head.owner ?? ''}`;
@@ -229,7 +229,7 @@ function release(record: RedisRecord): RedisRelease {
   return {
     alsoDelete: [],
     fenceKey: record.siblings.has(token) ? token : undefined,
-    // The fair lock's waiters listen each on a channel of its own.
+    // Each waiter of a fair lock has its own channel.
     publish: fair ? [] : [{ channel, message: '0', sharded: true }],
     ...(fair
       ? {
@@ -255,8 +255,8 @@ function release(record: RedisRecord): RedisRelease {
 }
 
 /**
- * Waiters that gave up, as RedissonFairLock drops them itself: the heads of the queue that are past
- * their time, never one behind a head that still has time. Nobody holds it: whoever sleeps is woken.
+ * Finds expired waiters at the head of the queue, stopping at the first unexpired one as
+ * RedissonFairLock does. If the lock is free, the remaining waiters are notified.
  */
 function leftovers(record: RedisRecord): RedisLeftovers | undefined {
   const { key, siblings } = record;
@@ -279,7 +279,7 @@ function staleEntries(
   const queue = (line?.members ?? []).map(({ member }) => member);
   const alive = queue.findIndex((member) => !due.has(member));
   const heads = queue.slice(0, alive === -1 ? undefined : alive);
-  // Of a longer queue than was read it is not known who is not in it.
+  // A partial read of the queue cannot prove that a member is absent.
   const whole = (line?.memberCount ?? queue.length) <= queue.length;
   const queued = new Set(queue);
   const lost = whole ? [...due.keys()].filter((member) => !queued.has(member)) : [];

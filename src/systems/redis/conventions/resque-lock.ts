@@ -1,13 +1,13 @@
 /**
- * resque-lock: `lock:<Class>-[args]` → `true`, without owner and without TTL. Set when the job is
- * queued, deleted by name when it is done: a worker that was killed leaves it for ever.
+ * resque-lock: `lock:<Class>-[args]` → `true`, with no owner or TTL. The key is set when the job is
+ * queued and deleted when it finishes, so a killed worker leaves it forever.
  * @see defunkt/resque-lock@22f276b lib/resque/plugins/lock.rb
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { stringLock } from './string-lock.ts';
 
-/** A Ruby class, under Resque's own namespace or none. */
+/** A Ruby class name, with an optional Resque namespace. */
 const jobKey = /^(?:.+:)?lock:[A-Z][\w:]*-/;
 
 export const resqueLock = stringLock({

@@ -1,7 +1,6 @@
 /**
- * rueidislock: one lock is several strings `rueidislock:<i>:<name>` on the same server, with the same
- * random value; who has it on most of them holds it. Waiters let the server track the keys: the
- * deletion itself wakes them.
+ * rueidislock stores one random value in several keys `rueidislock:<i>:<name>` on one server. The
+ * holder owns a majority of them. Waiters use key tracking, so a deletion notifies them.
  * @see redis/rueidis@256d25a rueidislock/lock.go
  */
 import type { Lease } from '../../../domain/lock/lease.ts';
@@ -13,7 +12,7 @@ import { everyHalf } from '../../../locks/conventions/renewal.ts';
 import type { RedisConvention, RedisGrant, RedisRecord, RedisSibling } from './types.ts';
 
 const shape = /^(rueidislock):(\d+):(.+)$/s;
-/** Keys asked for: a majority of up to five. */
+/** The number of keys to read, enough for a majority of five. */
 const max = 9;
 /** The library's default: two of three. */
 const fewest = 3;
@@ -38,7 +37,7 @@ export const rueidislock: RedisConvention = {
     const index = key.startsWith('rueidislock:') ? shape.exec(key)?.[2] : undefined;
     return index === undefined || index === '0' ? undefined : copyKey(key, 0);
   },
-  // The first copy may be the one that is gone.
+  // The first copy may be missing while others exist.
   outlives: () => true,
   keyOf: (name) => parseText(`rueidislock:0:${name}`),
   keysMatching: (pattern) => [parseText(`rueidislock:*:${pattern}`)],
@@ -82,7 +81,7 @@ function copyKey(key: Text, index: number): Text {
   return parseText(key.replace(shape, `$1:${index}:$3`));
 }
 
-/** The copies that are there, in order. */
+/** The existing copies, in key order. */
 function copiesOf(record: RedisRecord): RedisSibling[] {
   return [record, ...record.siblings.values()]
     .filter((one) => one.value !== undefined)
@@ -90,7 +89,7 @@ function copiesOf(record: RedisRecord): RedisSibling[] {
 }
 
 interface Votes {
-  /** The copies with the commonest value. */
+  /** The copies with the most common value. */
   readonly copies: readonly RedisSibling[];
   readonly present: number;
   readonly majority: number;
@@ -153,7 +152,7 @@ function heldState(votes: Votes): Decoded['state'] {
   return leaseOf(votes).kind === 'never' ? 'no-ttl' : 'held';
 }
 
-/** It ends with its majority: when the copy goes that makes it one. */
+/** The lease ends when fewer than a majority of the copies remain. */
 function leaseOf({ copies, majority }: Votes): Lease {
   const left = copies.map(({ ttlMs }) => ttlMs ?? Infinity).sort((a, b) => b - a);
   const ttlMs = left[Math.min(majority, left.length) - 1] ?? 0;

@@ -1,6 +1,6 @@
 /**
- * ShedLock on Redis: a string `ADDED:<ISO time>@<host>:<uuid>` that names the node which runs the job.
- * The end of a job may leave the key for a while (lockAtLeastFor), so a key is no proof of a runner.
+ * ShedLock on Redis: a string `ADDED:<ISO time>@<host>:<uuid>` that identifies the job's host. With
+ * lockAtLeastFor, the key can remain after the job has finished.
  * @see lukas-krecan/ShedLock@2495b14 RedisLockProvider
  */
 import { known, unknown } from '../../../domain/known.ts';
@@ -35,7 +35,7 @@ export const shedlockRedis: RedisConvention = {
     const decoded = base.decode(record);
     return {
       ...decoded,
-      // Owners are nodes: which of a node's grants this is, only the whole value tells.
+      // The owner is a host, so only the whole value identifies the grant.
       holders: withRecord(decoded.holders, record.value),
       notes: [
         ...decoded.notes,

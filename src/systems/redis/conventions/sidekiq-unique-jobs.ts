@@ -1,7 +1,7 @@
 /**
- * sidekiq-unique-jobs (9.0): a HASH `<digest>:LOCKED` of job id → metadata, and the sorted set
- * `uniquejobs:digests` of all digests that are taken. Older versions keep queues beside it; those
- * are recognised and left alone.
+ * sidekiq-unique-jobs 9.0: a hash `<digest>:LOCKED` of job ID → metadata, and a sorted set
+ * `uniquejobs:digests` of all locked digests. Locks with the queue keys of older versions are
+ * recognized but cannot be released.
  * @see mhenrixon/sidekiq-unique-jobs@76aa8c9 lib/sidekiq_unique_jobs/lua
  */
 import { known, unknown } from '../../../domain/known.ts';
@@ -14,7 +14,7 @@ import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 const suffix = ':LOCKED';
 const digests = stringToText('uniquejobs:digests');
 const jobId = /^[0-9a-f]{24}$/;
-/** Keys of the versions before. */
+/** Key suffixes of older versions. */
 const olderParts = ['QUEUED', 'PRIMED', 'INFO'];
 
 export const sidekiqUniqueJobs: RedisConvention = {

@@ -1,7 +1,6 @@
 /**
- * The string compare-and-delete family: one string, `SET key token NX PX ttl`, released by a script
- * that deletes it if the token is still there. Its libraries differ in the shape of the token, in
- * what the key is called, and in what their own renewal does; each says only that.
+ * Locks that use `SET key token NX PX ttl` and a compare-and-delete script. Each library specifies
+ * only its token format, key name and renewal behavior.
  */
 import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -15,35 +14,35 @@ import type { RedisConvention, RedisHold, RedisRecord, ShapeOnly } from './types
 export interface StringLayout {
   readonly id: ConventionId;
   readonly title: string;
-  /** As in `RedisConvention`, and so is `wakes`. */
+  /** See `RedisConvention` for this field and `wakes`. */
   readonly recognises: string;
   readonly wakes?: string;
   readonly shapeOnly?: ShapeOnly;
   readonly renewal?: RenewalSchedule;
   matches(value: Text, key: Text): Confidence | undefined;
-  /** What names the owner in the value, where that is not all of it; undefined: nothing does. */
+  /** Extracts the owner, or undefined if the value has none. Default: the whole value. */
   owner?(value: Text): Text | undefined;
   place?(value: Text): Known<OwnerPlace>;
-  /** When it was granted by the owner's clock, in epoch ms, where the value tells; else undefined. */
+  /** The grant time in epoch ms by the owner's clock, if the value contains it. */
   grantedAtMs?(value: Text): number | undefined;
   /** Why the next holder may write the same value although it looks random. */
   readonly shared?: string;
-  /** Why waiters cannot be seen, or that nobody ever waits for such a lock. */
+  /** Why waiters cannot be listed, or `nobody` if clients never wait for this lock. */
   readonly waiters?: { readonly hidden: string } | 'nobody';
-  /** What a plan says before the release. */
+  /** Shown in the release plan. */
   readonly warnings?: readonly string[];
   /** Default: the operator's token as the value. */
   readonly hold?: RedisHold;
 }
 
-/** Renewal that does not look whether the key is still there. */
+/** The warning for libraries that renew without checking that the key exists. */
 export const recreates =
   'this library recreates a deleted key when it renews, so the lock may reappear while the holder is alive';
-/** Clients of a quorum have the same key on other servers. */
+/** The warning for quorum locks, which have the same key on other servers. */
 export const oneOfSeveral =
   'if this is a quorum lock on several servers, release it on a majority of them';
 
-/** A convention of this family. Waiters poll unless the layout says otherwise. */
+/** Builds a string lock convention. By default, waiters are unknown. */
 export function stringLock(layout: StringLayout): RedisConvention {
   return {
     id: layout.id,
@@ -89,7 +88,7 @@ function waitersOf({ waiters }: StringLayout): Waiters {
   return { kind: 'unknown', reason: waiters?.hidden ?? 'this lock format does not record waiters' };
 }
 
-/** By the owner's clock against the server's: a time ahead of the server's says nothing. */
+/** Compares the owner's timestamp with the server's clock. Unknown if it is in the future. */
 function heldFor(layout: StringLayout, { value, serverTimeMs }: RedisRecord): Known<number> {
   const since = value === undefined ? undefined : layout.grantedAtMs?.(value);
   if (since === undefined || Number.isNaN(since)) return heldForUnknown;
@@ -106,7 +105,7 @@ export function expiresAt({ ttlMs, serverTimeMs }: RedisRecord, epochMs: number)
   return ttlMs !== undefined && nowMs !== undefined && Math.abs(nowMs + ttlMs - epochMs) <= 5000;
 }
 
-/** For layouts whose record carries no time of the grant. */
+/** For conventions that do not store the grant time. */
 export const heldForUnknown = unknown(
   'the record does not store the acquire time',
   'have the application store the acquire time in the owner value',
@@ -116,7 +115,7 @@ function weaknessOf(layout: StringLayout, { value }: RedisRecord): string | unde
   return value === undefined ? undefined : (layout.shared ?? weakness(value));
 }
 
-/** The owner value `why` (a verb and its object): a guard that relies on it is weak. */
+/** Warns about a weak owner value. `why` completes the sentence "the owner value …". */
 export function weakNote(why: string): LockNote {
   return {
     code: 'weak-owner',

@@ -1,7 +1,6 @@
 /**
- * Libraries of the string family (string-lock.ts) that are told by the shape of their token, and
- * some by their key: one table. Where the shape is all there is, several libraries fit, and each of
- * them is a candidate.
+ * String locks (string-lock.ts) recognized by token format and sometimes by key name. Libraries
+ * that share a token format are all reported as candidates.
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
@@ -15,7 +14,7 @@ import {
 import { everyHalf } from '../../../locks/conventions/renewal.ts';
 import type { RedisConvention } from './types.ts';
 
-/** A key that starts with `prefix` and goes on, with a value of this shape. */
+/** Matches a token of this shape in a key that has `prefix` and a nonempty name. */
 function shaped(shape: TokenShape, sure: Confidence, prefix = ''): StringLayout['matches'] {
   return (value, key) =>
     tokenShape(value) === shape && key.startsWith(prefix) && key.length > prefix.length
@@ -51,7 +50,7 @@ const hangfire = stringLock({
   shared: "is shared by all threads of the holder's process",
 });
 
-/** A UUID names no library: this one claims it, the next three are its candidates. */
+/** A UUID identifies no library. This convention wins, and the next three are candidates. */
 const uuidString = stringLock({
   id: 'uuid-string',
   title: 'uuid string lock',
@@ -61,7 +60,7 @@ const uuidString = stringLock({
 });
 
 /**
- * The registry's waiters of the pub/sub type PSUBSCRIBE `<registry>-channel:*`; the spin type polls.
+ * Pub/sub waiters use PSUBSCRIBE `<registry>-channel:*`. Spin lock waiters poll.
  * @see spring-projects/spring-integration@f369e89 RedisLockRegistry.java
  */
 const springIntegration: RedisConvention = {
@@ -90,7 +89,7 @@ const springIntegration: RedisConvention = {
   }),
 };
 
-/** The registry's own key may hold colons: every split of `<registry>:<lock>`, the shortest first. */
+/** A registry name may contain colons. Returns up to four possible names, shortest first. */
 function registriesIn(key: Text): string[] {
   const ends = [...key.matchAll(/:/g)].map(({ index }) => index).filter((at) => at > 0);
   return ends.slice(0, 4).map((at) => key.slice(0, at));
@@ -114,13 +113,16 @@ const aioredlock = stringLock({
   warnings: [recreates, oneOfSeveral],
 });
 
-/** redis-py makes the token, a time-based UUID, when it acquires. */
+/** redis-py generates its token, a time-based UUID, on acquire. */
 const timeToken = {
   place: machineOf,
   grantedAtMs: madeAtMs,
 } as const satisfies Partial<StringLayout>;
 
-/** The double colon is real: prefix `redbeat:` and `:lock`. @see sibson/redbeat@a7fd9e9 schedulers.py */
+/**
+ * The double colon comes from joining `redbeat:` and `:lock`.
+ * @see sibson/redbeat@a7fd9e9 schedulers.py
+ */
 const redbeat = stringLock({
   id: 'redbeat',
   title: 'redbeat scheduler lock',
@@ -150,7 +152,7 @@ const celeryOnce = stringLock({
 const redisPy = stringLock({
   id: 'redis-py',
   title: 'redis-py lock',
-  // Often taken for the whole run of a job, because the library does not renew.
+  // The lease often covers a whole job, because the library does not renew.
   shapeOnly: { confidence: 'medium', maxTtlMs: 86_400_000 },
   recognises: '<name> → time-based uuid in hex',
   matches: shaped('uuid1-hex', 'medium'),
@@ -182,7 +184,10 @@ const redsync = stringLock({
   ],
 });
 
-/** 22 characters of a token, then free metadata. @see bsm/redislock@76760bd redislock.go */
+/**
+ * A 22-character token followed by arbitrary metadata.
+ * @see bsm/redislock@76760bd redislock.go
+ */
 const bsmRedislock = stringLock({
   id: 'bsm-redislock',
   title: 'bsm/redislock lock',
@@ -190,7 +195,7 @@ const bsmRedislock = stringLock({
   recognises: '<name> → 22 url-safe base64 characters and optional metadata',
   matches(value) {
     if (!beginsWithToken(value)) return undefined;
-    // More of the same alphabet may be any longer token: metadata of another kind tells.
+    // A suffix in the token alphabet may be part of a longer token rather than metadata.
     return value.length === 22 || /[^A-Za-z0-9_.+/=-]/.test(value) ? 'medium' : 'low';
   },
 });
@@ -206,7 +211,7 @@ const verrou = stringLock({
       : undefined,
 });
 
-/** Of two that are equally sure the first is named. */
+/** With equal confidence, the earlier convention wins. */
 export const redisTokenLocks: readonly RedisConvention[] = [
   hangfire,
   redlockNet,

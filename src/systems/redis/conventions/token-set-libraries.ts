@@ -13,7 +13,7 @@ import { expiresAt } from './string-lock.ts';
 import { tokenSet, type TokenSetLibrary } from './token-set.ts';
 import type { RedisConvention, RedisRecord } from './types.ts';
 
-/** A larger set is taken for data, and a listing does not read it. */
+/** A larger set is treated as data, and a listing does not read it. */
 const maxHolders = 10_000;
 const writeMarker = parseText('__write__');
 const semaphoreName = /semaphore|(?<![a-z])sema?(?![a-z])/i;

@@ -6,14 +6,14 @@ import type { Convention, Decoded } from '../../../locks/conventions/convention.
 import type { Template } from '../../../locks/conventions/custom/template.ts';
 import type { CustomDescription } from '../../../locks/conventions/custom/description.ts';
 
-/** A Redis key as read, with the siblings that its conventions asked for. */
+/** A Redis key and the siblings that its conventions requested. */
 export interface RedisRecord extends RedisSibling {
   readonly system: 'redis';
   /** Records named by `siblings()`, already read; absent keys are missing. */
   readonly siblings: ReadonlyMap<Text, RedisSibling>;
   /** Keys of this lock that could not be read, each with the reason. They may exist. */
   readonly unread?: ReadonlyMap<Text, string>;
-  /** Server wall clock in epoch ms when read, for layouts that store absolute times. */
+  /** The server's time at the read, in epoch ms, for conventions that store absolute times. */
   readonly serverTimeMs: Known<number>;
 }
 
@@ -25,22 +25,22 @@ export interface RedisSibling {
   readonly type: RedisType;
   /** Undefined: no TTL. */
   readonly ttlMs: number | undefined;
-  /** `type` string only; undefined otherwise, and when it was too big to be fetched. */
+  /** The value of a string, unless it was too large to fetch. */
   readonly value?: Text;
   /** `type` hash only. If `tooBig` is set, this is a sample of the fields, or undefined. */
   readonly fields?: ReadonlyMap<Text, Text>;
   /** Bytes of the string, or fields of the hash, if it was not read in full. */
   readonly tooBig?: number;
   /**
-   * list: members in order (siblings only); zset: member and score, by score; set: in no order.
-   * Capped by the reader; of a record that a listing has just come upon only the first is there.
+   * Members of a list (in order, siblings only), sorted set (by score) or set (unordered). The
+   * reader caps their number. A listing initially reads only a sample.
    */
   readonly members?: readonly { readonly member: Text; readonly score?: number }[];
-  /** How many members there are, also when `members` was capped. */
+  /** The total number of members, even if `members` was capped. */
   readonly memberCount?: number;
   /** Subscribers of a channel (PUBSUB NUMSUB), where the sibling is a channel. */
   readonly subscribers?: Known<number>;
-  /** Clients that sleep in a blocking pop of any list, where that was asked for. */
+  /** The number of clients blocked on any list, if requested. */
   readonly blocked?: Known<number>;
 }
 
@@ -48,14 +48,14 @@ export interface RedisSibling {
 export interface RedisRelease {
   /** Keys deleted together with the lock, if unchanged. */
   readonly alsoDelete: readonly Text[];
-  /** Counter raised before the delete; never deleted. */
+  /** The counter to increment before the delete. It is never deleted. */
   readonly fenceKey: Text | undefined;
   readonly publish: readonly RedisMessage[];
-  /** Commands on its helpers, in order, before anybody is told. */
+  /** Commands on auxiliary keys, run in order before waiters are notified. */
   readonly tidy?: readonly RedisTidy[];
   /**
-   * A queue whose members may have given up: heads whose time has passed are dropped (LPOP, ZREM),
-   * and the head that is then first is told on `channel:<head>`.
+   * A waiter queue. Expired members at its head are removed (LPOP, ZREM), and the new head is
+   * notified on `channel:<head>`.
    */
   readonly queue?: {
     readonly list: Text;
@@ -66,9 +66,9 @@ export interface RedisRelease {
   /** List pushes that wake blocked waiters: DEL key, LPUSH value, PEXPIRE ttlMs. */
   readonly push: readonly { readonly key: Text; readonly value: string; readonly ttlMs: number }[];
   readonly warnings: readonly string[];
-  /** What takes the lock's place with `--hold`, or why nothing can. */
+  /** The record that `--hold` writes, or why it is unsupported. */
   readonly hold: RedisHold;
-  /** Stream that keeps the lock's history: the forced release (and the hold) are entered there. */
+  /** The history stream, which records the forced release and any hold. */
   readonly history?: {
     readonly key: Text;
     /** The stream is trimmed to about this many entries. */
@@ -76,64 +76,65 @@ export interface RedisRelease {
     readonly released: readonly WordPair[];
     readonly held: readonly WordPair[];
   };
-  /** The layout must never be force-released (counters, Patroni). */
+  /** Why this lock must never be force-released. */
   readonly forbidden?: string;
 }
 
-/** What is left of a lock whose holder or waiters died, as its library would tidy it. */
+/** State left by crashed holders or waiters, which the library would clean up. */
 export interface RedisLeftovers {
-  /** Each has a time that has passed; those at the head of a list in their order. */
+  /** Expired entries. Those at the head of a queue are in queue order. */
   readonly entries: readonly RedisLeftover[];
-  /** Gets one back for each entry; its new value is the message then. */
+  /** Incremented for each entry. Its new value replaces the wake message. */
   readonly counter?: Text;
-  /** Sent once nobody holds the lock; with `list` on `channel:<head of the list>`. */
+  /** Published if the lock is free. With `list`, the channel is `channel:<head of the list>`. */
   readonly wake?: { readonly channel: Text; readonly message: string; readonly list?: Text };
 }
 
 export interface RedisLeftover {
-  /** Sorted set of the times. */
+  /** The sorted set of expiry times. */
   readonly times: Text;
   readonly member: Text;
   /** Epoch ms by the server's clock: the score. */
   readonly dueMs: number;
-  /** `head`: it is among the first of this list, all of which are due. `absent`: it is not in it. */
+  /** `head`: the member and all before it have expired. `absent`: it is not in the list. */
   readonly queue?: { readonly list: Text; readonly place: 'head' | 'absent' };
 }
 
-/** `count`: what the last INCRBY of `tidy` gave. Sharded: sent by SPUBLISH too, where the server can. */
+/** `count` is the result of the last INCRBY in `tidy`. `sharded` adds SPUBLISH if supported. */
 export interface RedisMessage {
   readonly channel: Text;
   readonly message: string | { readonly put: 'count' };
   readonly sharded?: true;
-  /** Only when nobody holds it any more. */
+  /** Publish only if no holder remains. */
   readonly when?: 'emptied';
 }
 
 /**
- * `DELIF`: deletes the key if its value is the argument. `OUTLIVE`: of a hash that counts holds, each
- * with a key of its own, `<field><number>` around the `*` of the argument: the hash lasts no longer
- * than the longest of these, and goes when none is left.
+ * `DELIF` deletes the key if its value equals the argument.
+ * `OUTLIVE` limits the TTL of a hash of hold counts to that of its longest hold, and deletes the
+ * hash if none remains. A hold's key is the argument with `*` replaced by the field, followed by
+ * the hold number.
  */
 export interface RedisTidy {
   readonly command: 'DELIF' | 'INCRBY' | 'OUTLIVE' | 'ZREM';
   readonly key: Text;
   readonly argument: Text;
-  /** Only when nobody holds it any more, or only when somebody does. Default: always. */
+  /** Run only if no holder remains, or only if one does. Default: always. */
   readonly when?: 'emptied' | 'remaining';
 }
 
-/** What a release compares and takes away: the whole key, or one holder's part of it. */
+/** The data that a release compares and removes: the whole key or one holder's part. */
 export interface RedisGrant {
   readonly key: Text;
   readonly type: 'string' | 'hash' | 'zset' | 'set';
-  /** The value; or field, value, field, value …; or members. All of it must be there unchanged. */
+  /** The expected string value, hash fields alternating with values, or set members. */
   readonly want: readonly Text[];
-  /** Hash: no field besides may be there. */
+  /** Whether a hash must have no other fields. */
   readonly exact: boolean;
-  /** Taken away when others stay; undefined: the key goes. */
+  /** The part to remove, leaving other holders. Undefined deletes the key. */
   readonly part?: {
     readonly remove: readonly Text[];
-    /** Fields that hold nothing by themselves: when only they are left, the key goes. */
+    /** Metadata fields. The key is deleted if only these remain. */
     readonly idle: readonly Text[];
   };
 }
@@ -147,12 +148,12 @@ export type RedisHold =
 /** A field and its value, as written by a release. */
 export type WordPair = readonly [name: Word, value: Word];
 
-/** A literal, or what only the moment of writing knows: the operator's owner token, the raised fence, … */
+/** A literal, or a placeholder that is resolved at write time. */
 export type Word = { readonly text: Text } | { readonly put: 'owner' | 'fence' | 'now' | 'ttlMs' };
 
 export interface RedisSiblingRequest {
   readonly key: Text;
-  /** `blocked`: how many clients sleep in a blocking pop, counted only for one lock in full. */
+  /** `blocked` counts clients in a blocking pop, and only for a full read of one lock. */
   readonly what: 'key' | 'channel' | 'blocked';
 }
 
@@ -168,44 +169,44 @@ export interface ShapeOnly {
 
 export interface RedisConvention extends Convention<RedisRecord> {
   readonly shapeOnly?: ShapeOnly;
-  /** Types this layout can have; anything else is `wrong-type` even when forced. */
+  /** Supported key types. Any other is `wrong-type`, even if the convention is forced. */
   readonly types: readonly RedisType[];
   /**
-   * Hash fields that name the grant, where renewals change others; undefined: all fields together.
-   * A release compares exactly these.
+   * The hash fields that identify a grant across renewals. A release compares only these. Default:
+   * all fields.
    */
   readonly grantFields?: readonly Text[];
-  /** Keys (and channels) to read beside the record before `decode`. */
+  /** Additional keys and channels to read before `decode`. */
   siblings(record: RedisSibling): readonly RedisSiblingRequest[];
-  /** When `key` is a helper of another lock: that lock's key. Helpers are never listed. */
+  /** If `key` is an auxiliary key, returns its lock's key. Auxiliary keys are never listed. */
   helperOf(key: Text): Text | undefined;
-  /** Helpers that are worth a row of their own when their lock is gone, e.g. a queue of waiters. */
+  /** Whether this auxiliary key, such as a waiter queue, keeps an absent lock in the listing. */
   outlives?(helper: Text): boolean;
-  /** Globs of the keys by which a listing finds locks whose name matches `pattern`, beside itself. */
+  /** Additional key globs to scan for locks whose name matches `pattern`. */
   keysMatching?(pattern: Text): readonly Text[];
-  /** The key of the lock that people call `name`, where they differ; the inverse of `nameOf`. */
+  /** Maps a lock name to its key, if they differ. The inverse of `nameOf`. */
   keyOf?(name: Text): Text;
   nameOf?(key: Text): Text | undefined;
   /**
-   * Layouts with several holders, or whose grant is in a helper: the part of `holder`, as
-   * `Holder.owner` shows it; without it the only one. Undefined: it holds nothing, or it is not
-   * clear which of several is meant.
+   * For conventions with several holders, or with the grant in an auxiliary key. Returns the grant
+   * of `holder` (a `Holder.owner`), or of the sole holder if omitted. Returns undefined if there is
+   * no such grant or the choice is ambiguous.
    */
   grantOf?(record: RedisRecord, holder: Text | undefined): RedisGrant | undefined;
   /** `holder` as in `grantOf`. */
   release(record: RedisRecord, decoded: Decoded, holder?: Text): RedisRelease;
-  /** Layouts that keep something beyond its holder's death; undefined: nothing is left now. */
+  /** Returns the state left by crashed clients, if any. */
   leftovers?(record: RedisRecord): RedisLeftovers | undefined;
 }
 
 /** A convention as a conventions file describes it. */
 export interface CustomRedis extends CustomDescription {
   readonly type: 'string' | 'hash';
-  /** Hash fields that name the grant, where renewals change others. */
+  /** The hash fields that identify a grant across renewals. */
   readonly grantFields: readonly Text[] | undefined;
   /** Key of the fencing counter. */
   readonly fence: Template | undefined;
-  /** What its library does for its waiters, in order. */
+  /** The library's waiter notifications, in order. */
   readonly wake: readonly Wake[];
 }
 

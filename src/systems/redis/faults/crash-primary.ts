@@ -1,7 +1,7 @@
 /**
- * The Redis primary that has the lock dies, a replica takes its place, and the old one comes back as a
- * replica. Unlike lose-primary it holds nothing back before: whether the lock survives is up to what
- * was replicated by then, and for the invariants to tell.
+ * Kills the lock's primary, waits for a promotion and restarts the old primary as a replica. Unlike
+ * lose-primary, it does not require the lock to be lost. That depends on replication, and the
+ * invariants check the result.
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
@@ -24,10 +24,10 @@ import {
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 
 const withinMsByDefault = 60_000;
-/** For replicas to get what the primary had when it was asked, and for its file to be complete. */
+/** Timeout for replicas to catch up and for the append-only file to be complete. */
 const inStepWithinMs = 5000;
 
-/** How the primary is ended and brought back; tests break it to see that the evidence notices. */
+/** Kills and restarts the primary. Tests replace it to verify the evidence checks. */
 interface PrimaryCrasher {
   kill(nodes: Replicated): Promise<void>;
   bringBack(nodes: Replicated): Promise<void>;
@@ -38,7 +38,10 @@ const byKilling: PrimaryCrasher = {
   bringBack: ({ servers, primary }) => servers.start(primary.name, { empty: false }),
 };
 
-/** @param broken what of the shipped injector is swapped out @param withinMs for each change */
+/**
+ * @param broken overrides for the default injector
+ * @param withinMs timeout for each state change
+ */
 export function createCrashPrimary(
   broken: Partial<PrimaryCrasher> = {},
   withinMs = withinMsByDefault,
@@ -111,8 +114,8 @@ async function beginCrash(
 }
 
 /**
- * Data of others must outlast it: the primary has its own on disk, and every replica has what the
- * primary had a moment ago, whichever is promoted.
+ * Protects other clients' data: the primary must have it on disk, and every replica must be in
+ * sync, because any of them may be promoted.
  */
 async function requireKeptData(
   { primary, replicas }: Replicated,
@@ -140,7 +143,7 @@ async function requireKeptData(
   }
 }
 
-/** While the file is written anew it may lack what was there before it was switched on. */
+/** During a rewrite, the append-only file may lack data from before it was enabled. */
 async function isOnDisk({ connection }: DataServer): Promise<boolean> {
   const info = await infoOf(connection);
   const rewritten =
@@ -148,7 +151,10 @@ async function isOnDisk({ connection }: DataServer): Promise<boolean> {
   return info('aof_enabled') === '1' && info('aof_last_write_status') === 'ok' && rewritten;
 }
 
-/** By hand; never beside a primary that lives. @param refusal of the old one */
+/**
+ * Promotes the most up-to-date replica, but only if the old primary is down.
+ * @param refusal the old primary's connection error
+ */
 async function promoteFurthest(
   { primary, replicas, servers }: Replicated,
   refusal: string | undefined,
@@ -219,7 +225,7 @@ function placeEvidence(
   };
 }
 
-/** @param elsewhere what it does instead */
+/** @param elsewhere the server's state, if it does not follow the promoted one */
 function backEvidence(
   { name }: DataServer,
   promoted: DataServer,

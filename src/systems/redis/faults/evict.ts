@@ -1,7 +1,6 @@
 /**
- * Eviction: a Redis server that is full throws the lock's key away, long before its lease ends:
- * because it has a TTL, or, under a policy for all keys, with the counter of the fences beside it.
- * Done by lowering `maxmemory` under that policy for a moment.
+ * Evicts the lock's key before its lease ends by briefly lowering `maxmemory`. Volatile policies
+ * evict keys that have a TTL. `allkeys-lru` also evicts the fencing counter.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -16,7 +15,7 @@ import {
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
-/** How memory is taken and given back; tests break it to see that the evidence notices. */
+/** Lowers and restores the memory limit. Tests replace it to verify the evidence checks. */
 export interface MemoryTaker {
   readonly take: (connection: ServerConnection, lock: string, policy: string) => Promise<void>;
   readonly giveBack: (
@@ -35,7 +34,10 @@ const policies = ['volatile-ttl', 'volatile-lru', 'volatile-random', 'allkeys-lr
 
 const evictedWithinMs = 3000;
 
-/** @param broken what of the shipped injector is swapped out @param withinMs for the eviction */
+/**
+ * @param broken overrides for the default injector
+ * @param withinMs timeout for the eviction
+ */
 export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evictedWithinMs): Fault {
   return {
     name: 'evict',

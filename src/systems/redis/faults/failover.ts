@@ -1,7 +1,6 @@
 /**
- * A clean failover: the primary that has the lock hands over to a replica and stays as its replica, by
- * Sentinel or by CLUSTER FAILOVER. The replica is waited for, so that nothing is lost: the lock must be
- * there afterwards, with the same holder. Nobody dies.
+ * A graceful failover through Sentinel or CLUSTER FAILOVER. The old primary keeps running as a
+ * replica. No writes may be lost, so the lock must keep its holder.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
@@ -27,7 +26,7 @@ import type { ServerConnection } from '../client/outcomes.ts';
 import { sentinelConnection } from '../client/routing.ts';
 import { primaryNameOf } from '../target.ts';
 
-/** How it is brought about; tests break it to see that the evidence notices. */
+/** Starts the failover. Tests replace it to verify the evidence checks. */
 export type FailoverStarter = (nodes: Replicated, context: FaultContext) => Promise<void>;
 
 const byCommand: FailoverStarter = async ({ replicas }, { target }) => {
@@ -46,7 +45,7 @@ function sentinelAt(target: Target, endpoint: Endpoint): ServerConnection {
   return sentinelConnection({ target, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
 }
 
-/** Whether every sentinel sends clients to that server; without any: true. */
+/** Whether every sentinel reports this server as primary. True without Sentinel. */
 export async function isNamed(
   { endpoint }: DataServer,
   { target }: FaultContext,
@@ -70,7 +69,10 @@ export async function isNamed(
 /** Sentinel turns the old primary into a replica ten seconds after it has promoted another. */
 const withinMsByDefault = 60_000;
 
-/** @param start the injector instead of the shipped one @param withinMs for each change */
+/**
+ * @param start replaces the default injector
+ * @param withinMs timeout for each state change
+ */
 export function createFailover(start = byCommand, withinMs = withinMsByDefault): Fault {
   return {
     name: 'failover',

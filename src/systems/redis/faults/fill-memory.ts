@@ -1,6 +1,6 @@
 /**
- * A Redis server that is full and evicts nothing: it keeps the locks that it has, lets their holders
- * renew and release them, and gives no new one to anybody.
+ * Simulates a full Redis server with eviction disabled. Holders can renew and release their locks,
+ * but new acquires fail.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -20,7 +20,7 @@ import {
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
-/** How memory is used up and given back; tests break it to see that the evidence notices. */
+/** Lowers and restores the memory limit. Tests replace it to verify the evidence checks. */
 export interface MemoryFiller {
   readonly fill: (connection: ServerConnection) => Promise<void>;
   readonly giveBack: (
@@ -37,7 +37,10 @@ const byConfig: MemoryFiller = {
 
 const changedWithinMs = 3000;
 
-/** @param broken what of the shipped injector is swapped out @param withinMs for each change */
+/**
+ * @param broken overrides for the default injector
+ * @param withinMs timeout for each state change
+ */
 export function createFillMemory(
   broken: Partial<MemoryFiller> = {},
   withinMs = changedWithinMs,
@@ -69,7 +72,7 @@ async function beginFill(
   const connection = one.connect();
   const before = await infoOf(connection);
   const [limit, policy] = memoryLimits(before);
-  /** What a write is answered: a key of our own, which goes by itself, in the slot of the lock. */
+  /** Writes an expiring probe key in the lock's slot. Returns OK or the error code. */
   const answered = async (): Promise<string> => {
     const reply = await connection.send('SET', `{${lock}}/full`, '1', 'PX', '60000');
     return reply.outcome === 'ok' ? 'OK' : reply.code;

@@ -1,7 +1,6 @@
 /**
- * Holds the replication of the Redis primary that has the lock: its replicas, or the one that is named,
- * miss what is written from then on. (A stopped replica loses nothing: what it missed waits in its
- * socket.)
+ * Blocks replication from the lock's primary to one or all replicas. Pausing a replica would not
+ * lose writes, because its socket would buffer them.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -25,7 +24,7 @@ import { untilTrue } from '../../../chaos/faults/until-true.ts';
 
 const arrivesWithinMs = 3000;
 
-/** @param broken what of the shipped injector is swapped out */
+/** @param broken overrides for the default injector */
 export function createHoldReplication(broken: Partial<Holder> = {}): ServerFault {
   return {
     name: 'hold-replication',
@@ -48,12 +47,12 @@ async function beginHold(context: ServerFaultContext, how: Holder): Promise<Acti
   const { primary, replicas, chosen } = nodes;
   const cutOff = chosen === undefined ? replicas : [chosen];
   const others = replicas.filter((replica) => !cutOff.includes(replica));
-  // In a Cluster it must lie in the lock's slot.
+  // In a Cluster, the marker must be in the lock's slot.
   const hasHashTag = /^[^{]*\{[^}]+\}/.test(context.lock);
   const marker = hasHashTag ? `${context.lock}/held` : `{${context.lock}}/held`;
   let lift = (): Promise<void> => Promise.resolve();
   const end = async (): Promise<readonly Evidence[]> => {
-    // The others may have turned to a promoted one, and lost it again.
+    // Skip the other replicas: they may have lost the marker by following a promoted one.
     const evidence = await markerEvidence(cutOff, [], marker, context);
     await lift();
     await primary.connection.send('DEL', marker);
@@ -77,7 +76,7 @@ async function beginHold(context: ServerFaultContext, how: Holder): Promise<Acti
   }
 }
 
-/** Each replica's own word: those cut off lack what was written meanwhile, and the others have it. */
+/** Checks that blocked replicas lack the marker and that the others have it. */
 async function markerEvidence(
   cutOff: readonly DataServer[],
   others: readonly DataServer[],

@@ -1,7 +1,4 @@
-/**
- * Keeps what the Redis server has on its disk now, for a `restart-older` that comes later. By itself it
- * changes nothing.
- */
+/** Saves the server's data files for a later `restart-older`. The server is not affected. */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { ActiveFault, Fault, FaultContext } from '../../../chaos/faults/fault.ts';

@@ -1,13 +1,13 @@
 /**
- * What a Redis server of the lab had on its disk at some moment: kept as a copy beside its data, which
- * goes with the lab. `keep-data` makes it, `restart-older` brings the server back to it.
+ * A copy of a lab server's data directory. `keep-data` creates it, `restart-older` restores it, and
+ * it is deleted with the lab.
  */
 import { cpSync, existsSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { items } from '../client/replies.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
-/** Where the server has its data; undefined: it does not say. */
+/** The server's data directory, or undefined if it is not reported. */
 export async function dataFolder(connection: ServerConnection): Promise<string | undefined> {
   const reply = await connection.send('CONFIG', 'GET', 'dir');
   const [, dir] = reply.outcome === 'ok' ? items(reply.value) : [];
@@ -22,14 +22,20 @@ export function isKept(data: string): boolean {
   return existsSync(keptFolder(data));
 }
 
-/** Copies the data of a running server, whose appends are whole commands. @returns bytes kept */
+/**
+ * Copies the data of a running server, which appends whole commands.
+ * @returns bytes saved
+ */
 export function keepData(data: string): number {
   rmSync(keptFolder(data), { recursive: true, force: true });
   cpSync(data, keptFolder(data), { recursive: true });
   return sizeBytes(keptFolder(data));
 }
 
-/** The copy instead of the data of a server that is down, as from a snapshot. @returns bytes lost */
+/**
+ * Replaces a stopped server's data with the copy, like a snapshot restore.
+ * @returns bytes lost
+ */
 export function putBack(data: string): number {
   const lost = sizeBytes(data) - sizeBytes(keptFolder(data));
   rmSync(data, { recursive: true });
@@ -37,7 +43,10 @@ export function putBack(data: string): number {
   return lost;
 }
 
-/** Cuts off what was appended since, as when the power failed before it was on disk. @returns bytes lost */
+/**
+ * Truncates append-only files to their saved size, like a power failure.
+ * @returns bytes lost
+ */
 export function cutTail(data: string): number {
   let lost = 0;
   for (const name of filesIn(keptFolder(data))) {

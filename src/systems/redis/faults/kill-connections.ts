@@ -1,6 +1,6 @@
 /**
- * The Redis servers close the connections of one worker (CLIENT KILL), as an idle timeout, an output
- * limit or an operator does: what was on its way is lost or not, and the worker must connect again.
+ * Closes a worker's connections with CLIENT KILL, as an idle timeout, output buffer limit or
+ * operator would. Requests in flight may be lost, and the worker must reconnect.
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
@@ -11,18 +11,18 @@ import { connectionTo } from './redis-servers.ts';
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
-/** Closes one connection by its address; tests break it to see that the evidence notices. */
+/** Closes a connection by address. Tests replace it to verify the evidence checks. */
 type ConnectionKiller = (connection: ServerConnection, address: string) => Promise<void>;
 
 const byCommand: ConnectionKiller = async (connection, address) => {
-  // One that has just closed by itself is no failure: the server is asked what it has left.
+  // The connection may already be closed. The caller verifies the result with CLIENT LIST.
   await connection.send('CLIENT', 'KILL', 'ADDR', address);
 };
 
 const reportedWithinMs = 2000;
 const goneWithinMs = 2000;
 
-/** @param kill the injector instead of the shipped one */
+/** @param kill replaces the default injector */
 export function createKillConnections(kill: ConnectionKiller = byCommand): Fault {
   return {
     name: 'kill-connections',
@@ -43,7 +43,7 @@ export const killConnections: Fault = createKillConnections();
 
 async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise<ActiveFault> {
   const { worker, target, nowNs, signal } = context;
-  // As the servers see them: the near ends of what the worker's proxies have open.
+  // The servers see the local addresses of the proxies' upstream sockets.
   const before = worker.proxies.service.map((proxy) => ({
     proxy,
     open: proxy.upstreamAddresses(),
@@ -78,7 +78,7 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
       connection.close();
     }
   }
-  // One question and its answer: by then the worker has heard that they are closed.
+  // After one round trip, the worker has seen the connections close.
   await worker.channel?.checkClock(reportedWithinMs);
   return { target: worker.id, evidence, end: () => Promise.resolve([]) };
 }
@@ -87,7 +87,7 @@ function stillOpen(proxy: WorkerProxy, addresses: readonly string[]): boolean {
   return proxy.upstreamAddresses().some((one) => addresses.includes(one));
 }
 
-/** Those of `addresses` that the server lists as its clients. */
+/** Returns the `addresses` that appear in CLIENT LIST. */
 async function known(
   connection: ServerConnection,
   addresses: readonly string[],

@@ -1,9 +1,8 @@
 /**
- * Loss of the Redis primary that has the lock: it is killed and a replica takes its place. Sentinel
- * promotes one itself; in a Cluster its replica is told to (CLUSTER FAILOVER TAKEOVER); else one is
- * promoted by hand, the one that `replica` numbers or the first, and the address moves to it. It proves
- * a loss only when the promoted server does not have the lock: a replica that happened to have it is no
- * accident at all.
+ * Kills the lock's primary and promotes a replica. Sentinel does so automatically, and a Cluster
+ * uses CLUSTER FAILOVER TAKEOVER. Otherwise, the fault promotes `replica` (default: the first) and
+ * moves the primary's address to it. The fault is proven only if the promoted server lacks the
+ * lock.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
@@ -29,10 +28,10 @@ import { untilTrue } from '../../../chaos/faults/until-true.ts';
 const promotedWithinMs = 20_000;
 const confirmedWithinMs = 200;
 
-/** How a server is ended; tests break it to see that the evidence notices. */
+/** Kills a server. Tests replace it to verify the evidence checks. */
 export type PrimaryEnder = (servers: DeploymentServers, name: string) => Promise<void>;
 
-/** @param kill the injector instead of the shipped one */
+/** @param kill replaces the default injector */
 export function createLosePrimary(
   kill: PrimaryEnder = (servers, name) => servers.kill(name),
 ): ServerFault {
@@ -82,10 +81,10 @@ async function beginLoss(context: ServerFaultContext, kill: PrimaryEnder): Promi
 }
 
 interface Promotion {
-  /** What the primary's own address said once it was killed; undefined: it still let us in. */
+  /** The error from connecting to the killed primary, or undefined if that succeeded. */
   readonly refusal: string | undefined;
   readonly promoted: DataServer;
-  /** The lock as the promoted server has it, before anybody may take it again. */
+  /** The lock's state on the promoted server, before any new acquire. */
   readonly state: ObservedState | undefined;
 }
 
@@ -198,18 +197,18 @@ function isAnother(before: ReplicationFacts, after: ReplicationFacts): boolean {
   return runId !== undefined && runId !== before.runId && replicationId !== before.replicationId;
 }
 
-/** How much of the primary's history the promoted server goes on with; undefined: of none. */
+/** The old primary's offset that the promoted server continues from, if they share a history. */
 function sharedOffset(before: ReplicationFacts, after: ReplicationFacts): bigint | undefined {
   return after.before?.replicationId === before.replicationId ? after.before?.offset : undefined;
 }
 
-/** Of those that were left over: promoted by hand, each is turned to the new primary. */
+/** After a manual promotion, checks that the other replicas follow the new primary. */
 async function followEvidence(
   { replicas }: Replicated,
   promoted: DataServer,
   { target, nowNs, signal }: ServerFaultContext,
 ): Promise<readonly Evidence[]> {
-  // Sentinel turns them later, one after the other.
+  // Sentinel reconfigures them later, one at a time.
   if (target.kind !== 'redis') return [];
   const others = replicas.filter((replica) => replica !== promoted);
   return Promise.all(
@@ -226,7 +225,7 @@ async function followEvidence(
   );
 }
 
-/** A link that is up is not yet one whose confirmations count: something must have been confirmed. */
+/** A connected replica may not count for WAIT yet, so require an actual acknowledgment. */
 async function confirmedBy(count: number, { connection }: DataServer): Promise<boolean> {
   await connection.send('PUBLISH', 'fencepost-follow', '');
   const reply = await connection.send('WAIT', String(count), String(confirmedWithinMs));

@@ -1,7 +1,6 @@
 /**
- * The slot of the lock migrates to another node of a Redis Cluster: while it is on, what the old owner
- * does not have any more or yet is asked of the new one (ASK), and at its end the slot is the new
- * owner's (MOVED). Whoever waits for a grant meanwhile must follow, with the same owner token.
+ * Migrates the lock's slot to another Cluster node. The source answers ASK for missing keys during
+ * the migration, and MOVED afterward. Clients must follow with the same owner token.
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
@@ -16,14 +15,14 @@ import {
 import { openReplicated, order, type DataServer } from './redis-servers.ts';
 import { items } from '../client/replies.ts';
 
-/** How the slot is set; tests break it to see that the evidence notices. */
+/** Sends CLUSTER SETSLOT. Tests replace it to verify the evidence checks. */
 export type SlotSetter = (node: DataServer, ...args: readonly string[]) => Promise<void>;
 
 const byCommand: SlotSetter = (node, ...args) => order(node, 'CLUSTER', 'SETSLOT', ...args);
 const keysAtOnce = '100';
 const moveWithinMs = '3000';
 
-/** @param set the injector instead of the shipped one */
+/** @param set replaces the default injector */
 export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
   return {
     name: 'migrate-slot',
@@ -45,7 +44,6 @@ function unavailable({ kind }: FaultPlace): string | undefined {
   return kind === 'redis-cluster' ? undefined : 'only a Cluster has slots';
 }
 
-/** The slot, who has it and who shall have it. */
 interface Migration {
   readonly slot: string;
   readonly from: DataServer;
@@ -101,14 +99,14 @@ async function planMigration(
   return { slot: slot.outcome === 'ok' ? String(slot.value) : '', from, to, ids: new Map(ids) };
 }
 
-/** How often it has sent a client to the other node for one question. */
+/** The number of ASK redirections that the node has sent. */
 async function answeredQuery({ connection }: DataServer): Promise<number> {
   const reply = await connection.send('INFO', 'errorstats');
   const text = reply.outcome === 'ok' ? String(reply.value) : '';
   return Number(/errorstat_ASK:count=(\d+)/.exec(text)?.[1] ?? '0');
 }
 
-/** `[slot->-id]` at the old owner and `[slot-<-id]` at the new one, by their own words. */
+/** Checks CLUSTER NODES for `[slot->-id]` on the source and `[slot-<-id]` on the destination. */
 async function stateEvidence(
   { slot, from, to, ids }: Migration,
   nowNs: () => bigint,

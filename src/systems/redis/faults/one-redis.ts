@@ -1,4 +1,4 @@
-/** The one Redis server that a fault acts on, and what it has of the lock. */
+/** Selects the Redis server for a fault and reads its lock record. */
 import { isDeepStrictEqual } from 'node:util';
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
@@ -13,13 +13,16 @@ export interface OneRedis {
   readonly servers: DeploymentServers;
   readonly name: string;
   readonly endpoint: Endpoint;
-  /** The worker's hold as this server has it. */
+  /** The worker's lock record on this server. */
   readonly held: { readonly key: string; readonly ttlMs: number };
-  /** A connection of its own; a new one after a restart. @param patienceMs for each answer */
+  /**
+   * Creates a separate connection. Call it again after a restart.
+   * @param timeoutMs per request
+   */
   connect(timeoutMs?: number): ServerConnection;
 }
 
-/** Why no fault can act on one Redis server there; undefined: one can. */
+/** Why a single-server fault is unavailable, or undefined if it is available. */
 export function withoutOneRedis(
   { protocol, kind }: FaultPlace,
   { server }: FaultContext['options'],
@@ -31,7 +34,7 @@ export function withoutOneRedis(
     : '`server` applies only to Redlock';
 }
 
-/** As `withoutOneRedis`, for what is done to the data of the one server that decides. */
+/** Like `withoutOneRedis`, for faults that require a single primary. */
 export function withoutDecidingRedis({ protocol, kind }: FaultPlace): string | undefined {
   if (protocol.family !== 'redis') return 'this fault requires a Redis server';
   return kind === 'redlock'
@@ -39,13 +42,13 @@ export function withoutDecidingRedis({ protocol, kind }: FaultPlace): string | u
     : undefined;
 }
 
-/** A server that may be acted on, and how it is reached. */
+/** A server on which faults are allowed. */
 export type ReachedRedis = Omit<OneRedis, 'held'>;
 
 /**
- * The server itself; behind Sentinel and in a Cluster the primary that has the lock; of a Redlock the
- * one that `server` numbers.
- * @throws {FaultNotApplied} unless it may be acted on
+ * Selects the standalone server, the lock's Sentinel or Cluster primary, or the Redlock server
+ * given by `server`.
+ * @throws {FaultNotApplied} if faults are not allowed on it
  */
 export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis> {
   const { servers, target } = context;
@@ -62,7 +65,10 @@ export async function reachOneRedis(context: FaultContext): Promise<ReachedRedis
   return { servers, name, endpoint, connect };
 }
 
-/** As `reachOneRedis`. @throws {FaultNotApplied} unless the worker's hold is on it, too */
+/**
+ * Like `reachOneRedis`.
+ * @throws {FaultNotApplied} also if the worker does not hold the lock on that server
+ */
 export async function openOneRedis(context: FaultContext): Promise<OneRedis> {
   const one = await reachOneRedis(context);
   const connection = one.connect();
@@ -84,7 +90,7 @@ async function endpointOf(context: FaultContext): Promise<Endpoint | undefined> 
   return nodes.primary.endpoint;
 }
 
-/** A string with the owner token, or a hash with it in a field. */
+/** Finds the string or hash that contains the owner token. */
 async function holdOn(
   connection: ServerConnection,
   { lock, owner }: FaultContext,
@@ -106,7 +112,7 @@ async function holdOn(
   return undefined;
 }
 
-/** Whether the server has a key now; undefined: it does not answer. */
+/** Whether the key exists, or undefined if the query fails. */
 export async function hasKey(
   connection: ServerConnection,
   key: string,
@@ -119,23 +125,23 @@ function notApplied(message: string): FaultNotApplied {
   return new FaultNotApplied(message, { code: 'fault-not-applied', definite: true });
 }
 
-/** Fields of INFO, by name; undefined: it does not say. */
+/** Looks up an INFO field. Returns undefined if it is missing. */
 export type Info = (name: string) => string | undefined;
 
 export async function infoOf(connection: ServerConnection): Promise<Info> {
   const reply = await connection.send('INFO');
   const text = reply.outcome === 'ok' ? String(reply.value) : '';
-  // Line ends are escaped in it, like all that a server says.
+  // Line endings are escaped, as in all server text.
   return (name) => new RegExp(`${name}:([\\w-]+)`).exec(text)?.[1];
 }
 
-/** Whether a Sentinel watches the server, also when the target names none; true when it does not tell. */
+/** Whether any Sentinel monitors the server. True if the query fails. */
 export async function isWatched(connection: ServerConnection): Promise<boolean> {
   const reply = await connection.send('CLIENT', 'LIST');
   return reply.outcome !== 'ok' || String(reply.value).includes(' name=sentinel-');
 }
 
-/** How much memory it may use, and what it does when that is used up. */
+/** The memory limit and eviction policy. */
 export function memoryLimits(info: Info): readonly [maxmemory: string, policy: string] {
   return [info('maxmemory') ?? '?', info('maxmemory_policy') ?? '?'];
 }

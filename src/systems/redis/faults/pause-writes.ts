@@ -1,8 +1,7 @@
 /**
- * The Redis server that has the lock answers no write for a while (CLIENT PAUSE … WRITE), as when it
- * waits for its disk or for a failover: who renews or releases then waits, or gives up and does not
- * know. The server ends it by itself, also when nobody else does. A Sentinel that waits for less long
- * takes the primary for dead, as it would then: its pings wait behind a message that counts as a write.
+ * Blocks writes with CLIENT PAUSE … WRITE, like a disk stall or failover. Renewals and releases
+ * wait, or time out with an unknown outcome. The pause expires automatically. A Sentinel with a
+ * shorter timeout marks the primary as down, because its pings queue behind a write.
  */
 import { z } from 'zod';
 import { parseDuration } from '../../../domain/duration.ts';
@@ -16,7 +15,7 @@ import { infoOf, isWatched, reachOneRedis, withoutOneRedis } from './one-redis.t
 import { connectionTo, order } from './redis-servers.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
-/** How it is done; tests break it to see that the evidence notices. */
+/** Pauses writes. Tests replace it to verify the evidence checks. */
 type WritePauser = (connection: ServerConnection, name: string, forMs: number) => Promise<void>;
 
 const byCommand: WritePauser = (connection, name, forMs) =>
@@ -24,11 +23,11 @@ const byCommand: WritePauser = (connection, name, forMs) =>
 
 const deposed = "Sentinel would start a failover, and other clients' writes would be lost";
 
-/** The server looks at its clock ten times a second. */
+/** The server checks its clock ten times a second. */
 const earlyMs = 150;
 const lateMs = 2000;
 
-/** @param pause the injector instead of the shipped one */
+/** @param pause replaces the default injector */
 export function createPauseWrites(pause: WritePauser = byCommand): Fault {
   return {
     name: 'pause-writes',
@@ -73,7 +72,7 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
       await pause(operator, name, forMs);
       const read = await operator.send('PING');
       const readMs = performance.now() - sinceMs;
-      // Deletes nothing, but the server cannot know that beforehand; in the lock's slot of a Cluster.
+      // A write with no effect, in the lock's Cluster slot.
       const written = await writer.send('DEL', `{${lock}}paused`);
       const tookMs = Math.round(performance.now() - sinceMs);
       await operator.send('CLIENT', 'UNPAUSE');
@@ -94,7 +93,7 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
           holds: read.outcome === 'ok' && readMs < forMs - earlyMs,
         },
       ];
-      // Whose lease runs out by it.
+      // The target is the worker whose lease is affected.
       return { target: worker.id, evidence, end: () => Promise.resolve([]) };
     });
   } finally {
@@ -103,7 +102,10 @@ async function beginPause(context: FaultContext, pause: WritePauser): Promise<Ac
   }
 }
 
-/** Ends such a pause before its time. @throws {TargetError} when the server does not answer */
+/**
+ * Ends a write pause early.
+ * @throws {TargetError} if the request fails
+ */
 export async function unpauseWrites(target: Target, endpoint: Endpoint): Promise<void> {
   const connection = connectionTo(target, endpoint);
   const reply = await connection.send('CLIENT', 'UNPAUSE');

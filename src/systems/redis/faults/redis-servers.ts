@@ -1,4 +1,4 @@
-/** The Redis servers of a run as faults see them: asked directly, about themselves. */
+/** Direct queries to a run's Redis servers, for use by faults. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
@@ -14,17 +14,17 @@ import type { ServerFaultContext, FaultPlace } from '../../../chaos/faults/fault
 import { serverConnection, type ServerConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 
-/** What a server says of itself; undefined fields: it does not say. */
+/** Replication state from INFO. Unreported fields are undefined. */
 export interface ReplicationFacts {
   readonly role: string | undefined;
   readonly runId: string | undefined;
   readonly replicationId: string | undefined;
-  /** Of a replica: whom it follows. */
+  /** A replica's primary. */
   readonly follows: Endpoint | undefined;
-  /** Of the last write that it has. */
+  /** The offset of the server's last write. */
   readonly offset: bigint | undefined;
   readonly linkUp: boolean;
-  /** Of a promoted replica: whose history it goes on with, and from which offset. */
+  /** A promoted replica's previous replication ID and last shared offset. */
   readonly before: { readonly replicationId: string; readonly offset: bigint } | undefined;
 }
 
@@ -34,19 +34,19 @@ export interface DataServer {
   readonly connection: ServerConnection;
 }
 
-/** The primary that has the lock, its replicas, and the means to end them. */
+/** The lock's primary and its replicas. */
 export interface Replicated {
   readonly servers: DeploymentServers;
   readonly primary: DataServer;
-  /** All of a Cluster; else that one. */
+  /** All primaries of a Cluster; otherwise only `primary`. */
   readonly primaries: readonly DataServer[];
   readonly replicas: readonly [DataServer, ...DataServer[]];
-  /** The replica that the options of the fault name; undefined: they name none. */
+  /** The replica selected by the fault's options, if any. */
   readonly chosen: DataServer | undefined;
   close(): void;
 }
 
-/** Why no fault can act on a primary and its replicas there; undefined: one can. */
+/** Why replication faults are unavailable, or undefined if they are available. */
 export function withoutReplicas({ kind }: FaultPlace): string | undefined {
   return hasReplicas(kind) ? undefined : `${kind} has no primary with replicas`;
 }
@@ -55,10 +55,10 @@ function hasReplicas(kind: TargetKind): boolean {
   return kind === 'redis' || kind === 'redis-sentinel' || kind === 'redis-cluster';
 }
 
-/** Which replica a fault concerns, by its number in the names of the lab: `replica: 2`. */
+/** Selects a replica by the number in its lab name, as in `replica: 2`. */
 export const replicaOption = { replica: z.int().min(1).max(9).optional() };
 
-/** Why no replica can be chosen there; undefined: it can, or none is. */
+/** Why the `replica` option cannot be used. Undefined if it can, or is not set. */
 export function cannotChoose(
   { kind }: FaultPlace,
   { replica }: ServerFaultContext['options'],
@@ -68,8 +68,9 @@ export function cannotChoose(
 }
 
 /**
- * The primary that has the lock, and its replicas.
- * @throws {FaultNotApplied} unless the servers may be acted on, and are so replicated, the chosen one among them
+ * Connects to the lock's primary and its replicas.
+ * @throws {FaultNotApplied} if faults are not allowed, there is no single primary with replicas, or
+ * the selected replica does not exist
  */
 export async function openReplicated(context: ServerFaultContext): Promise<Replicated> {
   const { servers, target, options } = context;
@@ -125,14 +126,14 @@ async function shardOf(
   return { primary, primaries, replicas: [first, ...rest] };
 }
 
-/** Those that say that they serve the slot of this lock, which all its keys share: one. */
+/** The primaries that claim the lock's slot. There should be exactly one. */
 async function ownersOfSlot(
   lock: string,
   primaries: readonly DataServer[],
 ): Promise<readonly DataServer[]> {
   const owns = await Promise.all(
     primaries.map(async ({ connection }) => {
-      // Answered by the owner alone; the others answer MOVED.
+      // Every node except the owner returns MOVED.
       const reply = await connection.send('EXISTS', lock);
       return reply.outcome === 'ok';
     }),
@@ -140,12 +141,12 @@ async function ownersOfSlot(
   return primaries.filter((_, index) => owns[index]);
 }
 
-/** One server of the target, past whatever names its primary, with the account of the target. */
+/** A direct connection to one server with the target's account, bypassing discovery. */
 export function connectionTo(target: Target, endpoint: Endpoint): ServerConnection {
   return serverConnection({ target, requestTimeoutMs, clientName: 'fencepost-fault' }, endpoint);
 }
 
-/** Whether a server says that it follows the one that is reached at `endpoint`. */
+/** Whether the server replicates from `endpoint`, after NAT mapping. */
 export function isFollowing(
   { follows }: Pick<ReplicationFacts, 'follows'>,
   endpoint: Endpoint | undefined,
@@ -162,7 +163,7 @@ function notApplied(message: string, hint: string | undefined): FaultNotApplied 
   });
 }
 
-/** What the server says now; nothing known when it does not answer. */
+/** Queries the replication state. Fields are undefined if the server does not respond. */
 export async function factsOf(connection: ServerConnection): Promise<ReplicationFacts> {
   const [server, replication] = [
     await connection.send('INFO', 'server'),
@@ -192,7 +193,7 @@ function followed(host: string | undefined, port: string | undefined): Endpoint 
   return host === undefined || port === undefined ? undefined : { host, port: Number(port) };
 }
 
-/** The server names the first offset that it does not share, and -1 when it was never promoted. */
+/** INFO reports the first unshared offset, or -1 if the server was never promoted. */
 function historyBefore(
   replicationId: string | undefined,
   next: string | undefined,
@@ -201,19 +202,19 @@ function historyBefore(
   return { replicationId, offset: BigInt(next) - 1n };
 }
 
-/** What a server has under `key`, a replica of a Cluster, too; undefined: it does not answer. */
+/** Reads `key`, even from a Cluster replica. Returns undefined if the read fails. */
 export async function valueAt(
   { connection }: DataServer,
   key: string,
 ): Promise<{ readonly value: RedisValue } | undefined> {
   const pinned = await connection.pin();
-  // Outside a Cluster it is refused, and not needed.
+  // READONLY fails outside a Cluster, where it is not needed.
   await pinned.send('READONLY');
   const reply = await pinned.send('GET', key);
   return reply.outcome === 'ok' ? reply : undefined;
 }
 
-/** Why a new connection to `endpoint` is refused; undefined when it is let in. */
+/** The error from connecting to `endpoint`, or undefined on success. */
 export async function refusalAt(target: Target, endpoint: Endpoint): Promise<string | undefined> {
   const connection = connectionTo(target, endpoint);
   const failure = await connection.open();
@@ -221,7 +222,10 @@ export async function refusalAt(target: Target, endpoint: Endpoint): Promise<str
   return failure?.message;
 }
 
-/** Sends a command that must work. @throws {FaultNotApplied} with what the server answered */
+/**
+ * Sends a command that must succeed.
+ * @throws {FaultNotApplied} with the server's error
+ */
 export async function order(
   { name, connection }: Pick<DataServer, 'name' | 'connection'>,
   ...command: readonly [string, ...string[]]

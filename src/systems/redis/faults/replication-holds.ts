@@ -1,7 +1,6 @@
 /**
- * How the replication of some replicas is held. Outside a Cluster they follow through a proxy that lets
- * nothing through any more. In a Cluster nobody tells a replica whom to follow: there it signs on with
- * a password that its primary does not know, and is not let in.
+ * Blocks replication by routing replicas through a proxy that drops traffic. Cluster replicas
+ * cannot be rerouted, so they are given a wrong password instead.
  */
 import { FaultNotApplied } from '../../../domain/errors.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
@@ -13,7 +12,7 @@ import { factsOf, order, type DataServer, type Replicated } from './redis-server
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import { items } from '../client/replies.ts';
 
-/** The action itself; tests break it to see that the evidence notices. */
+/** Blocks replication. Tests replace it to verify the evidence checks. */
 export interface Holder {
   cut(proxy: WorkerProxy): void;
   refuse(replica: DataServer, primary: DataServer): Promise<void>;
@@ -31,16 +30,16 @@ export const holder: Holder = {
   },
 };
 
-/** Everything has arrived, and nothing is held yet. */
+/** The replicas are in sync, and replication is not blocked yet. */
 export interface PreparedHold {
   hold(): Promise<void>;
-  /** After a write: proof that it did not pass. */
+  /** Call after a write to prove that it was not replicated. */
   evidence(): Promise<readonly Evidence[]>;
-  /** Whoever still is a replica follows its primary again. */
+  /** Restores replication for servers that are still replicas. */
   lift(): Promise<void>;
 }
 
-/** @throws {FaultNotApplied} when the replicas do not follow */
+/** @throws {FaultNotApplied} if the replicas do not synchronize */
 export async function prepareHold(
   nodes: Replicated,
   cutOff: readonly DataServer[],
@@ -113,7 +112,7 @@ async function followByProxy(
   return proxy;
 }
 
-/** Before it is held everything must have arrived: a replica that copies anew takes more along. */
+/** Waits for all replicas to catch up, because a pending full sync would include later writes. */
 async function allFollow(
   { primary, replicas }: Replicated,
   { signal }: ServerFaultContext,
@@ -130,7 +129,7 @@ async function allFollow(
   });
 }
 
-/** Those that still follow through us; one that was promoted stays what it is. */
+/** Reconnects proxied replicas directly to the primary. Skips promoted ones. */
 async function followDirectly(
   primary: DataServer,
   throughUs: readonly DataServer[],
@@ -175,7 +174,7 @@ async function byRefusal(
   };
 }
 
-/** By which it signs on at its primary; empty: without one. */
+/** The replica's password for its primary, or an empty string. */
 async function passwordOf({ connection }: DataServer): Promise<string> {
   const reply = await connection.send('CONFIG', 'GET', 'masterauth');
   const [, value] = reply.outcome === 'ok' ? items(reply.value) : [];

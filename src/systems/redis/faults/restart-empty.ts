@@ -1,7 +1,6 @@
 /**
- * A Redis server without persistence is restarted: every lock and every fence counter on it is gone, and
- * whoever comes next may get the lock, with a fence that begins at 1 again. `down` is how long it is
- * away: longer than the longest lease, and nothing that it forgot was worth anything.
+ * Restarts a Redis server without its data. All locks are lost, and fencing tokens restart at 1. If
+ * the downtime (`down`) exceeds the longest lease, the lost locks would have expired anyway.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
@@ -13,7 +12,7 @@ import { hasKey, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
-/** How it is restarted; tests break it to see that the evidence notices. */
+/** Restarts the server. Tests replace it to verify the evidence checks. */
 export type Restarter = (one: OneRedis, downMs: number, signal: AbortSignal) => Promise<void>;
 
 const byKilling: Restarter = async ({ servers, name }, downMs, signal) => {
@@ -24,7 +23,7 @@ const byKilling: Restarter = async ({ servers, name }, downMs, signal) => {
 
 const answersWithinMs = 10_000;
 
-/** @param restart the injector instead of the shipped one */
+/** @param restart replaces the default injector */
 export function createRestartEmpty(restart: Restarter = byKilling): Fault {
   return {
     name: 'restart-empty',
@@ -73,7 +72,7 @@ async function beginRestart(context: FaultContext, restart: Restarter): Promise<
     const reported = async (): Promise<boolean> =>
       (has = await request((connection) => hasKey(connection, held.key))) !== undefined;
     await untilTrue(reported, answersWithinMs, signal);
-    // Its connection went down with the server.
+    // The restart closed the observer's connection.
     const looked = (): Promise<boolean> =>
       observer.state(lock).then(
         () => true,

@@ -1,7 +1,7 @@
 /**
- * A Redis server is killed and comes back with the data that `keep-data` kept: from a snapshot of then,
- * or because the tail of its append-only file was never on disk. What was granted since is forgotten,
- * and the counter of the fences goes back with it: told by the server itself, before and after.
+ * Kills a Redis server and restarts it with the data that `keep-data` saved, simulating a snapshot
+ * restore or a lost append-only file tail. Later grants are lost and the fencing counter decreases.
+ * Queries before and after the restart provide the evidence.
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
@@ -13,14 +13,17 @@ import { hasKey, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.
 import { untilTrue } from '../../../chaos/faults/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
-/** What is done to the data of the server while it is down; tests break it. @returns bytes lost */
+/**
+ * Rolls back a stopped server's data. Tests replace it.
+ * @returns bytes lost
+ */
 export type Ager = (data: string, lost: 'snapshot' | 'aof-tail') => number;
 
 const byFiles: Ager = (data, lost) => (lost === 'snapshot' ? putBack(data) : cutTail(data));
 const routes = ['snapshot', 'aof-tail'] as const;
 const answersWithinMs = 10_000;
 
-/** @param age the injector instead of the shipped one */
+/** @param age replaces the default injector */
 export function createRestartOlder(age: Ager = byFiles): Fault {
   return {
     name: 'restart-older',
@@ -38,11 +41,11 @@ export function createRestartOlder(age: Ager = byFiles): Fault {
 
 export const restartOlder: Fault = createRestartOlder();
 
-/** What the server says of itself and of the lock. */
+/** The server's run ID and lock state. */
 interface Reported {
   readonly runId: string | undefined;
   readonly has: boolean | undefined;
-  /** The counter of the fences; undefined: there is none. */
+  /** The fencing counter, if any. */
   readonly counter: bigint | undefined;
 }
 
@@ -75,7 +78,7 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
       signal,
     );
     connection.close();
-    // Its connection went down with the server.
+    // The restart closed the observer's connection.
     const looked = (): Promise<boolean> =>
       observer.state(lock).then(
         () => true,

@@ -1,4 +1,4 @@
-/** A Redis Cluster of three primaries with a replica each, made of six servers by commands. */
+/** Builds a Redis Cluster of three primaries with one replica each. */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../../domain/errors.ts';
@@ -8,7 +8,7 @@ import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from '.
 
 const primaries = 3;
 const slots = 16_384;
-/** Fixed by the server: the bus listens this much above the port. */
+/** Redis adds this offset to the client port to get the cluster bus port. */
 const busOffset = 10_000;
 const joinDeadlineMs = 20_000;
 
@@ -25,7 +25,7 @@ export async function planRedisCluster(deployment: LabDeployment): Promise<LabPl
         directives: [
           ...dataDirectives(deployment),
           ['cluster-enabled', 'yes'],
-          // Outside the data directory: a node that lost its data still knows who it is.
+          // Outside the data directory, so that a node keeps its identity after data loss.
           ['cluster-config-file', join(deployment.folder, name, 'nodes.conf')],
           ['cluster-node-timeout', '1500'],
           ...(deployment.tls === undefined ? [] : [['tls-cluster', 'yes'] as const]),
@@ -59,7 +59,7 @@ async function joinNodes(deployment: LabDeployment, ports: readonly number[]): P
   }
 }
 
-/** Equal shares, in order. */
+/** Divides the slots into equal consecutive ranges. */
 function slotsOf(primary: number): readonly string[] {
   const from = Math.round((slots * primary) / primaries);
   const to = Math.round((slots * (primary + 1)) / primaries);
@@ -71,12 +71,12 @@ async function idOf(deployment: LabDeployment, port: number): Promise<string> {
   return /\b[0-9a-f]{40}\b/.exec(answer)?.[0] ?? '';
 }
 
-/** Asked again until the gossip has brought the primary's id. */
+/** Retries until the node has learned the primary's ID through gossip. */
 async function replicate(deployment: LabDeployment, port: number, primary: string): Promise<void> {
   const deadline = Date.now() + joinDeadlineMs;
   for (;;) {
     const answer = await request(deployment, port, [['CLUSTER', 'REPLICATE', primary]]);
-    // The first OK may be that of AUTH, the last is that of QUIT.
+    // Check for errors, because an OK may be the reply to AUTH.
     if (!/^-/m.test(answer)) return;
     if (Date.now() > deadline) throw notJoined(answer);
     await delay(25);

@@ -10,7 +10,7 @@ export async function planRedis(deployment: LabDeployment): Promise<LabPlan> {
   return { target: labUrl(deployment, ['redis', 'rediss'], [port]), servers, isTogether };
 }
 
-/** Servers that know nothing of each other. */
+/** Independent servers without replication. */
 export async function planRedlock(deployment: LabDeployment): Promise<LabPlan> {
   const servers: ServerPlan[] = [];
   for (let number = 1; number <= deployment.spec.members; number += 1) {
@@ -55,8 +55,8 @@ export async function planReplicated(
 const confirmWithinMs = 500;
 
 /**
- * Whether every replica has confirmed something of its primary. That a replica is online is not
- * enough: the first that it is sent it may get late, and a WAIT right then would find too few.
+ * Whether every replica has acknowledged a write. An online replica may receive its first write
+ * late, so an immediate WAIT could count too few.
  */
 async function confirm(
   deployment: LabDeployment,
@@ -65,7 +65,7 @@ async function confirm(
 ): Promise<boolean> {
   if (replicas === 0) return true;
   const answer = await request(deployment, port, [
-    // Goes to the replicas, and leaves no key.
+    // PUBLISH is replicated but creates no key.
     ['PUBLISH', 'fencepost-lab', 'together'],
     ['WAIT', String(replicas), String(confirmWithinMs)],
   ]);

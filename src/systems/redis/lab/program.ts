@@ -5,7 +5,7 @@ import type { ServerProgram } from '../../../lab/recipe.ts';
 
 export const redisProgram: ServerProgram = {
   name: 'redis',
-  // The program itself is in redis-tools; redis-server holds a link to it.
+  // The binary is in redis-tools. redis-server contains a link to it.
   debianPackages: { needed: ['redis-server', 'redis-tools'], wanted: [], dependencies: true },
   homebrewName: 'redis',
   location: 'redis-server on PATH',

@@ -1,7 +1,7 @@
 /** Sends commands to a lab's Redis server without a client library. */
 import { querySocket } from '../../../lab/wire.ts';
 
-/** Redis commands in one pipeline; returns the raw replies, one after the other. */
+/** Pipelines the commands and returns the concatenated raw replies. */
 export function queryRedis(
   port: number,
   commands: readonly (readonly string[])[],
@@ -11,7 +11,7 @@ export function queryRedis(
     (words) =>
       `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`,
   );
-  // Not ended by QUIT: a sentinel does not know it.
+  // Count replies, because sentinels do not support QUIT.
   return querySocket(
     port,
     encoded.join(''),
@@ -20,7 +20,7 @@ export function queryRedis(
   );
 }
 
-/** Whether the text (a character a byte) holds so many complete replies. */
+/** Whether `text`, with one character per byte, contains `wanted` complete replies. */
 function holdsReplies(text: string, wanted: number): boolean {
   let [at, missing] = [0, wanted];
   while (missing > 0) {
@@ -30,7 +30,7 @@ function holdsReplies(text: string, wanted: number): boolean {
     at = end + 2;
     missing -= 1;
     if (kind === '$' && size >= 0) at += size + 2;
-    // The members of an array come as replies of their own.
+    // Count each array element as another reply.
     if (kind === '*' && size > 0) missing += size;
   }
   return at <= text.length;

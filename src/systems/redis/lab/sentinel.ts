@@ -34,7 +34,7 @@ export async function planRedisSentinel(deployment: LabDeployment): Promise<LabP
   };
 }
 
-/** Quick to notice: a lab's servers are on this very machine. */
+/** Timeouts are short because all lab servers are local. */
 function sentinelDirectives({ spec }: LabDeployment, port: number): readonly Directive[] {
   const password = spec.options['requirepass'];
   const user = spec.options['user'];
@@ -53,7 +53,7 @@ function sentinelDirectives({ spec }: LabDeployment, port: number): readonly Dir
   ];
 }
 
-/** The reply is a list of names and values, each on a line of its own. */
+/** The reply has alternating names and values on separate lines. */
 function isComplete(answer: string): boolean {
   const field = (name: string): string | undefined =>
     new RegExp(`\\r\\n${name}\\r\\n\\$\\d+\\r\\n([^\\r]*)`).exec(answer)?.[1];

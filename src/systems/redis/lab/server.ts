@@ -1,23 +1,23 @@
-/** One redis-server of a lab, whatever its part: configuration, readiness, and how it is asked. */
+/** Configuration, readiness checks and queries for a lab's redis-server in any role. */
 import { join } from 'node:path';
 import type { LabDeployment, ServerPlan } from '../../../lab/plan.ts';
 import { requireProgram } from '../../../lab/programs.ts';
 import { findRedis } from './program.ts';
 import { queryRedis } from './query.ts';
 
-/** One line of a configuration: a name may occur several times. */
+/** One configuration line. Names may repeat. */
 export type Directive = readonly [name: string, value: string];
 
 export interface RedisPart {
   readonly name: string;
   readonly port: number;
   readonly otherPorts?: Readonly<Record<string, number>>;
-  /** Beside bind, port and TLS. A sentinel has no data directory of its own. */
+  /** In addition to the bind, port, TLS and dir directives. */
   readonly directives: readonly Directive[];
   readonly sentinel?: boolean;
 }
 
-/** Survives SIGKILL with its data (the page cache keeps what was written); no fsync is waited for. */
+/** Data survives SIGKILL in the page cache, so fsync is not needed. */
 const dataDefaults = {
   save: '',
   appendonly: 'yes',
@@ -25,12 +25,12 @@ const dataDefaults = {
   'repl-diskless-sync-delay': '0',
 };
 
-/** Configuration of a server that holds data: the lab's defaults, then the person's options. */
+/** A data server's configuration: the lab's defaults, overridden by the user's options. */
 export function dataDirectives({ spec }: LabDeployment): readonly Directive[] {
   const password = spec.options['requirepass'];
   return [
     ...Object.entries({ ...dataDefaults, ...spec.options }),
-    // A replica signs on as the default user.
+    // A replica authenticates as the default user.
     ...(password === undefined ? [] : [['masterauth', password] as const]),
   ];
 }
@@ -79,8 +79,8 @@ function portDirectives({ tls }: LabDeployment, port: number): readonly Directiv
 }
 
 /**
- * Sends commands, signed on where the lab has a password; returns the raw replies. While a server
- * loads its data it answers everything with LOADING.
+ * Sends commands, after AUTH if the lab has a password, and returns the raw replies. A server that
+ * is loading its data replies with LOADING.
  */
 export function request(
   { spec, tls }: LabDeployment,
@@ -92,12 +92,12 @@ export function request(
   return queryRedis(port, [...auth, ...commands], tls !== undefined);
 }
 
-/** Whether the account of the lab is not let in: then nothing can be asked, and nothing waited for. */
+/** Whether the lab's account was denied access, which makes readiness checks impossible. */
 export function isLockedOut(answer: string): boolean {
   return /^-(NOAUTH|NOPERM|WRONGPASS)/m.test(answer);
 }
 
-/** `scheme://127.0.0.1:port,…/path?ca=…`, by which clients reach the lab. */
+/** The lab's client URL: `scheme://127.0.0.1:port,…/path?ca=…`. */
 export function labUrl(
   { tls }: LabDeployment,
   [clear, secured]: readonly [clear: string, secured: string],

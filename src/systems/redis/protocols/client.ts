@@ -1,16 +1,14 @@
-/**
- * What the Redis protocols share: running a script as one request, and telling lock requests apart on the wire.
- */
+/** Script execution and request classification for the Redis protocols. */
 import type { Reply, WireFormat } from '../../../chaos/protocol/protocol.ts';
 import type { RequestFrame } from '../../../proxy/framing.ts';
 import { respFraming } from '../framing.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisArgument, RedisSender } from '../client/outcomes.ts';
 
-/** A script's answer: its first word and the rest. */
+/** A script's status word and remaining values. */
 export type ScriptReply = Reply<{ readonly word: string; readonly rest: readonly RedisValue[] }>;
 
-/** EVAL with the whole text: never NOSCRIPT, never a second request. */
+/** Uses EVAL rather than EVALSHA, so NOSCRIPT never forces a second request. */
 export async function runScript(
   connection: Pick<RedisSender, 'send'>,
   script: string,
@@ -24,7 +22,7 @@ export async function runScript(
   return { outcome: 'unknown', code: 'bad-reply', detail: 'the script returned no status' };
 }
 
-/** Milliseconds of a PTTL reply; 0 when the key has none or is gone. */
+/** A PTTL reply in ms, or 0 if the key is absent or has no TTL. */
 export function ttlOf(value: RedisValue): number {
   return typeof value === 'bigint' && value > 0n ? Number(value) : 0;
 }
@@ -36,7 +34,7 @@ const markers = [
   ['-- fencepost:release', 'release'],
 ] as const;
 
-/** RESP requests by the marker that opens each script; `SET … NX` is an acquire as well. */
+/** Classifies requests by the marker at the start of each script. SET counts as an acquire. */
 export const redisWire: WireFormat = {
   framing: respFraming,
   requestAction({ bytes }: RequestFrame) {

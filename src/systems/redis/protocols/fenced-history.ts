@@ -1,4 +1,4 @@
-/** The stream of grants and releases that the fenced Redis protocols write: their ordered witness. */
+/** Reads the stream in which the fenced Redis protocols record grants and releases in order. */
 import { fencedEntryTypes, fencedHistoryLength, fencedKeys } from '../conventions/fenced-layout.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { ObservedEnd, ObservedGrant } from '../../../chaos/protocol/protocol.ts';
@@ -34,7 +34,7 @@ export function grantsIn(entries: readonly HistoryEntry[]): readonly ObservedGra
     .map(({ owner, fence, order }) => ({ owner, fence, order }));
 }
 
-/** How the grant of `owner` ended: by the stream, and where that is silent by the polls of it. */
+/** Determines how the grant of `owner` ended from the stream, falling back to polls. */
 export function endIn(
   entries: readonly HistoryEntry[],
   owner: OwnerToken,
@@ -67,13 +67,13 @@ function toEntry(value: RedisValue): readonly HistoryEntry[] {
   return [{ order: streamOrder(id), type, owner, fence }];
 }
 
-/** A stream id `ms-n` as one growing number below 2^63: no millisecond has a million entries. */
+/** Converts a stream ID `ms-n` to an ordered 63-bit number. Assumes n < 2^20. */
 function streamOrder(id: string): bigint {
   const [ms = '0', sequence = '0'] = id.split('-');
   return (BigInt(ms) << 20n) | BigInt(sequence);
 }
 
-/** A fence as Redis writes it; undefined for anything else. */
+/** Parses a fencing token. Returns undefined if it is invalid. */
 export function toFence(value: RedisValue): bigint | undefined {
   return typeof value === 'string' && /^\d+$/.test(value) ? BigInt(value) : undefined;
 }

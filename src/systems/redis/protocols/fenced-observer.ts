@@ -45,7 +45,7 @@ class FencedObserver extends RedisObserver<LockTrack> {
   }
 
   cleanUp(prefix: string): Promise<void> {
-    // The three keys of a lock share what comes before its name.
+    // All three keys of a lock have the same prefix.
     const [before = ''] = fencedKeys('|').lock.split('|');
     return unlinkByPrefix(this.connections[0], `${before}${prefix}`);
   }

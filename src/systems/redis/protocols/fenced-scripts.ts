@@ -1,8 +1,8 @@
 /**
- * Lua of the fenced Redis protocol: each operation is one script, so one atomic step. Every script
- * reads all its keys before it writes, so that WRONGTYPE leaves nothing half done, and opens with a
- * marker by which a proxy tells requests apart. Times are epoch ms by the server's TIME.
- * The broken ones are controls: scenarios must catch them.
+ * Lua scripts of the fenced Redis protocol, one per atomic operation. Each reads all its keys
+ * before writing, so WRONGTYPE cannot cause a partial update. Each starts with a marker that
+ * identifies it to a proxy. Times are server epoch ms. Broken variants are controls that scenarios
+ * must detect.
  */
 import {
   fencedEntryFields as entry,
@@ -21,7 +21,7 @@ const log = (what: string, owner: string, fence: string): string =>
   `redis.call('XADD', KEYS[3], 'MAXLEN', '~', '${fencedHistoryLength}', '*',
   '${entry.type}', '${what}', '${entry.owner}', ${owner}, '${entry.fence}', ${fence}, '${entry.at}', now)`;
 
-/** `takeFence` is Lua that sets `fence` to the number of this grant, as a string. */
+/** `takeFence` is Lua that sets `fence` to the grant's fencing token, as a string. */
 const acquireWith = (
   takeFence: string,
   expire = `redis.call('PEXPIRE', KEYS[1], ARGV[2])`,
@@ -45,15 +45,15 @@ const raiseFence = `redis.call('INCR', KEYS[2]); fence = redis.call('GET', KEYS[
 
 export const acquire = acquireWith(raiseFence);
 
-/** Broken: the record lives for ever until a second request gives it a time to live. */
+/** Broken: the record has no TTL until a second request sets one. */
 export const acquireWithoutExpiry = acquireWith(raiseFence, '');
 
-/** Broken: every grant carries the number of the first. */
+/** Broken: every grant gets the same fencing token. */
 export const acquireSameFence = acquireWith(
   `redis.call('SETNX', KEYS[2], '1'); fence = redis.call('GET', KEYS[2])`,
 );
 
-/** Broken: the number was taken by \`takeFence\` in a request of its own, long before the grant. */
+/** Broken: the fencing token comes from an earlier `takeFence` request. */
 export const acquireWithGivenFence = acquireWith(`fence = ARGV[3]`);
 
 export const takeFence = `-- fencepost:acquire
@@ -70,7 +70,7 @@ if owner ~= ARGV[1] then return {'not-owner'} end
 return {'ok', fence, redis.call('PTTL', KEYS[1])}`;
 
 const ownerCheck = `if owner ~= ARGV[1] or fence ~= ARGV[2] then return {'not-owner'} end`;
-/** What a missing check looks like: whoever holds it, if only somebody does. */
+/** Omits the owner check: any holder passes. */
 const existenceCheck = `if not owner then return {'not-owner'} end`;
 
 const renewWith = (check: string, extend: string): string => `-- fencepost:renew
@@ -81,16 +81,18 @@ ${check}
 ${extend}
 return {'ok', redis.call('PTTL', KEYS[1])}`;
 
-/** PEXPIRE first: a full server refuses a HSET, unless the script has written before. */
+/**
+ * PEXPIRE comes first, because a full server rejects HSET unless the script has already written.
+ */
 const extend = `redis.call('PEXPIRE', KEYS[1], ARGV[3])
 redis.call('HSET', KEYS[1], '${field.leaseMs}', ARGV[3])`;
 
 export const renew = renewWith(ownerCheck, extend);
 
-/** Broken: lengthens whoever's lease. */
+/** Broken: extends any holder's lease. */
 export const renewAnyone = renewWith(existenceCheck, extend);
 
-/** Broken: writes the record anew and forgets its time to live, as SET without PX does. */
+/** Broken: rewrites the record without its TTL, like SET without PX. */
 export const renewDroppingTtl = renewWith(
   ownerCheck,
   `local record = redis.call('HGETALL', KEYS[1])
@@ -98,7 +100,7 @@ redis.call('DEL', KEYS[1])
 redis.call('HSET', KEYS[1], unpack(record))`,
 );
 
-/** Broken: a record that has gone is written again, as by SET where only XX or PEXPIRE is right. */
+/** Broken: recreates a missing record, like SET without XX. */
 export const renewReCreating = renewWith(
   `if owner and owner ~= ARGV[1] then return {'not-owner'} end
 ${serverNow}`,
@@ -119,7 +121,7 @@ return {'ok'}`;
 
 export const release = releaseWith(ownerCheck);
 
-/** Broken: deletes whoever's record; also the second half of check-then-delete. */
+/** Broken: deletes any holder's record. Also the second step of check-then-delete. */
 export const releaseAnyone = releaseWith(existenceCheck);
 
 export const observe = `-- fencepost:observe

@@ -1,7 +1,7 @@
 /**
- * The fenced Redis protocol: a grant record with a TTL, a counter that gives each grant a larger
- * number, and a stream of grants, all written by one script. The fence lives on the same server as
- * the lock: a failover that loses writes can take it back, too.
+ * The fenced Redis protocol. One script writes a grant record with a TTL, a fencing counter and a
+ * history stream. The counter is on the lock's server, so a failover that loses writes can roll it
+ * back.
  */
 import { removeFenced } from './interventions.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';

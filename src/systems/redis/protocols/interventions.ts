@@ -1,4 +1,4 @@
-/** What an operator can do to a Redis lock past its holder: delete its key. */
+/** Deletes a Redis lock without its holder's knowledge, as an operator might. */
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { textToBytes } from '../../../domain/text.ts';
 import type { Intervention } from '../../../chaos/protocol/protocol.ts';
@@ -6,7 +6,7 @@ import { read } from './observer.ts';
 import { items } from '../client/replies.ts';
 import { connectToTarget } from '../client/routing.ts';
 
-/** Leaves no release in the history: to the protocol it is a key that has gone. */
+/** Writes no release entry to the history. */
 const removeIfOwned = `-- fencepost:intervene
 -- KEYS: lock. ARGV: owner, field of the owner in a hash or ''. Returns {} when it is not the
 -- owner's, else {pttl before, keys deleted, keys left}.
@@ -36,8 +36,8 @@ function removeKey(keyOf: (lock: string) => string, field: string): Intervention
   };
 }
 
-/** Of the lock that is a string. */
+/** Removes a string lock. */
 export const removeString = removeKey((lock) => lock, '');
 
-/** Of the fenced lock: its counter and history stay. */
+/** Removes a fenced lock, keeping its counter and history. */
 export const removeFenced = removeKey((lock) => fencedKeys(lock).lock, fencedFields.owner);

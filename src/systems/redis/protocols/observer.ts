@@ -105,7 +105,7 @@ export async function serverTime(connection: TargetConnection): Promise<number> 
   return Number(seconds) * 1000 + Math.floor(Number(micros) / 1000);
 }
 
-/** Connections but our own, on every server of the connection; with `clientName`: those called so. */
+/** Lists the other connections on each server, optionally filtered by `clientName`. */
 async function connectionsOf(
   connection: TargetConnection,
   clientName: string | undefined,
@@ -127,7 +127,7 @@ async function clientsOf(
   if (own.outcome !== 'ok' || list.outcome !== 'ok' || typeof list.value !== 'string') {
     return undefined;
   }
-  // Line ends arrive escaped, as everything from the server does.
+  // Line endings are escaped, as in all server text.
   return list.value.split('\\n').flatMap((line) => {
     const id = /(?:^| )id=(\d+)/.exec(line)?.[1];
     const address = /(?:^| )addr=(\S+)/.exec(line)?.[1];
@@ -137,10 +137,10 @@ async function clientsOf(
   });
 }
 
-/** Names of connections by which Redis servers and sentinels, and this program, talk to a server. */
+/** Connection names used by sentinels and fencepost. */
 const notOthers = /^(?:sentinel-|fencepost)/;
 
-/** Connections on every server, and keys on every one that has some, in all databases. */
+/** Counts connections on all servers, and keys in all databases of the primaries. */
 async function surroundingsOf(connections: readonly TargetConnection[]): Promise<Surroundings> {
   const servers = (await Promise.all(connections.map((connection) => connection.servers()))).flat();
   const primaries = (
@@ -210,7 +210,7 @@ async function unlinkMatching(
     const [next, keys] = items(page);
     cursor = typeof next === 'string' ? next : '0';
     const names = items(keys).filter((key) => typeof key === 'string');
-    // Key by key: in a cluster a command takes only keys of one slot, whose node may have changed.
+    // One key per command: Cluster commands are limited to one slot, which may have moved.
     await Promise.all(names.map((name) => read(connection.send('UNLINK', name), 'UNLINK')));
   } while (cursor !== '0');
 }
@@ -221,14 +221,14 @@ export interface Poll {
   readonly owner: OwnerToken | undefined;
   /** Undefined: no TTL, or no record. */
   readonly ttlMs: number | undefined;
-  /** Lease as granted or last renewed, where the record says: less than that left has fallen. */
+  /** The lease length at the last grant or renewal, if the record stores it. */
   readonly leaseMs: number | undefined;
 }
 
 interface Seen {
   first: Poll;
   last: Poll;
-  /** The time left was seen to run down: between two polls, or below the lease in the record. */
+  /** Whether the TTL decreased between two polls, or was below the stored lease length. */
   fell: boolean;
   /** First poll that no longer showed this owner. */
   goneAtMs: number | undefined;
@@ -238,7 +238,7 @@ function hasFallen(poll: Poll, fromMs: number | undefined): boolean {
   return poll.ttlMs !== undefined && poll.ttlMs < (fromMs ?? -Infinity);
 }
 
-/** Remembers what the polls of one lock showed of each owner. */
+/** Tracks the poll results of one lock for each owner. */
 export class LockTrack {
   readonly #seen = new Map<OwnerToken, Seen>();
 
@@ -263,7 +263,7 @@ export class LockTrack {
     return [...this.#seen.keys()];
   }
 
-  /** How the polls say the hold of `owner` ended, deletions by a release left aside. */
+  /** Infers from polls how the grant of `owner` ended. Releases are not distinguished. */
   end(owner: OwnerToken): {
     readonly cause: 'expired' | 'removed-early' | 'unknown';
     readonly witness: string;

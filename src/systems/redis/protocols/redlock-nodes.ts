@@ -1,4 +1,4 @@
-/** Connections to the independent servers of a Redlock, asked all at once, each with a small deadline. */
+/** Connections to the Redlock servers, which are queried in parallel with a short timeout. */
 import { TargetError, UsageError } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { runScript, type ScriptReply } from './client.ts';
@@ -9,23 +9,22 @@ import {
   type ServerConnection,
 } from '../client/outcomes.ts';
 
-/** A server that is slow must not use up the lease while the others have answered. */
+/** Divides the request timeout so that one slow server cannot use up the lease. */
 const deadlineShare = 3;
 
 export class RedlockNodes {
-  /** In the order of the target. The first keeps what must be in one place. */
+  /** In target order. The first server stores any state that must be centralized. */
   readonly connections: readonly [ServerConnection, ...ServerConnection[]];
 
   constructor(connections: readonly [ServerConnection, ...ServerConnection[]]) {
     this.connections = connections;
   }
 
-  /** The least number of servers that no two holders can have at once. */
   get majority(): number {
     return Math.floor(this.connections.length / 2) + 1;
   }
 
-  /** One script on every server; the replies in the order of the servers. */
+  /** Runs a script on every server and returns the replies in server order. */
   script(
     script: string,
     keys: readonly string[],
@@ -43,8 +42,8 @@ export class RedlockNodes {
 
 /**
  * Connects to all servers of the target.
- * @throws {UsageError} `protocol-target` when the target is no `redlock://`
- * @throws {TargetError | PermissionError} when fewer than a majority can be reached
+ * @throws {UsageError} `protocol-target` if the target is not `redlock://`
+ * @throws {TargetError | PermissionError} if fewer than a majority are reachable
  */
 export async function openRedlockNodes(options: ClientOptions): Promise<RedlockNodes> {
   const { target, requestTimeoutMs } = options;

@@ -1,7 +1,6 @@
 /**
- * Observer of Redlock: reads every server directly, and says who has a majority. A server that
- * cannot be read counts as one that does not have the lock; without a majority of readable ones
- * nothing can be said.
+ * The Redlock observer reads every server and reports the owner with a majority. An unreadable
+ * server counts as not having the lock. A majority must be readable.
  */
 import { TargetError } from '../../../domain/errors.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
@@ -32,7 +31,7 @@ export async function observeRedlock(
 /** The record on one server. */
 interface Part {
   readonly server: number;
-  /** By the clock of that server, epoch ms. */
+  /** Epoch ms by that server's clock. */
   readonly atMs: number;
   readonly owner: OwnerToken | undefined;
   /** Infinity without a TTL. */
@@ -71,7 +70,7 @@ class RedlockObserver extends RedisObserver<RedlockTrack> {
     if (parts.length < majority) throw unreadable(`lock ${lock}`, parts.length, connections.length);
     const holders = byOwner(parts);
     const [owner, ttls = []] = [...holders].find(([, held]) => held.length >= majority) ?? [];
-    // The majority is lost when the least needed of its records goes.
+    // The lease ends when fewer than a majority of the records remain.
     const ttlMs = finite([...ttls].sort((a, b) => b - a)[majority - 1] ?? Infinity);
     if (owner !== undefined) {
       track.held(owner);
@@ -94,7 +93,7 @@ class RedlockObserver extends RedisObserver<RedlockTrack> {
   }
 }
 
-/** The first server lists the grants in order, with their numbers. */
+/** Reads the ordered grants and their fencing tokens from the first server. */
 class FencedRedlockObserver extends RedlockObserver {
   readonly #fences = new Map<OwnerToken, FencingToken>();
 

@@ -1,7 +1,7 @@
 /**
- * Lua of Redlock: on each server the lock is a string with the owner token and a TTL, as
- * redis-string-scripts.ts has it. The fenced variant keeps its counter and the list of grants on
- * the first server alone: counters of several servers give no common order.
+ * Lua scripts for Redlock. Each server stores the owner token in a string with a TTL (see
+ * string-scripts.ts). The fenced variant keeps its counter and history only on the first server,
+ * because independent counters have no common order.
  */
 import {
   fencedEntryFields as entry,
@@ -22,10 +22,10 @@ redis.call('XADD', ${stream}, 'MAXLEN', '~', '${fencedHistoryLength}', '*', '${e
   '${entry.owner}', ARGV[1], '${entry.fence}', ${fence},
   '${entry.at}', t[1] * 1000 + math.floor(t[2] / 1000))`;
 
-/** How far back an owner's own number is looked for. */
+/** The number of history entries searched for an owner's existing fencing token. */
 const maxEntriesSearched = 100;
 
-/** `takeFence` is Lua that sets `fence` to the number of this grant, as a string. */
+/** `takeFence` is Lua that sets `fence` to the grant's fencing token, as a string. */
 const fenceWith = (takeFence: string): string => `-- fencepost:fence
 -- KEYS: fence counter, history stream. ARGV: owner [, fence]. Returns {'ok', fence}: a new number,
 -- or the one that this owner got for the hold it has not released.
@@ -44,12 +44,12 @@ return {'ok', fence}`;
 
 export const fence = fenceWith(`redis.call('INCR', KEYS[1]); fence = redis.call('GET', KEYS[1])`);
 
-/** Broken: every grant carries the number of the first. */
+/** Broken: every grant gets the same fencing token. */
 export const sameFence = fenceWith(
   `redis.call('SETNX', KEYS[1], '1'); fence = redis.call('GET', KEYS[1])`,
 );
 
-/** Broken: the number was taken by \`takeFence\`, before the first server was requested the lock. */
+/** Broken: the fencing token comes from a `takeFence` request before the acquire. */
 export const givenFence = fenceWith(`fence = ARGV[2]`);
 
 export const takeFence = `-- fencepost:fence
@@ -69,5 +69,5 @@ return {'ok'}`;
 /** The release on the first server of the fenced variant. */
 export const loggedRelease = loggedReleaseWith(`if owner ~= ARGV[1] then return {'not-owner'} end`);
 
-/** Broken: deletes whoever's record. */
+/** Broken: deletes any holder's record. */
 export const loggedReleaseAnyone = loggedReleaseWith(`if not owner then return {'not-owner'} end`);

@@ -1,6 +1,6 @@
 /**
- * How a Redlock hold ended, reported server by server: each has a clock of its own and is read at an
- * instant of its own, so a deadline seen on one says nothing about the moment on another.
+ * Determines how a Redlock grant ended. Each server is tracked separately, because their clocks and
+ * read times are not comparable.
  */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { LockTrack, type Poll } from './observer.ts';
@@ -25,14 +25,14 @@ export class RedlockTrack {
     this.#holders.add(owner);
   }
 
-  /** Owners that a poll found on a majority, in the order in which they were first found there. */
+  /** Owners seen on a majority, in order of first appearance. */
   owners(): readonly OwnerToken[] {
     return [...this.#holders];
   }
 
   /**
-   * Removed early when early removals alone left no majority; expired when a majority outlived them
-   * and is gone since its TTLs ran out.
+   * Returns `removed-early` if early removals alone broke the majority, and `expired` if it lasted
+   * until TTLs ran out.
    */
   end(owner: OwnerToken): ReturnType<LockTrack['end']> {
     const seen = this.#servers.filter((track) => track.owners().includes(owner));

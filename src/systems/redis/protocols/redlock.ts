@@ -1,7 +1,7 @@
 /**
- * Redlock: the same owner token on a majority of independent Redis servers, for what is left of the
- * lease after the time that the acquire took. The plain one has no fence. The fenced one takes its
- * number from the first server once it has the majority, so it lives and dies with that server.
+ * Redlock stores one owner token on a majority of independent Redis servers. A grant is valid for
+ * the lease minus the acquire time. The plain variant has no fencing token. The fenced variant gets
+ * one from the first server after reaching a majority, so it depends on that server.
  * https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
  */
 import { fencedKeys } from '../conventions/fenced-layout.ts';
@@ -88,13 +88,13 @@ export const redlockFenced: LockProtocol = {
   observe: (context) => observeRedlock(context, true),
 };
 
-/** What the servers said, counted. */
+/** A tally of the servers' replies. */
 interface Count {
   readonly ok: number;
-  /** The script itself refused: another's, or gone. */
+  /** Servers on which the lock is absent or has another owner. */
   readonly refused: number;
   readonly unknown: number;
-  /** Shortest time left on those that said ok, in ms. */
+  /** The shortest TTL among successful replies. */
   readonly ttlMs: number;
   readonly busy: boolean;
 }
@@ -111,7 +111,7 @@ function countOf(replies: readonly ScriptReply[]): Count {
   };
 }
 
-/** Clocks of servers run apart, and the shortest expiry is a millisecond: as the algorithm says. */
+/** The algorithm's allowance for clock drift and millisecond expiry precision. */
 function driftMs(leaseMs: number): number {
   return leaseMs * 0.01 + 2;
 }
@@ -159,7 +159,7 @@ class RedlockClient implements LockClient {
     return this.#giveUp(request, replies, code);
   }
 
-  /** The grant, or the code of why a majority is not enough. */
+  /** Completes a majority grant, or returns an error code. */
   async #grant(
     { lock, owner }: AcquireRequest,
     startNs: bigint,
@@ -197,8 +197,8 @@ class RedlockClient implements LockClient {
   }
 
   /**
-   * Takes back what was granted, on every server, also where the acquire failed or timed out. What
-   * was requested without an answer, and not found by the clean-up, may still arrive.
+   * Rolls back on every server, even where the acquire failed or timed out. An unanswered acquire
+   * that the rollback did not find may still arrive.
    */
   async #giveUp(
     { lock, owner }: AcquireRequest,
@@ -242,7 +242,8 @@ class RedlockClient implements LockClient {
     const args = [textToBytes(grant.owner), leaseMs];
     const count = countOf(await this.#nodes.script(script, [lock], args));
     if (count.ok >= this.#nodes.majority) {
-      // The variant without a TTL believes what it requested, as its real counterparts do.
+      // The variant that drops the TTL assumes the requested lease, as real clients with this bug
+      // do.
       const ttlMs = script === record.renewDroppingTtl ? leaseMs : count.ttlMs;
       return { outcome: 'ok', grantedTtlMs: Math.max(0, Math.floor(ttlMs - driftMs(ttlMs))) };
     }
@@ -265,7 +266,7 @@ class RedlockClient implements LockClient {
     const count = countOf(await this.#releaseEverywhere(lock, grant, blind));
     const { connections, majority } = this.#nodes;
     if (count.refused > connections.length - majority) return notOwner();
-    // A majority lacks it: nobody holds it any more, whatever the others have.
+    // The lock is released once a majority no longer has the record.
     if (count.ok + count.refused >= majority) return { outcome: 'ok' };
     return this.#tooFew(count);
   }
@@ -283,7 +284,9 @@ class RedlockClient implements LockClient {
     ]);
   }
 
-  /** No majority said yes: gone if a majority cannot have it, else it hangs on who was silent. */
+  /**
+   * The outcome without a majority: `not-owner` if refusals rule one out, else unknown or failed.
+   */
   #tooFew(count: Count): Reply<never> {
     const { connections, majority } = this.#nodes;
     const detail = `${count.ok} of ${connections.length} servers accepted, ${count.refused} refused`;

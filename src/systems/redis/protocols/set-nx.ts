@@ -1,7 +1,7 @@
 /**
- * The plain Redis lock: SET NX PX with a random owner token, compare-and-delete by script. It has
- * no fence, so nothing stops the late write of a paused owner; and no record of past grants, so its
- * observer knows only what it happened to see.
+ * The plain Redis lock: SET NX PX with a random owner token, and a compare-and-delete script.
+ * Without a fencing token, nothing rejects a stale holder's write. Without a history, the observer
+ * relies on polls.
  */
 import { textToBytes } from '../../../domain/text.ts';
 import {
@@ -51,7 +51,7 @@ export class SetNxClient extends ScriptClient {
     grantArgs: ({ owner }) => [textToBytes(owner)],
   };
 
-  /** Unlike a fenced acquire, a repetition with the same token is `busy`: SET NX cannot tell. */
+  /** Unlike a fenced acquire, a retry with the same token is `busy`: SET NX ignores the owner. */
   acquire(request: AcquireRequest): Promise<GrantReply> {
     return this.poll(request, () => this.#set(request));
   }

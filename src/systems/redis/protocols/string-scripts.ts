@@ -1,6 +1,6 @@
 /**
- * Lua of locks that are one string, the owner token, with a TTL: one script a step. Each opens with
- * a marker by which a proxy tells requests apart. The broken ones are controls.
+ * Lua scripts for locks that store the owner token in a string with a TTL. Each starts with a
+ * marker that identifies it to a proxy. Broken variants are controls.
  */
 export const confirm = `-- fencepost:confirm
 -- KEYS: lock. ARGV: owner. Returns {'ok', pttl} or {'not-owner'}.
@@ -24,13 +24,13 @@ return {'ok'}`;
 
 export const renew = renewWith(ownerCheck, `redis.call('PEXPIRE', KEYS[1], ARGV[2])`);
 
-/** Broken: lengthens whoever's lease. */
+/** Broken: extends any holder's lease. */
 export const renewAnyone = renewWith(existenceCheck, `redis.call('PEXPIRE', KEYS[1], ARGV[2])`);
 
-/** Broken: writes the record anew and forgets its time to live, as SET without PX does. */
+/** Broken: SET without PX removes the TTL. */
 export const renewDroppingTtl = renewWith(ownerCheck, `redis.call('SET', KEYS[1], ARGV[1])`);
 
-/** Broken: a record that has gone is written again, as by SET where only XX or PEXPIRE is right. */
+/** Broken: SET without XX recreates a missing record. */
 export const renewReCreating = renewWith(
   `local owner = redis.call('GET', KEYS[1])
 if owner and owner ~= ARGV[1] then return {'not-owner'} end`,
@@ -39,7 +39,7 @@ if owner and owner ~= ARGV[1] then return {'not-owner'} end`,
 
 export const release = releaseWith(ownerCheck);
 
-/** Broken: deletes whoever's record; also the second half of check-then-delete. */
+/** Broken: deletes any holder's record. Also the second step of check-then-delete. */
 export const releaseAnyone = releaseWith(existenceCheck);
 
 export const observe = `-- fencepost:observe

@@ -1,7 +1,6 @@
 /**
- * The Redis locks with `WAIT`: a grant counts only when a replica has confirmed that it has the
- * record. It narrows the window in which a failover loses a lock, and does not close it: the replica
- * that confirmed need not be the one that is promoted.
+ * Redis locks with `WAIT`: a grant succeeds only after a replica acknowledges it. A failover can
+ * still lose the lock, because a different replica may be promoted.
  */
 import { fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import { textToBytes } from '../../../domain/text.ts';
@@ -27,7 +26,7 @@ const tooFewReplicas = 'too-few-replicas';
 const tooFewAndUnknown = 'too-few-replicas-release-unknown';
 const tooFewForRenewal = 'too-few-replicas-renewed';
 
-/** The lock under the `WAIT`: how it is taken, and how its record is written again. */
+/** The underlying protocol, and how to access its record. */
 interface Base {
   readonly protocol: LockProtocol;
   readonly Client: new (connection: RedisSender, context: ProtocolContext) => LockClient;
@@ -101,7 +100,7 @@ class WaitingClient implements LockClient {
     { lock }: AcquireRequest,
     take: (client: LockClient) => Promise<Reply<{ grant: Grant }>>,
   ): Promise<Reply<{ grant: Grant }>> {
-    // WAIT counts what was written on its own connection: a new one has replicated all of nothing.
+    // WAIT covers only writes on the same connection, so it would pass trivially after a reconnect.
     const connection = await this.#connection.pin(this.#base.record(lock));
     const pinned = { send: connection.send, close: () => undefined };
     const reply = await take(new this.#base.Client(pinned, this.#context));
@@ -111,13 +110,13 @@ class WaitingClient implements LockClient {
     return this.#giveBack(lock, reply.grant, replicas);
   }
 
-  /** How many replicas surely have the record; 0 when nobody says. */
+  /** The number of replicas that acknowledged the record, or 0 on failure. */
   async #replicas(
     connection: Pick<RedisSender, 'send'>,
     lock: string,
     grant: Grant,
   ): Promise<number> {
-    // A grant that was found again was written on another connection: write it on this one.
+    // An existing grant may have been written on another connection, so touch it on this one.
     const touch = touchScript(this.#base.readOwner);
     const owner = textToBytes(grant.owner);
     const touched = await runScript(connection, touch, [this.#base.record(lock)], [owner]);
@@ -134,7 +133,7 @@ class WaitingClient implements LockClient {
     return `${replicas} of ${confirmations} replicas confirmed within ${this.#waitMs} ms`;
   }
 
-  /** Without enough replicas there is no lock; whether the record has gone only its release says. */
+  /** Releases a grant that too few replicas acknowledged. If that fails, the outcome is unknown. */
   async #giveBack(lock: string, grant: Grant, replicas: number): Promise<Reply<never>> {
     const shortfall = this.#shortfall(replicas);
     const released = await this.#plain.release(lock, grant);
@@ -145,7 +144,7 @@ class WaitingClient implements LockClient {
     return { outcome: 'unknown', code: tooFewAndUnknown, detail };
   }
 
-  /** Longer on the primary only is no longer lease to rely on, and no shorter one either: unknown. */
+  /** The outcome is unknown if only the primary confirms the renewal. */
   async renew(
     lock: string,
     grant: Grant,

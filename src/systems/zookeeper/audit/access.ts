@@ -1,4 +1,4 @@
-/** Checks of who can delete locks or read along, and of what an operator gets to see. */
+/** Checks of lock permissions, encryption and monitoring access. */
 import { known, unknown } from '../../../domain/known.ts';
 import { noLocks, nothingSeen } from '../../../audit/locks.ts';
 import { inForm, judgeBy, judgeEach, reading } from '../../../audit/readings.ts';

@@ -1,23 +1,23 @@
 /**
- * What an audit reads of a ZooKeeper ensemble: the status of every member that the target names, and what
- * the tree reports about the sampled locks. What was refused or is switched off is unknown.
+ * Audit data for a ZooKeeper ensemble: the status of each member in the target, and the sampled
+ * locks. Denied or disabled queries produce unknown values.
  */
 import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 
-/** A member's own view, by `host:port`. */
+/** The state that a member reports. `member` is its `host:port`. */
 export interface ZooKeeperMemberFacts {
   readonly member: string;
   /** `leader`, `follower`, `observer`, `standalone`, `read-only`. */
   readonly role: Known<string>;
-  /** Set when the member does not serve, or does not answer. */
+  /** Set if the member is unreachable or not serving requests. */
   readonly trouble: string | undefined;
-  /** Numbers of `mntr` by name, without `zk_`: `outstanding_requests`. */
+  /** `mntr` metrics without the `zk_` prefix, such as `outstanding_requests`. */
   readonly monitor: Known<ReadonlyMap<string, number>>;
-  /** Lines of `conf` by name: `tickTime`, `secureClientPort`. */
+  /** `conf` settings, such as `tickTime`. */
   readonly settings: Known<ReadonlyMap<string, Text>>;
-  /** System properties `zookeeper.*`, without that: `forceSync`. Only the AdminServer reports them. */
+  /** System properties without the `zookeeper.` prefix. Only the AdminServer reports them. */
   readonly properties: Known<ReadonlyMap<string, Text>>;
   /** The number of outstanding requests: the lower of two polls, half a second apart. */
   readonly outstanding: Known<number>;
@@ -34,10 +34,10 @@ export interface LockSession {
   readonly timeoutMs: number;
 }
 
-/** The node that a lock's contenders lie in: its ACL says who may delete them. */
+/** The parent of a lock's contenders. Its ACL controls their deletion. */
 export interface LockParent {
   readonly path: Text;
-  /** What `world:anyone` may do: letters of `cdrwa`. */
+  /** The permissions of `world:anyone`, as a subset of `cdrwa`. */
   readonly anyone: string;
 }
 
@@ -45,12 +45,12 @@ export interface LockParent {
 export interface LockFolder {
   readonly path: Text;
   readonly children: number;
-  /** How many of them were read (none where there are few), and how many of those are empty. */
+  /** The number of children read, of which `empty` were empty. Small folders are not sampled. */
   readonly sampled: number;
   readonly empty: number;
 }
 
-/** A queue with waiters; `stranded` are those that watched nothing in both of two polls. */
+/** A queue with waiters. `stranded` lists those that had no watch in two consecutive polls. */
 export interface LockQueue {
   readonly lock: Text;
   readonly stranded: readonly string[];
@@ -60,9 +60,9 @@ export type ZooKeeperCheck = Check<ZooKeeperFacts>;
 
 export interface ZooKeeperFacts extends CommonFacts {
   readonly kind: 'zookeeper';
-  /** Whether the target names loopback addresses only: nobody else reaches those. */
+  /** Whether the target has only loopback addresses, which other hosts cannot reach. */
   readonly local: boolean;
-  /** Members that vote, as the configuration lists them; empty for a server that stands alone. */
+  /** The configured voting members. Empty for a standalone server. */
   readonly voters: Known<readonly string[]>;
   readonly members: readonly ZooKeeperMemberFacts[];
   /** Number of client connections by `ADDRESS at MEMBER`, of the members that reported. */

@@ -1,4 +1,4 @@
-/** Checks of the locks in the tree: what frees them, who waits, what is left behind, whose they are. */
+/** Checks of lock nodes: lifetime, waiter watches, empty parents, owners and sequence numbers. */
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import type { LockFolder, ZooKeeperCheck } from './facts.ts';
@@ -76,7 +76,7 @@ export const emptyParents: ZooKeeperCheck = {
   },
 };
 
-/** How many children are empty, by those that were read. */
+/** Estimates the number of empty children from the sample. */
 function emptyOf({ children, sampled, empty }: LockFolder): number {
   return Math.round((children * empty) / Math.max(1, sampled));
 }

@@ -1,4 +1,4 @@
-/** Checks of the ensemble: its size, its leader, and what it writes to disk. */
+/** Checks of ensemble size, leadership and write durability. */
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit } from '../../../audit/check.ts';
@@ -75,7 +75,7 @@ function faultOf(reported: readonly string[], wantedFollowers: number): string |
   return undefined;
 }
 
-/** On a disk that others keep busy, the log of transactions waits this long on average. */
+/** An average fsync time above this suggests disk contention. */
 const maxSync: Threshold = {
   name: 'maxSync',
   unit: 'duration',
@@ -117,7 +117,7 @@ export const synced: ZooKeeperCheck = {
   },
 };
 
-/** Where log and snapshots lie, and what a sync takes there on average. */
+/** Reports whether the log and snapshots share a folder, and the average fsync time. */
 function diskOf(server: Parameters<typeof numbers>[0]) {
   const [dataDir] = settings(server, 'dataDir');
   const [logDir] = settings(server, 'dataLogDir');

@@ -1,4 +1,4 @@
-/** Reads who the auditing account is, and whether it can change locks. */
+/** Determines the audit account's identity and whether it can modify locks. */
 import { createHash, X509Certificate } from 'node:crypto';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
@@ -16,7 +16,7 @@ export function certificateSubject({ tls }: Target): string | undefined {
   return subject?.split('\n').reverse().join(',');
 }
 
-/** By the ACLs of the lock parents, or of the root where there are no locks. */
+/** Checks the ACLs of the lock parents, or of the root if there are no locks. */
 export async function mayWrite(
   session: Session,
   target: Target,
@@ -55,7 +55,7 @@ async function rootAcl(session: Session): Promise<readonly AclEntry[] | undefine
   }
 }
 
-/** As ZooKeeper writes a digest into ACLs: `user:base64(sha1(user:password))`. */
+/** The digest ACL identity: `user:base64(sha1(user:password))`. */
 function digestOf({ username, password }: Target): string | undefined {
   if (username === undefined) return undefined;
   const secret = `${username}:${password?.reveal() ?? ''}`;

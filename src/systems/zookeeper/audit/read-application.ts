@@ -1,4 +1,6 @@
-/** What an application's account may do with its locks, by the ACLs of their parents: nothing is run. */
+/**
+ * Derives an application account's permissions from parent ACLs, without running lock operations.
+ */
 import type { AclEntry } from '../client/session.ts';
 import {
   onOwnLocks,
@@ -11,17 +13,17 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 import { anyone, bitsOf, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
 import type { ParentAcl } from './read-locks.ts';
 
-/** What each step needs of the parent. A session is kept alive without any right. */
+/** The parent permission that each step requires. Session renewal requires none. */
 const needs = [
   { step: 'take', command: 'create in', bit: permissions.create },
   { step: 'take', command: 'getChildren of', bit: permissions.read },
   { step: 'release', command: 'delete in', bit: permissions.delete },
 ] as const;
 
-/** Schemes that name users. Others name addresses, or what a plug-in makes of them. */
+/** Schemes that identify users, rather than addresses or plugin-defined identities. */
 const ofUsers = ['world', 'digest', 'sasl', 'x509'];
 
-/** Tried on the parents of the sampled locks. */
+/** Evaluates the ACLs of the sampled locks' parents. */
 export function applicationRights(
   user: Text,
   parents: Known<readonly ParentAcl[]>,

@@ -1,4 +1,4 @@
-/** Reads what an audit judges of a ZooKeeper ensemble: cheap reads of every member named, and no write. */
+/** Collects audit data with inexpensive, read-only queries to each member in the target. */
 import { noUser } from '../../../audit/common.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { readConnections } from '../client/members.ts';
@@ -24,7 +24,10 @@ import { sleep } from '../../../domain/waiting.ts';
 const manyOutstanding = 10;
 const secondPollMs = 500;
 
-/** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
+/**
+ * A denied query produces an unknown value.
+ * @throws {TargetError} if the ensemble is unreachable
+ */
 export async function readAuditFacts(
   backend: ZooKeeperBackend,
   { locks, signal, user }: FactRequest,
@@ -113,7 +116,7 @@ async function outstandingOf(
     : known(Math.min(first, later));
 }
 
-/** Of the dynamic configuration, which below a chroot only the AdminServer reports. */
+/** Reads the dynamic configuration. With a chroot, this requires the AdminServer. */
 async function readVoters(
   session: Session,
   target: Target,

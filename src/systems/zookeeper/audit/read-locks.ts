@@ -1,4 +1,4 @@
-/** What an audit reads of the tree beside the sampled locks: ACLs, folders, sessions, stranded waiters. */
+/** Reads the ACLs, folders, sessions and stranded waiters of the sampled locks. */
 import { readWatches } from '../client/members.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { AclEntry, Session } from '../client/session.ts';
@@ -19,7 +19,7 @@ import type { NodeStat } from '../client/node-stat.ts';
 /** ACLs are similar in most trees, so a sample is enough. */
 const maxParents = 100;
 const maxQueues = 20;
-/** Below this nobody counts empty nodes. */
+/** Folders with fewer children are not sampled. */
 const manyChildren = 1000;
 const sampledChildren = 100;
 /** The interval between two polls. A new contender needs a moment to set its watch. */
@@ -30,13 +30,13 @@ export interface ParentAcl {
   readonly acl: readonly AclEntry[];
 }
 
-/** The node that the contenders of a lock lie in. */
+/** The parent of a lock's contenders. */
 function parentPath({ ref, identity }: LockSnapshot): string {
   const own = rawPath(ref.name);
   return identity === undefined ? own : (parentOf(readIdentity(identity).path) ?? own);
 }
 
-/** No ACL guards the reading of ACLs before 3.8; later a refused one leaves a gap. */
+/** Newer servers can deny reading an ACL, which makes the result partial. */
 export async function readParents(
   session: Session,
   locks: readonly LockSnapshot[],
@@ -61,7 +61,7 @@ export async function readParents(
   );
 }
 
-/** How many children the nodes above the locks have, and how many of a few of them are empty. */
+/** Counts the children of each lock folder, and the empty nodes in a sample of them. */
 export async function readFolders(
   session: Session,
   locks: readonly LockSnapshot[],
@@ -97,7 +97,7 @@ async function someChildren(
   }
 }
 
-/** Sessions of the holders, with what the members report about them. */
+/** The holders' sessions and their timeouts. */
 export function sessionsOf(
   locks: readonly LockSnapshot[],
   connections: Connections,
@@ -119,7 +119,7 @@ export function sessionsOf(
   );
 }
 
-/** The first queues with waiters, and who of them watches nothing, twice. */
+/** Finds waiters that have no watch in two polls, in up to `maxQueues` queues. */
 export async function readQueues(
   context: InspectContext,
   locks: readonly LockSnapshot[],

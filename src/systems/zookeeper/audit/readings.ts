@@ -1,9 +1,9 @@
-/** What the members of a ZooKeeper ensemble said, as readings. */
+/** Converts the members' replies to audit readings. */
 import { known, mapKnown, unknown, type Known } from '../../../domain/known.ts';
 import type { ZooKeeperFacts } from './facts.ts';
 import type { Reading } from '../../../audit/readings.ts';
 
-/** One reading a member: a line of its settings. */
+/** A `conf` setting of each member. */
 export function settings({ members }: ZooKeeperFacts, name: string): readonly Reading[] {
   return members.map(({ member, settings: reported }) => ({
     command: `conf ${name} of ${member}`,
@@ -11,7 +11,7 @@ export function settings({ members }: ZooKeeperFacts, name: string): readonly Re
   }));
 }
 
-/** One reading a member: one of its numbers, in words. */
+/** A formatted `mntr` metric of each member. */
 export function numbers(
   { members }: ZooKeeperFacts,
   name: string,
@@ -23,7 +23,7 @@ export function numbers(
   }));
 }
 
-/** One reading a member: a system property, which is absent when nobody has set it. */
+/** A system property of each member, or `otherwise` if it is unset. */
 export function properties(
   { members }: ZooKeeperFacts,
   name: string,
@@ -45,7 +45,7 @@ function lineOf<T>(
   return value === undefined ? unknown(`${source} has no ${name}`) : known(value);
 }
 
-/** Unknown while the ensemble has voters that the target does not name: they were not queried. */
+/** Returns an unknown reading if the target omits voters, because they were not queried. */
 export function everyVoter({ voters, members }: ZooKeeperFacts): readonly Reading[] {
   const command = '/zookeeper/config';
   if (voters.kind === 'unknown') return [{ command, answer: voters }];

@@ -1,4 +1,4 @@
-/** Checks of sessions, which a ZooKeeper lock lives by: their length, and what ends them too early. */
+/** Checks of session timeouts and causes of early session expiry. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
@@ -89,7 +89,7 @@ function bound(one: Reading, word: 'min' | 'max'): Reading {
   return reading(checked.command, checked.answer, (ms) => `${word} ${ms} ms`);
 }
 
-/** Requests that wait behind others: more than these, twice, and the member falls behind. */
+/** A member that exceeds this in two polls is falling behind. */
 const maxWaiting: Threshold = {
   name: 'maxWaiting',
   unit: 'count',

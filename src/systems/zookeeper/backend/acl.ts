@@ -1,4 +1,4 @@
-/** ACLs as ZooKeeper keeps them: which permissions an entry gives, and to whom. */
+/** ZooKeeper ACL permissions. */
 import type { AclEntry } from '../client/session.ts';
 
 export const permissions = { read: 1, write: 2, create: 4, delete: 8, admin: 16 } as const;
@@ -16,7 +16,7 @@ export function lettersOf(bits: number): string {
   return letters.flatMap(([letter, bit]) => ((bits & bit) === 0 ? [] : letter)).join('');
 }
 
-/** What everybody who connects may do. */
+/** The permissions of `world:anyone`. */
 export function anyone(acl: readonly AclEntry[]): number {
   return bitsOf(acl, isAnyone);
 }
@@ -25,7 +25,7 @@ export function isAnyone({ scheme, id }: AclEntry['id']): boolean {
   return scheme === 'world' && id === 'anyone';
 }
 
-/** What the entries of these give together. */
+/** The combined permissions of the matching entries. */
 export function bitsOf(acl: readonly AclEntry[], whose: (id: AclEntry['id']) => boolean): number {
   return acl.reduce((bits, one) => (whose(one.id) ? bits | one.permission : bits), 0);
 }

@@ -1,4 +1,4 @@
-/** What the columns of `ls` are read from on ZooKeeper. */
+/** The source of each `ls` column on ZooKeeper. */
 import type { ColumnMeanings } from '../../../domain/lock/column-meanings.ts';
 
 export const zookeeperColumns: ColumnMeanings = {

@@ -1,6 +1,6 @@
 /**
- * The adapter's session: opened when it is first needed, and again after it was lost, since reads may
- * be repeated. Each session comes with the member that serves it.
+ * The backend's session and the member that serves it. The session opens on first use and reopens
+ * after a loss, because reads are safe to repeat.
  */
 import { TargetError } from '../../../domain/errors.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
@@ -9,14 +9,14 @@ import { openSession, type Session } from '../client/session.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { readMembers, readServerView } from './ensemble.ts';
 
-/** Members are queried beside the session; a filtered port must not hold up the answer. */
+/** The timeout for monitoring queries. It is short so that a filtered port causes little delay. */
 export const memberTimeoutMs = 1_500;
 
 const sessionTimeoutMs = 10_000;
 
 interface Served {
   readonly session: Session;
-  /** A member that changes its role drops its clients, so the role is that of the whole session. */
+  /** A role change disconnects clients, so the role is constant for this session. */
   readonly server: ServerView;
 }
 

@@ -1,4 +1,4 @@
-/** What each member says of itself: its role, its version, whether it serves. */
+/** Queries each member's role, version and availability. */
 import { unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
@@ -15,11 +15,11 @@ export interface MemberState {
   /** `leader`, `follower`, `observer`, `standalone`, `read-only`. */
   readonly role: Known<string>;
   readonly version: Known<string>;
-  /** Set when the member does not serve, or does not answer. */
+  /** Set if the member is unreachable or not serving requests. */
   readonly trouble: string | undefined;
 }
 
-/** Every member's own word, by `srvr`, or by the AdminServer where that is refused. */
+/** Queries each member with `srvr`, or through the AdminServer if `srvr` is not allowed. */
 export function readMembers(target: Target, timeoutMs: number): Promise<readonly MemberState[]> {
   return Promise.all(target.endpoints.map((_, index) => readMember(target, index, timeoutMs)));
 }
@@ -46,7 +46,7 @@ async function readMember(target: Target, index: number, timeoutMs: number): Pro
 
 type ServerWords = Pick<MemberState, 'role' | 'version'>;
 
-/** `srvr`. The version may hold `${mvngit.commit.id}`: only its numbers are read. */
+/** Parses `srvr`. Ignores the version suffix, which may be a literal `${mvngit.commit.id}`. */
 export function parseServer(text: string): ServerWords {
   return {
     role: wordOr(/^Mode: ([\w-]+)/m.exec(text)?.[1], 'srvr'),

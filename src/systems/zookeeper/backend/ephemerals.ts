@@ -8,10 +8,10 @@ import { fourLetterWord } from '../client/four-letter-words.ts';
 import { toSessionId } from '../client/members.ts';
 import { readIdentity } from './identity.ts';
 
-/** More than this is reported as a number. */
+/** Further nodes are only counted. */
 const shown = 20;
 
-/** Adds to the lease what else ends with its session. */
+/** Adds the session's other ephemeral nodes to the lease. */
 export async function withSharedSession(
   { target, timeoutMs }: { readonly target: Target; readonly timeoutMs: number },
   snapshot: LockSnapshot,
@@ -33,7 +33,7 @@ function without(all: Known<readonly string[]>, own: string): Known<readonly Tex
     : partial(listed, `${others.length - shown} more are not shown`);
 }
 
-/** Every member knows all ephemerals: the first that answers will do. */
+/** Every member knows all ephemeral nodes, so one reply is enough. */
 async function readEphemerals(
   target: Target,
   sessionId: bigint,
@@ -53,7 +53,7 @@ async function readEphemerals(
   return gap;
 }
 
-/** AdminServer `dump`: session ids are the names of fields. */
+/** Parses the AdminServer's `dump`, which is keyed by session ID. */
 export function ephemeralsFromAdmin(
   body: Readonly<Record<string, unknown>>,
   sessionId: bigint,

@@ -1,4 +1,4 @@
-/** Finds the lock that a name means: a node, the permits of a semaphore, or one contender by its path. */
+/** Resolves a name to a lock node, a semaphore's permits or a single contender. */
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
@@ -27,8 +27,8 @@ export interface Found {
 }
 
 /**
- * Undefined when there is no such node.
- * @throws {UsageError} the name is no path, or the convention is not known
+ * Returns undefined if the node does not exist.
+ * @throws {UsageError} if the path is invalid or the convention is unknown
  */
 export async function findLock(context: FindContext, ref: LockRef): Promise<Found | undefined> {
   const path = checkedPath(ref.name);
@@ -56,14 +56,14 @@ function checkedPath(name: Text): string {
   });
 }
 
-/** The layout that the caller named; one that says "none" names nothing. */
+/** The requested convention. IDs that mean "no convention" are ignored. */
 function named({ conventions }: FindContext, { convention }: LockRef): Recognized | undefined {
   return convention === undefined || isNoLayout(convention)
     ? undefined
     : forced(conventions.byId(convention));
 }
 
-/** Some layouts keep their records below the node that people call the lock. */
+/** Some conventions store their records in a child of the lock's path. */
 async function byOtherName(context: FindContext, ref: LockRef): Promise<Found | undefined> {
   const requested = named(context, ref);
   const candidates = requested === undefined ? context.conventions.all : [requested.convention];
@@ -81,7 +81,7 @@ async function byOtherName(context: FindContext, ref: LockRef): Promise<Found | 
   return undefined;
 }
 
-/** Set when the path names one contender of its parent's queue: the names there tell. */
+/** Resolves the path as a contender in its parent's queue, based on the node names. */
 async function asContender(
   context: FindContext,
   path: string,
@@ -99,7 +99,7 @@ async function asContender(
   return read === undefined ? undefined : { read, recognized, focus };
 }
 
-/** What was found without a layout is read again: it may have contenders by now. */
+/** Retries recognition, because a previously unrecognized node may now have contenders. */
 function asLock(context: FindContext, read: ReadRecord, ref: LockRef): Found {
   const recognized =
     named(context, ref) ??

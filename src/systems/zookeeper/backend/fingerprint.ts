@@ -1,6 +1,6 @@
 /**
- * ZooKeeper has no cluster id. What tells one ensemble from another is its membership and its oldest
- * node: czxid and creation time never change, and are the same on every member.
+ * ZooKeeper has no cluster ID, so an ensemble is identified by its membership and oldest node. A
+ * node's czxid and creation time are immutable and identical on every member.
  */
 import { createHash } from 'node:crypto';
 import { known, unknown, type Known } from '../../../domain/known.ts';
@@ -26,7 +26,7 @@ export async function readConfig(
   return { members: lines.filter((line) => line.startsWith('server.')) };
 }
 
-/** 48 bits over membership and oldest node, in hex. */
+/** A 48-bit hex hash of the membership and the oldest node. */
 export async function readFingerprint(
   session: Session,
   chroot: string,
@@ -43,7 +43,7 @@ export async function readFingerprint(
   return known(hash.slice(0, 12));
 }
 
-/** Nodes below the root are few; of very many, the first by name will do. */
+/** The root usually has few children. Otherwise, only the first by name are sampled. */
 const maxSampledNodes = 100;
 
 async function oldestNode(session: Session): Promise<NodeStat | undefined> {

@@ -1,4 +1,4 @@
-/** Keeps up with named locks: the children of each node and its holders, read again. */
+/** Follows locks by rereading their children and holders. */
 import { FencepostError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
@@ -13,7 +13,7 @@ import { parentOf, rawPath } from './records.ts';
 
 /** Each lock costs two requests or more: its children and its holders. */
 const maxPerSecond = 250;
-/** Paths whose locks are remembered. */
+/** The maximum size of the path-to-lock cache. */
 const maxPaths = 20_000;
 
 interface FollowedEnsemble {
@@ -24,8 +24,8 @@ interface FollowedEnsemble {
 }
 
 /**
- * One watch on the tree says which lock to reread now. It does not replace polling: which node
- * belongs to which lock is known only by reading it.
+ * A recursive watch triggers immediate rereads. Polling is still required, because only a read
+ * shows which lock a node belongs to.
  */
 export function followLocks(
   { target, requestTimeoutMs, context, conventions }: FollowedEnsemble,
@@ -42,7 +42,7 @@ export function followLocks(
       try {
         await watchTree(target, requestTimeoutMs, { event, lost: on.lost }, signal);
       } catch (error) {
-        // An older server, or none: the next poll says so.
+        // The server is too old or unreachable. The next poll reports a connection failure.
         if (!(error instanceof FencepostError) || signal.aborted) throw error;
       }
       return 'nothing';
@@ -67,10 +67,10 @@ export function followLocks(
   };
 }
 
-/** A contender has a number from its parent, which is the lock then. */
+/** A sequence suffix marks a contender, whose parent is the lock. */
 const numbered = /\d{10}$/;
 
-/** The lock that a node belongs to; where none is known, a new node may have made one. */
+/** The lock affected by an event. A newly created node may be a new lock. */
 function lockAt(
   { type, path }: WatchEvent,
   refs: ReadonlyMap<string, LockRef>,
@@ -78,7 +78,7 @@ function lockAt(
   const parent = parentOf(path) ?? path;
   const known = refs.get(path) ?? refs.get(parent);
   if (known !== undefined) return known;
-  // The other changes are many where a tree serves more than locks.
+  // Ignore other events, which are frequent in trees that also store application data.
   if (type !== 'created') return undefined;
   return { name: stringToText(numbered.test(path) ? parent : path) };
 }
@@ -94,7 +94,7 @@ async function nodeAt(
   try {
     return { path, ...(await session.getChildren(path)) };
   } catch (error) {
-    // As a listing: what may not be listed any more is left out.
+    // Omit missing and unreadable nodes, as a listing does.
     if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return undefined;
     throw error;
   }

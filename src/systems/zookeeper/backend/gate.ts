@@ -1,4 +1,4 @@
-/** Semaphores: whoever wants a permit takes another lock first, the gate. Its contenders are the waiters. */
+/** A semaphore's gate is a lock acquired before a permit. Its contenders are the waiters. */
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { Session } from '../client/session.ts';
 import type { Text } from '../../../domain/text.ts';
@@ -6,7 +6,7 @@ import { recognise, type ZooKeeperConventions } from './recognise.ts';
 import { bareRecord, rawPath, readRecord } from './records.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
-/** The record with the contenders of its gate; as it is where there is none, or it may not be read. */
+/** Adds the gate's contenders to the record, if there is a readable gate. */
 export async function withGate(
   session: Session,
   record: ZooKeeperRecord,
@@ -23,7 +23,7 @@ export async function withGate(
   }
 }
 
-/** The same by names alone, for counting. */
+/** Like `withGate`, but reads only names, for counting. */
 export async function withGateNames(
   session: Session,
   record: ZooKeeperRecord,
@@ -36,7 +36,7 @@ export async function withGateNames(
   return { ...record, gate: { path, children: names?.children ?? [] } };
 }
 
-/** Whether this lock only is the gate of a semaphore that is there: then it is reported with that one. */
+/** Whether this lock is an existing semaphore's gate, which is not listed separately. */
 export async function isGate(
   session: Session,
   path: Text,
@@ -52,7 +52,7 @@ export async function isGate(
   return false;
 }
 
-/** The node's own data, and its children by name. */
+/** Reads a node's data and the names of its children. */
 export async function namesAt(
   session: Session,
   path: string,

@@ -1,4 +1,4 @@
-/** Rereads one node: is it still the grant that was seen, and if not, who has the lock now. */
+/** Rereads a node to check whether the grant is unchanged or the lock has a new holder. */
 import { valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -9,7 +9,6 @@ import type { ZooKeeperConventions } from './recognise.ts';
 import { parentOf, readRecord } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
-/** What stands at the path of a grant. */
 export type GrantState =
   | { readonly kind: 'same'; readonly data: Buffer; readonly stat: NodeStat }
   | { readonly kind: 'gone' }
@@ -23,7 +22,7 @@ export interface GrantContext {
 
 /**
  * Reads the parent, then the node.
- * @throws {TargetError} neither can be read
+ * @throws {TargetError} if a read fails
  */
 export async function readGrantState(
   { session, conventions }: GrantContext,
@@ -79,7 +78,7 @@ function compare(
   return { kind: 'same', ...now };
 }
 
-/** Of an exclusive lock, whoever holds it now has taken it over. */
+/** For an exclusive lock, a new holder means `changed` rather than `gone`. */
 async function afterGone(
   { session, conventions }: GrantContext,
   grant: NodeIdentity,
@@ -98,13 +97,13 @@ async function afterGone(
       now: `${namesBefore({ grant, seen })} → gone; ${next.record ?? ''} (${next.owner}${czxid}) holds it`,
     };
   } catch (error) {
-    // The parent went too, or hides its children: that the node is gone is certain all the same.
+    // The parent is missing or unreadable, but the node is known to be gone.
     if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return { kind: 'gone' };
     throw error;
   }
 }
 
-/** The grant that was seen, in a few words. */
+/** A short description of the inspected grant. */
 export function namesBefore(of: {
   readonly grant: NodeIdentity;
   readonly seen: LockSnapshot;

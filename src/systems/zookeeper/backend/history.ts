@@ -1,4 +1,4 @@
-/** The past of a lock as far as ZooKeeper keeps one: its present contenders, and a count of what came and went. */
+/** ZooKeeper's only lock history is the current contenders and a count of child changes. */
 import type { LockHistory } from '../../../locks/backend.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -7,7 +7,7 @@ import { stringToText } from '../../../domain/text.ts';
 import type { InspectedLock } from './inspect.ts';
 import { fenceOf } from './snapshot.ts';
 
-/** The holder first, then those that wait; nothing of those that went. */
+/** Lists the current holders, then the waiters. */
 export function presentContenders(inspect: () => Promise<InspectedLock | undefined>): LockHistory {
   let past = '';
   const records = async function* (): AsyncGenerator<FenceRecord> {

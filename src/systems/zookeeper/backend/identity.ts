@@ -1,7 +1,7 @@
 /**
- * What makes a grant this grant: the node's czxid (unique in the ensemble, for ever), its session,
- * and the parent's czxid, since a re-created parent restarts sequence numbers. The data version
- * counts only for a persistent node, whose data may be all that changes from grant to grant.
+ * A grant is identified by its node's czxid (never reused), its session and its parent's czxid,
+ * because a recreated parent restarts sequence numbers. A persistent node adds its data version,
+ * because only the data may change between grants.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
@@ -24,15 +24,15 @@ const shape = z.strictObject({
   version: z.number().int().optional(),
   /** Undefined when the node itself is the whole lock. */
   parentCzxid: decimal.optional(),
-  /** The name holds a GUID and can never be created again. */
+  /** Whether the name contains a GUID and is therefore never reused. */
   uniqueName: z.boolean(),
-  /** A waiter that has become the holder is another grant. */
+  /** A waiter's identity changes when it becomes the holder. */
   role: z.enum(['holder', 'waiter']),
 });
 
 export type NodeIdentity = z.output<typeof shape>;
 
-/** `z1.<czxid>.` with 32 bits over all of it. */
+/** The format is `z1.<czxid>.<32-bit hash of all fields>`. */
 export function createIdentity(node: NodeIdentity): LockIdentity {
   const json = JSON.stringify(node, (_, value: unknown) =>
     typeof value === 'bigint' ? value.toString() : value,
@@ -41,7 +41,7 @@ export function createIdentity(node: NodeIdentity): LockIdentity {
   return { expect: `z1.${node.czxid.toString()}.${hash}`, record: json as IdentityRecord };
 }
 
-/** @throws {InternalError} when it is not one of ours */
+/** @throws {InternalError} if the identity is from another backend */
 export function readIdentity(identity: LockIdentity): NodeIdentity {
   const parsed = shape.safeParse(parseJson(identity.record));
   if (parsed.success) return parsed.data;
@@ -56,14 +56,14 @@ function parseJson(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    // Not JSON at all: the schema refuses it with the proper error.
+    // The schema check reports the error.
     return undefined;
   }
 }
 
 const guid = /[0-9a-f]{8}(?:-?[0-9a-f]{4}){3}-?[0-9a-f]{12}/;
 
-/** Whether a node name holds a GUID, with dashes or without. */
+/** Whether a node name contains a GUID, with or without dashes. */
 export function holdsGuid(name: string): boolean {
   return guid.test(name);
 }

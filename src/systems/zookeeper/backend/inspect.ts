@@ -1,4 +1,4 @@
-/** Reads one lock in full: contenders in order, sessions and their clients, who watches whom. */
+/** Reads one lock in full: its ordered contenders, sessions, clients and watches. */
 import { known, partial, unknown, valueOf } from '../../../domain/known.ts';
 import type {
   LockDetail,
@@ -33,9 +33,9 @@ export interface InspectedLock {
 }
 
 /**
- * The lock of that name; a contender's full path means that contender, in its parent's lock.
- * @returns undefined when there is no such node
- * @throws {UsageError} the name is no path, or the convention is not known
+ * Inspects a lock. A contender's full path selects that contender in its parent's lock.
+ * @returns undefined if the node does not exist
+ * @throws {UsageError} if the path is invalid or the convention is unknown
  */
 export async function inspectLock(
   context: InspectContext,
@@ -103,13 +103,13 @@ async function withCoverage(
   );
 }
 
-/** With its slash; empty for none. */
+/** The chroot with a leading slash, or an empty string. */
 export function chrootOf({ path }: Target): string {
   const inner = path.replace(/^\/+|\/+$/g, '');
   return inner === '' ? '' : `/${inner}`;
 }
 
-/** A session that ended would have taken its ephemeral with it: a live node means a live session. */
+/** An existing ephemeral node implies a live session, so this checks the session's connection. */
 function evidenceOf(
   snapshot: LockSnapshot,
   record: ZooKeeperRecord,

@@ -1,6 +1,6 @@
 /**
- * Lists locks by walking the tree. A parent costs one request; of its contenders only the holders
- * are read, the others are counted by name.
+ * Lists locks by walking the tree, with one request per parent. By default, only holders are read
+ * and waiters are counted by name.
  */
 import { Interrupted } from '../../../domain/errors.ts';
 import type { LockQuery, ListTally } from '../../../locks/backend.ts';
@@ -83,7 +83,7 @@ export async function* listLocks(
     tally.read += 1 + node.children.filter((child) => isContender(child, node)).length;
     if (!wanted(context, node, query) || contendsAbove(context, node, query)) continue;
     const snapshot = snapshotOf(context, node, query, tally);
-    // Whoever waits for it gets its error; a reader that stopped early needs none.
+    // Avoid an unhandled rejection if the consumer stops early. Awaiting still throws.
     snapshot.catch(() => undefined);
     pending.push(snapshot);
     if (pending.length >= walkConcurrency) {
@@ -97,7 +97,9 @@ export async function* listLocks(
   }
 }
 
-/** Conventions sure enough by the name alone; "any sequential node" is decided by the parent. */
+/**
+ * Recognizes contenders by name. Generic sequential nodes are excluded: they depend on the parent.
+ */
 function contenderTest({
   all,
 }: ZooKeeperConventions): (name: string, parent: WalkedNode) => boolean {
@@ -114,7 +116,7 @@ function contenderTest({
   };
 }
 
-/** By its path, or by the name that its layout gives it. */
+/** Whether the pattern matches the node's path or its lock name. */
 function wanted({ conventions }: ListContext, node: WalkedNode, { pattern }: LockQuery): boolean {
   if (pattern === undefined) return true;
   const { path, children } = node;
@@ -127,7 +129,7 @@ function wanted({ conventions }: ListContext, node: WalkedNode, { pattern }: Loc
   return matches(text) || conventions.all.some((one) => isNamed(one.nameOf?.(text), matches));
 }
 
-/** Whether its parent's row has this node already, as a contender of any sequential layout. */
+/** Whether the node is already listed as a sequential contender of its parent. */
 function contendsAbove(
   context: ListContext,
   { path, stat }: WalkedNode,
@@ -144,7 +146,7 @@ function isNamed(name: Text | undefined, matches: (name: Text) => boolean): bool
   return name !== undefined && matches(name);
 }
 
-/** The lock at a node, if it is one of the query. */
+/** Returns the lock at a node, if it matches the query. */
 export async function snapshotOf(
   context: ListContext,
   node: WalkedNode,
@@ -158,7 +160,7 @@ export async function snapshotOf(
   if (recognized === undefined) {
     // A node with children is a folder, not a record.
     if (seen.record.node.ephemeralOwner === 0n && node.children.length > 0) return undefined;
-    // An empty node that lasts is where contenders of a free lock would come.
+    // An empty persistent node may be the parent of a free lock.
     const named =
       node.stat.dataLength > 0 && conventions.lockNames(query.lockPatterns)(seen.record.path);
     countOther(tally, seen.record.path, {
@@ -222,7 +224,7 @@ interface Seen {
   readonly complete: boolean;
 }
 
-/** Names are enough for most layouts; where one wants the data, all of it is read. */
+/** Most conventions need only names. Reads all child data if any convention requires it. */
 async function readAsNeeded(
   { session, conventions }: ListContext,
   node: WalkedNode,
@@ -234,7 +236,7 @@ async function readAsNeeded(
     const read = await readRecord(session, node.path);
     return read === undefined ? undefined : { ...read, complete: true };
   } catch (error) {
-    // The node's own data may be hidden where its children are not.
+    // The node's data may be unreadable even though its children were listed.
     if (isRefused(error)) return { ...names, hidden: 1 };
     throw error;
   }
@@ -251,7 +253,7 @@ function plainNode({ server }: ListContext, record: ZooKeeperRecord): LockSnapsh
   });
 }
 
-/** A low-confidence claim counts only where the name says lock; `all` lists everything that holds. */
+/** A low-confidence match requires a lock-like name, unless `all` is set. */
 function claim(
   conventions: ZooKeeperConventions,
   record: ZooKeeperRecord,
@@ -268,7 +270,7 @@ function claim(
   return lock && (named || query.all) ? free : undefined;
 }
 
-/** Reads the holders; where they vanished since the walk, those that hold next. */
+/** Reads the holders. If they have disappeared since the walk, reads their successors. */
 async function readHolders(
   session: Session,
   bare: ZooKeeperRecord,
@@ -312,7 +314,7 @@ async function readSelf(
     const { data, stat } = await session.getData(path);
     return toChild(nodeName(path), data, stat);
   } catch (error) {
-    // Gone or hidden since the walk: what the walk saw stays.
+    // The node is now missing or unreadable. Keep the walk's result.
     if (isNodeError(error, zooKeeperCodes.noNode) || isRefused(error)) return bare.node;
     throw error;
   }

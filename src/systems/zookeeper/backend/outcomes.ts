@@ -1,4 +1,4 @@
-/** The results of a release that did not go through, each with what the server answered. */
+/** Results of an unsuccessful release, with the server's reply. */
 import type { FencepostError } from '../../../domain/errors.ts';
 import type { ReleaseResult } from '../../../domain/lock/release.ts';
 
@@ -6,7 +6,7 @@ export const nothingSent = 'nothing was sent';
 
 export type Refusal = ReleaseResult & { readonly outcome: 'refused' };
 
-/** Nothing was deleted, and this is why. */
+/** A refused release, which deleted nothing. */
 export function refusal(reason: string, { remedy }: { readonly remedy?: string }): Refusal {
   return {
     outcome: 'refused',
@@ -25,7 +25,7 @@ export function changed(now: string, reply: string): ReleaseResult {
   return { outcome: 'changed-hands', now, reply, fenceRaisedTo: undefined };
 }
 
-/** Whether it took effect is not known. */
+/** A release that may or may not have taken effect. */
 export function lost(reason: string, error: FencepostError): ReleaseResult {
   return { outcome: 'unknown', reason, reply: error.message, fenceRaisedTo: undefined };
 }

@@ -34,7 +34,7 @@ export async function preflightRelease(
   };
 }
 
-/** Only the server knows whom a restricted ACL admits, so it gets a request that cannot succeed. */
+/** Only the server can evaluate a restricted ACL, so this sends a request that cannot succeed. */
 async function isAllowed(
   session: Session,
   action: 'write' | 'delete',

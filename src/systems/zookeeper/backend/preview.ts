@@ -1,4 +1,4 @@
-/** What a release would do, from the snapshot alone: nothing is read or written for it. */
+/** Previews a release from the snapshot, without any requests. */
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { unrecognised, type LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -13,7 +13,7 @@ import { stringToText, type Text } from '../../../domain/text.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognise.ts';
 
-/** A hold needs one step that takes the record's place; here a new node goes to the end of the queue. */
+/** A hold must replace the record atomically, but a new node joins the end of the queue. */
 export const noHold = {
   can: false,
   reason:
@@ -34,7 +34,7 @@ export const noFloor = {
   remedy: 'remove --fence-floor, and raise the minimum token in the protected resource yourself',
 } as const satisfies FloorPreview;
 
-/** Why a release is out of the question, or undefined. */
+/** Why the lock cannot be released, or undefined if it can. */
 export function impossible(
   conventions: ZooKeeperConventions,
   seen: LockSnapshot,
@@ -134,7 +134,7 @@ function nextHolder(seen: LockSnapshot, grant: NodeIdentity | undefined): Known<
     : unknown(`${waiters.count} waiting; the next holder is unknown`);
 }
 
-/** Everything else of the session; the lock's own node is not in the list. */
+/** The session's other ephemeral nodes. */
 function fallsWithSession({ lease }: LockSnapshot): Known<readonly Text[]> {
   if (lease.kind !== 'session') return unknown('the znode belongs to no session');
   return (
@@ -158,7 +158,7 @@ function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly
   return [...found, ...strandedWarnings(seen)];
 }
 
-/** One that watches nothing is not woken: freeing the lock does not get it going. */
+/** A waiter without a watch stays blocked after the release. */
 function strandedWarnings({ waiters }: LockSnapshot): readonly string[] {
   if (waiters.kind !== 'exact') return [];
   return waiters.list.flatMap(({ record, watches, position }) => {

@@ -1,4 +1,4 @@
-/** What the ensemble is, whether it is whole, and what can be done on it. */
+/** Probes the ensemble's identity, health and capabilities. */
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
@@ -9,7 +9,7 @@ import { readConfig, readFingerprint, type EnsembleConfig } from './fingerprint.
 import { readConnections } from '../client/members.ts';
 import { noEndSession, noHold } from './preview.ts';
 
-/** An open session proves a leader and a majority: opening one is a write that both commit. */
+/** Opening a session is a committed write, so it proves that there is a leader and a quorum. */
 export async function probeEnsemble(
   target: Target,
   { session, server }: { readonly session: Session; readonly server: ServerView },
@@ -90,7 +90,7 @@ function writableOf({ endpoint, role }: ServerView): Ability {
   };
 }
 
-/** Followers forward writes, and none serves without a leader: one that serves will do. */
+/** A serving member implies a leader, so the leader need not be in the target. */
 function healthOf(members: readonly MemberState[]): Known<Ability> {
   const troubles = members.flatMap(({ trouble }) => trouble ?? []);
   const roles = members.flatMap(({ role }) => (role.kind === 'unknown' ? [] : [role.value]));

@@ -1,4 +1,4 @@
-/** Spreads requests over time, at most so many a second. */
+/** Limits the number of requests per second. */
 import { sleep } from '../../../domain/waiting.ts';
 
 /** Each call waits for its turn; without a limit it returns at once. */

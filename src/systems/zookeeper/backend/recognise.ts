@@ -1,4 +1,4 @@
-/** Chooses the convention of a record: the surest match, the rest as candidates. */
+/** Selects the convention with the highest confidence. Ties become candidates. */
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { unrecognised, type Confidence, type ConventionId } from '../../../domain/lock/lock.ts';
@@ -9,7 +9,7 @@ export type ZooKeeperConventions = ConventionSet<ZooKeeperConvention>;
 
 const rank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
 
-/** Undefined when no convention claims the record. */
+/** Returns undefined if no convention matches. */
 export function recognise(
   record: ZooKeeperRecord,
   conventions: ZooKeeperConventions,
@@ -29,7 +29,7 @@ function surest(
     const confidence = convention.matches(record);
     return confidence === undefined ? [] : [{ convention, confidence }];
   });
-  // The list is ordered most specific first, so an equal claim further down does not win.
+  // The list is ordered most specific first, so the earlier match wins a tie.
   const best = claims.reduce<(typeof claims)[number] | undefined>(
     (top, next) => (top === undefined || rank[next.confidence] > rank[top.confidence] ? next : top),
     undefined,
@@ -61,12 +61,12 @@ export function forced(convention: ZooKeeperConvention): Recognized {
 
 const emptyParent: ConventionId = 'empty-parent';
 
-/** The convention of a record that no layout claims. */
+/** Whether the ID is a placeholder for a record that matches no convention. */
 export function isNoLayout(id: ConventionId): boolean {
   return id === unrecognised || id === emptyParent;
 }
 
-/** What is said of a record that no convention claims: a lock whose contenders came and went, or none. */
+/** Classifies an unmatched record as a previously used empty parent, or as unrecognized. */
 export function unclaimed(record: ZooKeeperRecord): Recognized {
   const empty = record.children.length === 0 && record.node.ephemeralOwner === 0n;
   const used = empty && record.cversion > 0;

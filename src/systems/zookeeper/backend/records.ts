@@ -6,10 +6,10 @@ import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
-/** Node data is a hint, not a payload: more than this is cut before it is kept. */
+/** Node data is only a hint, so it is truncated to this size. */
 const maxDataBytes = 1024;
 
-/** The path as the server knows it. Node names are UTF-8 by protocol, so nothing is lost. */
+/** The unescaped path. Decoding is lossless because node names are UTF-8. */
 export function rawPath(path: Text): string {
   return new TextDecoder().decode(textToBytes(path));
 }
@@ -40,17 +40,16 @@ export function toChild(name: string, data: Buffer, stat: NodeStat): ZooKeeperCh
   };
 }
 
-/** What one read of a parent gave: the record, and how many children hide their data. */
 export interface ReadRecord {
   readonly record: ZooKeeperRecord;
-  /** Children whose data this identity may not read; what they are is known all the same. */
+  /** The number of children with readable metadata but unreadable data. */
   readonly hidden: number;
 }
 
 /**
- * Reads the parent and the data of every child; a child that vanished meanwhile is left out.
- * @returns undefined when the parent does not exist
- * @throws {PermissionError} this identity may not list the children
+ * Reads the parent and the data of every child, omitting concurrently deleted children.
+ * @returns undefined if the parent does not exist
+ * @throws {PermissionError} if listing the children is denied
  */
 export async function readRecord(session: Session, path: string): Promise<ReadRecord | undefined> {
   try {
@@ -75,10 +74,10 @@ export async function readRecord(session: Session, path: string): Promise<ReadRe
   }
 }
 
-/** Stands for the session of a child of which only the name was read: ephemeral, as contenders are. */
+/** A placeholder session ID for an unread child, which is assumed to be ephemeral. */
 export const unreadSession = 1n;
 
-/** Names only: enough to order contenders and to know the layout. */
+/** A record with only child names, which suffice to order contenders and detect the convention. */
 export function bareRecord(
   path: string,
   children: readonly string[],
@@ -94,7 +93,7 @@ export function bareRecord(
   };
 }
 
-/** One child; `hidden`: its ACL keeps its data back. */
+/** `hidden` is set if the child's ACL denies reading its data. */
 export interface ReadChild {
   readonly child: ZooKeeperChild;
   readonly hidden: boolean;
@@ -122,7 +121,7 @@ export async function readChildren(
   return read;
 }
 
-/** One child, or `gone`: it vanished between list and read. */
+/** Returns `gone` if the child was deleted after it was listed. */
 async function readChild(
   session: Session,
   parent: string,

@@ -1,9 +1,9 @@
 /**
- * Carries a release out: rereads the lock, then deletes exactly the node that was seen, or nothing. A
- * name with a GUID needs one conditional delete. Any other name can be created again at the same
- * data version, so its version is raised first by conditional writes whose answers tell which node
- * it was. Where the data say who may run, the data are written instead. The writes are guarded
- * against re-creation where possible (guarded-write.ts). An unanswered request is never resent.
+ * Rereads the lock and deletes only the inspected node. A name with a GUID needs one conditional
+ * delete. Other names can be recreated at the same data version, so conditional writes first raise
+ * the version and confirm the czxid. A lock whose state is in its data is released by a write
+ * instead. Writes are guarded against recreation where possible (guarded-write.ts). An unanswered
+ * request is never resent.
  */
 import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -21,7 +21,7 @@ import type { ZooKeeperConventions } from './recognise.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export interface ReleaseContext {
-  /** Gives the session in use, or a new one after that was lost. */
+  /** Returns the current session, or a new one if it was lost. */
   readonly open: () => Promise<Session>;
   readonly conventions: ZooKeeperConventions;
 }
@@ -35,7 +35,7 @@ interface Act {
   readonly timeoutMs: number;
 }
 
-/** @throws {TargetError} when the ensemble cannot be read: nothing was sent */
+/** @throws {TargetError} if the ensemble cannot be read before the release is sent */
 export async function releaseNode(
   { open, conventions }: ReleaseContext,
   seen: LockSnapshot,
@@ -70,7 +70,7 @@ function resultOfState(seen: Exclude<GrantState, { kind: 'same' }>, reply: strin
   }
 }
 
-/** `before`: what was done to the node already, for the reply. */
+/** `before` describes earlier writes to the node, for the reply. */
 async function remove(act: Act, version: number, before: string): Promise<ReleaseResult> {
   const { session, grant } = act;
   try {
@@ -87,8 +87,8 @@ async function remove(act: Act, version: number, before: string): Promise<Releas
 }
 
 /**
- * A node that takes the name right after the writes has to be written just as often by its owner,
- * before the delete arrives, to have the version that is deleted. Once or twice is what owners do.
+ * A node recreated between the writes and the delete would need this many writes to match the
+ * version. Owners normally write once or twice.
  */
 const raises = 16;
 
@@ -101,7 +101,7 @@ async function bumpAndRemove(act: Act, data: Buffer, version: number): Promise<R
   return remove({ ...act, grant: raised }, written.version, before);
 }
 
-/** As the library itself lets go: by data that say so, written under the same conditions. */
+/** Releases the lock by conditionally writing the library's "free" value. */
 async function free(act: Act, data: Text, version: number): Promise<ReleaseResult> {
   const written = await write(act, Buffer.from(textToBytes(data)), version, 1);
   if ('outcome' in written) return written;
@@ -131,7 +131,7 @@ async function write(
     return stat.czxid === grant.czxid ? stat : wroteOtherNode(act, stat, data, undefined);
   const now = await readGrantState(act, grant, act.seen);
   if (now.kind !== 'same') return resultOfState(now, 'the node was not written');
-  // The first write goes alone: the others follow only if it reached the right node.
+  // Send one write first, and the rest only if it reached the right node.
   const first = await writeUnguarded(act, data, version, 1);
   return 'outcome' in first || times === 1
     ? first
@@ -139,10 +139,9 @@ async function write(
 }
 
 /**
- * Writes `times` in one go, each time on condition of the version before. Reads once more right
- * before, on the same connection: should another node have taken the name in between, its own data
- * are known and can be written back.
- * @returns the node's stat when it was always the node of the grant that was written
+ * Pipelines `times` writes, each conditional on the previous version. A read precedes them on the
+ * same connection, so that a recreated node's data can be restored.
+ * @returns the node's stat if every write reached the grant's node
  */
 async function writeUnguarded(
   act: Act,
@@ -183,7 +182,7 @@ async function wroteOtherNode(
   );
 }
 
-/** Gives a node that took the name its own data back, if our write changed them. */
+/** Restores a recreated node's data if our write changed it. */
 async function restore(
   { session, grant, timeoutMs }: Act,
   stat: NodeStat,
@@ -227,7 +226,7 @@ async function afterRemove(act: Act, error: unknown, before: string): Promise<Re
   return lost(`the reply was lost; ${lostReason(now)}`, error);
 }
 
-/** What the node looks like after a lost reply proves nothing: the request may still be in flight. */
+/** The node's state after a lost reply is inconclusive: the request may still be in flight. */
 function lostReason(now: GrantState): string {
   switch (now.kind) {
     case 'same':
@@ -268,7 +267,7 @@ function noRight(right: string, raised: string): Refusal {
   });
 }
 
-/** On a session of its own: the one that lost a reply is over. A string is why it cannot be read. */
+/** Uses a new session, because a lost reply ends the old one. Returns a message on failure. */
 async function rereadGrantState(act: Act): Promise<GrantState | string> {
   try {
     return await readGrantState({ ...act, session: await act.open() }, act.grant, act.seen);

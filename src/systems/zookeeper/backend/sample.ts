@@ -1,4 +1,4 @@
-/** Watches one grant: does the same node stay, and does its session send packets. */
+/** Samples whether a grant's node persists and its session sends packets. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LeaseObservation, RenewalSample } from '../../../domain/lock/lease.ts';
@@ -10,7 +10,7 @@ import { readGrantState, type GrantState } from './grant-state.ts';
 import { readConnections } from '../client/members.ts';
 import { sleep } from '../../../domain/waiting.ts';
 
-/** Packets received from the owner's session since the window began are its renewals. */
+/** Counts packets from the owner's session during the window as renewals. */
 export async function sampleSession(
   context: InspectContext,
   seen: LockSnapshot,

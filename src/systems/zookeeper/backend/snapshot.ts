@@ -24,7 +24,7 @@ export interface Recognized {
   readonly recognition: Recognition;
 }
 
-/** Session id to connection, as far as the members reported. */
+/** The reported connections, by session ID. */
 export type Connections = Known<ReadonlyMap<bigint, MemberConnection>>;
 
 export interface SnapshotInput {
@@ -35,11 +35,10 @@ export interface SnapshotInput {
   readonly hiddenChildren: number;
   /** The caller only counts the waiters, so their sessions are not looked up. */
   readonly countsWaiters?: boolean;
-  /** The contender a person requested by its full path; undefined: the (first) holder. */
+  /** The contender requested by its full path. Default: the first holder. */
   readonly focus: Text | undefined;
 }
 
-/** The whole snapshot of one lock. */
 export function toSnapshot(input: SnapshotInput): LockSnapshot {
   const { record, recognized, focus } = input;
   const decoded = decode(input);
@@ -79,7 +78,7 @@ function contenderPath(record: ZooKeeperRecord, name: Text): Text {
   return stringToText(childPath(rawPath(record.path), rawPath(name)));
 }
 
-/** The node that the identity is of: the contender requested, the (first) holder, or the lock's own node. */
+/** The node used for the identity: the requested contender, first holder or lock node. */
 function meantRecord(
   { focus, record }: SnapshotInput,
   { state, holders: { kind } }: Decoded,
@@ -91,7 +90,7 @@ function meantRecord(
   return own && (state === 'held' || state === 'no-ttl') ? record.node.name : undefined;
 }
 
-/** Of several holders each has the token of its own node; `first` is that of the first one. */
+/** Each holder's token is its node's czxid. `first` is the first holder's token. */
 export function fenceOf(holder: Holder | undefined, first: Fence, record: ZooKeeperRecord): Fence {
   const node = first.kind === 'token' ? nodeOf(holder?.record, record) : undefined;
   return node === undefined ? first : { kind: 'token', token: node.czxid, source: 'czxid' };
@@ -122,7 +121,7 @@ function withSession(holder: Holder, input: SnapshotInput): Holder {
   return { ...holder, lease, place: place.kind === 'unknown' ? keepReason(holder, place) : place };
 }
 
-/** Node data that names an address is better than no address; otherwise say why there is none. */
+/** Prefers an address from the node's data over an unknown session address. */
 function keepReason(holder: Holder, place: Holder['place']): Holder['place'] {
   return holder.place.kind === 'unknown' ? place : holder.place;
 }
@@ -247,7 +246,7 @@ function backendNotes(
   return [...notes, ...sharedSessionNotes(input.record)];
 }
 
-/** Two contenders of one session usually are one client waiting for itself. One note per session. */
+/** Contenders that share a session usually indicate self-deadlock. One note per session. */
 function sharedSessionNotes(record: ZooKeeperRecord): readonly LockNote[] {
   const seen = new Map<bigint, Text>();
   const notes = new Map<bigint, LockNote>();

@@ -1,14 +1,11 @@
-/**
- * Walks the node tree with a bounded number of requests in flight and hands out parents whose
- * children look like contenders. Contenders themselves are not descended into.
- */
+/** Walks the node tree with bounded concurrency. The caller selects the children to visit. */
 import { Interrupted } from '../../../domain/errors.ts';
 import type { Session } from '../client/session.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import { childPath } from './records.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
-/** Requests in flight while walking: more gained nothing when measured, fewer was slower. */
+/** The number of requests in flight. Lower values measured slower, and higher ones no faster. */
 export const walkConcurrency = 64;
 
 export interface WalkedNode {
@@ -21,15 +18,15 @@ export interface WalkOptions {
   readonly root: string;
   /** Whether this child's own children must be read. */
   descend(parent: WalkedNode, child: string): boolean;
-  /** Called once a node that may not be listed. */
+  /** Called once for each node whose children may not be listed. */
   onHidden(path: string): void;
   /** Waits until the rate limit admits another request. */
   admit(): Promise<void>;
 }
 
 /**
- * Yields every node below `root`, itself included, in no particular order. Memory holds the names
- * not yet visited, and at most `walkConcurrency` answers.
+ * Yields `root` and its descendants in no particular order. Memory use is bounded by the unvisited
+ * names and `walkConcurrency`.
  */
 export async function* walk(
   session: Session,
@@ -69,7 +66,7 @@ export async function* walk(
   if (failure !== undefined) throw failure as Error;
 }
 
-/** One node's children; undefined when it vanished or may not be listed (then it is counted). */
+/** Returns undefined if the node is missing or unreadable. The latter calls `onHidden`. */
 async function readTreeNode(
   session: Session,
   path: string,

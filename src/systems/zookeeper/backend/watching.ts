@@ -1,4 +1,4 @@
-/** Who watches whom in a queue: a waiter without a watch on what it waits for is stranded. */
+/** Matches watches to waiters. A waiter without a watch is stranded. */
 import { orderContenders, predecessorsOf } from '../conventions/queue.ts';
 import type { Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -13,11 +13,11 @@ export interface WatchedQueue {
   readonly record: ZooKeeperRecord;
   readonly convention: ZooKeeperConvention;
   readonly watches: Known<Watches>;
-  /** With its slash, or empty: members report whole paths. */
+  /** With a leading slash, or empty. Members report paths that include the chroot. */
   readonly chroot: string;
 }
 
-/** Says of each waiter what it watches, and notes those that watch nothing. */
+/** Adds each waiter's watch, and a note for each waiter without one. */
 export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSnapshot {
   if (snapshot.waiters.kind !== 'exact') return snapshot;
   const { watches } = queue;
@@ -47,7 +47,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
   return { ...snapshot, waiters: { kind: 'exact', list }, notes };
 }
 
-/** Those that wait at a gate watch one another there. */
+/** If the lock has a gate, its waiters watch each other there. */
 function contendersOf({ record, convention }: WatchedQueue): {
   readonly parent: Text;
   readonly children: ZooKeeperRecord['children'];
@@ -63,7 +63,7 @@ function contendersOf({ record, convention }: WatchedQueue): {
       };
 }
 
-/** Who is first at the gate of a semaphore, or needs to pass none, waits for any permit to go. */
+/** A semaphore waiter that is first at the gate, or has no gate, watches all permits. */
 const childrenWatched = unknown('this waiter uses a child watch, which ZooKeeper does not list');
 
 const nothingWatched = known('nothing' as const);
@@ -74,8 +74,8 @@ function gapOf(watches: Known<Watches>): Known<never> {
 }
 
 /**
- * What the session watches: its predecessor, another contender, the parent, or nothing. Where not
- * every member reported, a watch that is not seen may still be there: undefined.
+ * Finds a session's watch: its predecessor, another contender, the parent or nothing. The result is
+ * undefined if none was found but some members did not report.
  */
 function watchFinder(
   queue: WatchedQueue,

@@ -1,4 +1,4 @@
-/** The ZooKeeper adapter: one ensemble, through any of its members. Wires the parts of this folder. */
+/** The ZooKeeper backend, which reaches an ensemble through any of its members. */
 import { Interrupted } from '../../../domain/errors.ts';
 import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { zookeeperConventions } from '../conventions/built-in.ts';
@@ -30,7 +30,7 @@ const cleaning: Backend['cleaning'] = {
   remedy: 'to release a persistent node, start with `fencepost show`',
 };
 
-/** Opens the adapter; it connects with the first request. */
+/** Creates the backend. It connects on the first request. */
 export function openZooKeeperBackend(
   target: Target,
   options: BackendOptions,

@@ -1,4 +1,4 @@
-/** One command of ZooKeeper's AdminServer over HTTP, with 64-bit numbers kept whole. */
+/** Sends an AdminServer command over HTTP, preserving 64-bit integers. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -22,7 +22,7 @@ export async function queryAdminServer(
     const parsed = parseWithBigNumbers(body);
     if (typeof parsed !== 'object' || parsed === null) throw new Error('not a JSON object');
     const fields = Object.fromEntries(Object.entries(parsed));
-    // A command that failed answers with HTTP 200, too.
+    // A failed command also returns HTTP 200.
     if (typeof fields['error'] === 'string') throw new Error(stringToText(fields['error']));
     return known(fields);
   } catch (error) {
@@ -36,7 +36,7 @@ function describe(error: unknown): string {
   return code === 'ECONNREFUSED' ? 'connection refused' : (code ?? error.message);
 }
 
-/** JSON.parse, but integers of 16 digits and more arrive as decimal strings. */
+/** Like JSON.parse, but returns integers of 16 or more digits as decimal strings. */
 export function parseWithBigNumbers(json: string): unknown {
   // Consecutive strings are skipped in one match, because `dump` can list many thousands of paths.
   const quoted = json.replace(/(?:"[^"\\]*(?:\\.[^"\\]*)*"[\s,]*){1,1000}|-?\d{16,}/g, (token) =>

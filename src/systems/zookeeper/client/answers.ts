@@ -1,9 +1,12 @@
-/** Error numbers in a server's answers as errors of our own: whoever answers did not do it. */
+/** Converts the error numbers in server replies to fencepost errors. */
 import { FencepostError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { toFencepostError, zooKeeperCodes } from './errors.ts';
 
-/** @see apache/zookeeper KeeperException.Code; the ones that a lock client can meet */
+/**
+ * The errors that a lock client can receive.
+ * @see apache/zookeeper KeeperException.Code
+ */
 const names: Readonly<Record<number, string>> = {
   [-5]: 'MARSHALLING_ERROR',
   [-6]: 'UNIMPLEMENTED',
@@ -20,7 +23,7 @@ const names: Readonly<Record<number, string>> = {
   [-124]: 'AUTH_REQUIRED',
 };
 
-/** Codes of answers, and of sessions that were never opened: the request surely had no effect. */
+/** Server and connection error codes that guarantee that the request had no effect. */
 export const definiteCodes: readonly string[] = [
   ...Object.values(names).map((name) => `zookeeper-${name.toLowerCase().replaceAll('_', '-')}`),
   'session-expired',
@@ -32,7 +35,7 @@ export const definiteCodes: readonly string[] = [
   'sasl-not-supported',
 ];
 
-/** A number that is not in the list (`-7`, operation timeout) does not say that nothing happened. */
+/** After an unlisted error, such as `-7` (operation timeout), the outcome is unknown. */
 export function answerError(number: number, path: string, target: Target): FencepostError {
   if (number === zooKeeperCodes.sessionExpired) return sessionExpired(target);
   const name = names[number];
@@ -43,7 +46,7 @@ export function answerError(number: number, path: string, target: Target): Fence
   });
 }
 
-/** The session is over, and with it its ephemeral nodes: nothing can be done in its name. */
+/** The session is unusable, and its ephemeral nodes have been deleted. */
 export function sessionExpired(target: Target): TargetError {
   return new TargetError(`the session on ${displayTarget(target)} has expired`, {
     code: 'session-expired',
@@ -56,7 +59,7 @@ export function isSessionExpired(error: unknown): boolean {
   return error instanceof FencepostError && error.code === 'session-expired';
 }
 
-/** The connection broke, or no member takes us at the moment: the session may live on. */
+/** Whether the connection failed. The session may still be alive. */
 export function isConnectionLost(error: unknown): boolean {
   return error instanceof TargetError && !isSessionExpired(error);
 }

@@ -1,10 +1,10 @@
-/** Turns what node-zookeeper-client reports into fencepost errors, and says what surely did not happen. */
+/** Converts node-zookeeper-client errors to fencepost errors, marking definite failures. */
 import { FencepostError, PermissionError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { usesSasl } from '../target.ts';
 
-/** ZooKeeper's error numbers that the adapter decides by. */
+/** The ZooKeeper error numbers that the backend handles. */
 export const zooKeeperCodes = {
   connectionLoss: -4,
   noNode: -101,
@@ -16,7 +16,7 @@ export const zooKeeperCodes = {
   authRequired: -124,
 } as const;
 
-/** The server answered with an error number: the request surely had no effect. */
+/** The server returned an error number, so the request had no effect. */
 export class NodeError extends FencepostError {
   readonly number: number;
 
@@ -34,7 +34,7 @@ export function isNodeError(error: unknown, number: number): boolean {
   return error instanceof NodeError && error.number === number;
 }
 
-/** `not-sent`: the request never left, so it surely had no effect. */
+/** `not-sent` makes a connection failure definite. */
 export function toFencepostError(
   cause: unknown,
   path: string,

@@ -1,16 +1,15 @@
-/** Four-letter words: plain-text questions on the client port, often switched off. */
+/** Four-letter words are plain-text commands on the client port. They are often disabled. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { MemberConnection } from './member-connection.ts';
 import { openSocket } from './socket.ts';
 
-/** What a member says to a word: its answer, that it may not answer, that it serves nobody, or nothing. */
 export type WordReply =
   | { readonly kind: 'answer'; readonly text: string }
   | { readonly kind: 'not-allowed' | 'not-serving' | 'silent'; readonly reason: string };
 
-/** The answer of one member; a sentence that refuses the word is `unknown`, not data. */
+/** Returns one member's reply, or `unknown` if the command is refused or fails. */
 export async function fourLetterWord(
   target: Target,
   index: number,
@@ -35,7 +34,7 @@ export async function sendFourLetterWord(
   return classifyAnswer(word, answer.value);
 }
 
-/** Refusals are plain sentences in the place of data. */
+/** The server reports refusals as plain text in place of the data. */
 export function classifyAnswer(word: string, text: string): WordReply {
   if (text.includes('is not executed because it is not in the whitelist')) {
     return { kind: 'not-allowed', reason: `${word} is not in the server's whitelist` };

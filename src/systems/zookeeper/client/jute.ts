@@ -1,11 +1,11 @@
 /**
- * Jute, ZooKeeper's serialisation: big-endian numbers, and byte strings behind their length. Only
- * the records that `LeanConnection` exchanges.
+ * Jute, ZooKeeper's serialization format: big-endian numbers and length-prefixed byte strings.
+ * Covers only the records that `LeanConnection` exchanges.
  * @see apache/zookeeper zookeeper-jute/src/main/resources/zookeeper.jute
  */
 import type { NodeStat } from './node-stat.ts';
 
-/** Builds one frame: a length, then what is written. */
+/** Builds a length-prefixed frame. */
 export class JuteWriter {
   readonly #parts: Buffer[] = [];
 
@@ -46,7 +46,10 @@ export class JuteWriter {
   }
 }
 
-/** Reads what one frame holds behind its length. @throws {RangeError} when there is less than requested */
+/**
+ * Reads the body of a frame.
+ * @throws {RangeError} on a read past its end
+ */
 export class JuteReader {
   readonly #bytes: Buffer;
   #at = 4;
@@ -116,11 +119,11 @@ export class JuteReader {
   }
 }
 
-/** Cuts a byte stream into frames. */
+/** Splits a byte stream into frames. */
 export class JuteFrames {
   #rest: Buffer = Buffer.alloc(0);
 
-  /** The frames that this chunk finished, each with its length in front. */
+  /** Returns the frames that this chunk completes, including their length prefixes. */
   push(chunk: Buffer): readonly Buffer[] {
     this.#rest = Buffer.concat([this.#rest, chunk]);
     const frames: Buffer[] = [];

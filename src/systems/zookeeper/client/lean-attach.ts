@@ -1,6 +1,6 @@
 /**
- * Opens a `LeanConnection`: reaches a member, and begins a session or takes up one that is there.
- * The member's answer is a sign that the session lives, or the word that it has expired.
+ * Opens a `LeanConnection` and creates or resumes a session. The member's reply shows whether the
+ * session is alive or expired.
  */
 import { TargetError, type FencepostError } from '../../../domain/errors.ts';
 import {
@@ -16,21 +16,21 @@ import { connectFailure, notServing, openSocket, tlsFailure, unreachable } from 
 
 export interface Attachment {
   readonly target: Target;
-  /** Undefined: begin a new one. */
+  /** Undefined creates a new session. */
   readonly session: SessionIdentity | undefined;
   /** Session timeout requested, in ms; the server grants between 2 and 20 of its ticks. */
   readonly wishMs: number;
-  /** A member that has not seen this transaction yet turns us away. */
+  /** A member that has not seen this transaction rejects the connection. */
   readonly lastZxid: bigint;
-  /** Of this call, and of every request afterwards. */
+  /** Applies to this call and to each later request. */
   readonly requestTimeoutMs: number;
 }
 
 /**
- * Queries the members in their order until one takes us.
- * @throws {TargetError} `session-expired`; `target-unreachable` or `target-not-serving` when none
- *   takes us; `target-timeout` when one did not answer
- * @throws {PermissionError} the login was refused
+ * Tries the members in order until one accepts the session.
+ * @throws {TargetError} `session-expired`; `target-unreachable` or `target-not-serving` if none
+ * accepts; `target-timeout` if one did not reply
+ * @throws {PermissionError} if authentication fails
  */
 export async function attach(attachment: Attachment): Promise<LeanConnection> {
   const { target, requestTimeoutMs } = attachment;
@@ -40,7 +40,7 @@ export async function attach(attachment: Attachment): Promise<LeanConnection> {
     const shareMs = (deadlineMs - performance.now()) / (target.endpoints.length - index);
     const opened = await open(endpoint, attachment, shareMs);
     if (opened instanceof LeanConnection) return authenticated(opened);
-    // A member that was silent may have heard us: that is worse to know than any refusal.
+    // An indefinite failure takes precedence: that member may have received the request.
     if (failure?.definite !== false) failure = opened;
     if (opened.code === 'session-expired') break;
   }
@@ -57,7 +57,7 @@ async function authenticated(connection: LeanConnection): Promise<LeanConnection
   }
 }
 
-/** Never rejects: a member that does not take us is an answer. */
+/** Returns a connection failure as a value instead of rejecting. */
 function open(
   endpoint: Endpoint,
   attachment: Attachment,
@@ -118,7 +118,7 @@ function connectRequest({ session, wishMs, lastZxid }: Attachment): Buffer {
     .frame();
 }
 
-/** Undefined: this is no ZooKeeper. */
+/** Returns undefined if the frame is not a ZooKeeper connect response. */
 function connectResponse(
   frame: Buffer,
 ): { readonly session: SessionIdentity; readonly sessionTimeoutMs: number } | undefined {

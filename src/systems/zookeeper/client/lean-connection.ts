@@ -1,8 +1,7 @@
 /**
- * One connection of one ZooKeeper session on which nothing leaves that the caller did not request:
- * no pings, no reconnecting, nothing sent again. A lock client counts its lease from the sending of
- * the last request that was answered, so it must know of every request. Replies come in order: once
- * one is missing, the connection is given up.
+ * A ZooKeeper connection with no automatic pings, reconnects or retries. A lock client measures its
+ * lease from when the last answered request was sent, so it must control every request. Replies are
+ * ordered, so a missing one closes the connection.
  */
 import type { Socket } from 'node:net';
 import type { Target } from '../../../domain/target.ts';
@@ -13,19 +12,19 @@ import { JuteReader, JuteWriter } from './jute.ts';
 import { saslLogin } from './sasl.ts';
 import type { NodeStat } from './node-stat.ts';
 
-/** Who knows both can take the session over. */
+/** The credentials for resuming a session. */
 export interface SessionIdentity {
   readonly id: bigint;
   readonly password: Buffer;
 }
 
-/** A change that a watch tells: once, or by that on a tree each time. */
+/** A watch notification. Only tree watches fire more than once. */
 export interface WatchEvent {
   readonly type: 'created' | 'deleted' | 'changed' | 'children';
   readonly path: string;
 }
 
-/** How a node is made: it lives with its session, and may get a number from its parent. */
+/** An ephemeral node ends with its session. A sequential one is numbered by its parent. */
 export type CreateMode = 'persistent' | 'ephemeral' | 'ephemeral-sequential';
 
 const createFlags: Readonly<Record<CreateMode, number>> = {
@@ -34,7 +33,7 @@ const createFlags: Readonly<Record<CreateMode, number>> = {
   'ephemeral-sequential': 3,
 };
 
-/** Operation numbers, also for whoever reads our requests on the wire. */
+/** Opcodes, also used to decode requests on the wire. */
 export const operations = {
   create: 1,
   delete: 2,
@@ -49,7 +48,7 @@ export const operations = {
   closeSession: -11,
 } as const;
 
-/** Numbers of exchanges that are not counted up. `connect` has none: its first field is 0. */
+/** Reserved xids. A connect request has no xid, and its first field is 0. */
 const fixedXids = { watchEvent: -1, ping: -2, auth: -4 } as const;
 
 const eventTypes: Readonly<Record<number, WatchEvent['type']>> = {
@@ -74,11 +73,11 @@ export interface LeanOptions {
   readonly sessionTimeoutMs: number;
   /** Highest transaction seen on an earlier connection of the session. */
   readonly lastZxid: bigint;
-  /** Of each request; an unanswered one ends the connection. */
+  /** A request that times out closes the connection. */
   readonly requestTimeoutMs: number;
 }
 
-/** Paths are below the target's chroot. Every call rejects with a FencepostError. */
+/** Paths are relative to the target's chroot. Failed calls reject with a FencepostError. */
 export class LeanConnection {
   readonly session: SessionIdentity;
   readonly sessionTimeoutMs: number;
@@ -92,7 +91,7 @@ export class LeanConnection {
   #lastZxid: bigint;
   #over: string | undefined;
 
-  /** @param socket whose connect request was answered */
+  /** @param socket a socket that has completed the connect handshake */
   constructor(socket: Socket, options: LeanOptions) {
     this.#socket = socket;
     this.#options = options;
@@ -105,12 +104,11 @@ export class LeanConnection {
     });
   }
 
-  /** Whether it can no longer be used. */
   get closed(): boolean {
     return this.#over !== undefined;
   }
 
-  /** Highest transaction that a server has shown to this session. */
+  /** The highest zxid that this session has seen. */
   get lastZxid(): bigint {
     return this.#lastZxid;
   }
@@ -119,16 +117,16 @@ export class LeanConnection {
     this.#eventListeners.push(listener);
   }
 
-  /** Reported once. `byUs`: given up, by `drop` or because an answer did not come. */
+  /** The listener is called once. `byUs` means a local close, as by `drop` or a timeout. */
   onClosed(listener: (byUs: boolean) => void): void {
     this.#closeListeners.push(listener);
   }
 
-  /** @returns the path of the node, with its number if it got one */
+  /** @returns the node's path, including any sequence number */
   async create(path: string, data: Uint8Array, mode: CreateMode): Promise<string> {
     const reply = await this.#request(operations.create, path, (body) => {
       body.bytes(data);
-      // One entry: everybody may do everything, as Curator and kazoo write it.
+      // A single open ACL entry, as Curator and kazoo use.
       body.int(1).int(31).string('world').string('anyone');
       body.int(createFlags[mode]);
     });
@@ -140,7 +138,7 @@ export class LeanConnection {
     await this.#request(operations.delete, path, (body) => body.int(version));
   }
 
-  /** Undefined when there is no such node; a watch then tells of its creation. */
+  /** Returns undefined if the node does not exist. A watch then reports its creation. */
   async exists(path: string, watch = false): Promise<NodeStat | undefined> {
     try {
       return (await this.#request(operations.exists, path, (body) => body.bool(watch))).stat();
@@ -168,13 +166,13 @@ export class LeanConnection {
     return { children: reply.strings(), stat: reply.stat() };
   }
 
-  /** Tells every change of this node and all below it, for as long as the connection lives. */
+  /** Watches this node and its descendants until the connection closes. */
   async watchTree(path: string): Promise<void> {
     const persistentRecursive = 1;
     await this.#request(operations.addWatch, path, (body) => body.int(persistentRecursive));
   }
 
-  /** What is read after it is at least as new as it. */
+  /** Ensures that later reads are at least as recent as this call. */
   async sync(path: string): Promise<void> {
     await this.#request(operations.sync, path);
   }
@@ -204,12 +202,12 @@ export class LeanConnection {
     await this.#exchange(frameOf(xid, operations.closeSession), xid, '');
   }
 
-  /** Ends the connection only: the session goes on until its timeout. Idempotent. */
+  /** Closes the connection but leaves the session to time out. Idempotent. */
   drop(reason: string): void {
     this.#end(reason);
   }
 
-  /** One frame from the server. */
+  /** Handles one frame from the server. */
   receive(frame: Buffer): void {
     try {
       this.#take(new JuteReader(frame));
@@ -299,7 +297,7 @@ function frameOf(xid: number, operation: number, fill?: (body: JuteWriter) => un
   return writer.frame();
 }
 
-/** The part of every path that the target gives, without a slash at its end. */
+/** The target's chroot, without a trailing slash. */
 function chrootOf({ path }: Target): string {
   const inner = path.replace(/^\/+|\/+$/g, '');
   return inner === '' ? '' : `/${inner}`;

@@ -7,7 +7,7 @@ export interface MemberConnection {
   readonly timeoutMs: number | undefined;
   readonly packetsReceived: number | undefined;
   readonly lastOperation: Text | undefined;
-  /** When the member answered it last, in ms by that member's own monotonic clock. */
+  /** The time of the last response, in ms by the member's monotonic clock. */
   readonly lastResponseMs: number | undefined;
   readonly member: string;
   readonly source: 'AdminServer' | 'cons';

@@ -1,7 +1,6 @@
 /**
- * What each member tells beside the client protocol: connections (who owns a session, from where,
- * last heard) and watches. Read from the AdminServer first, then by four-letter word; a refusal is
- * recognised as such, never parsed as data.
+ * Reads each member's connections and watches from the AdminServer, falling back to four-letter
+ * words. A refusal is never parsed as data.
  */
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
 import { displayEndpoint, type Target } from '../../../domain/target.ts';
@@ -84,7 +83,7 @@ async function queryEveryMember<T>(
   return Promise.all(target.endpoints.map((_, index) => request(index)));
 }
 
-/** All members: known. Some: partial, a missing entry proves nothing. None: unknown. */
+/** Merges the replies. The result is partial if some members failed, and unknown if all did. */
 function join<T, R>(answers: readonly Known<T>[], merge: (values: T[]) => R): Known<R> {
   const values = answers.flatMap((one) => (one.kind === 'unknown' ? [] : [one.value]));
   const failed = answers.find((one) => one.kind === 'unknown');
@@ -128,7 +127,7 @@ function adminConnection(row: unknown, member: string): MemberConnection | undef
 function watchesFromAdmin(
   body: Readonly<Record<string, unknown>>,
 ): { sessionId: bigint; path: string }[] {
-  // 3.8 says path_to_session_ids; the name differs between versions.
+  // The field name varies by version. 3.8 uses path_to_session_ids.
   const byPath = body['path_to_session_ids'] ?? body['path_to_ids'];
   if (typeof byPath !== 'object' || byPath === null) return [];
   return Object.entries(byPath).flatMap(([path, ids]) =>

@@ -1,4 +1,4 @@
-/** What a member reports of itself: its numbers, its settings, its properties. */
+/** Reads a member's metrics, settings and system properties. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
@@ -20,7 +20,7 @@ export interface BothSources<T> {
   readonly word: Known<T>;
 }
 
-/** `monitor` of the AdminServer, and `mntr`. Numbers by name, without `zk_`. */
+/** Reads metrics from the AdminServer's `monitor` and from `mntr`, without the `zk_` prefix. */
 export async function readMonitor(
   query: MemberQuery,
 ): Promise<BothSources<ReadonlyMap<string, number>>> {
@@ -37,7 +37,7 @@ export async function readMonitor(
   };
 }
 
-/** `conf`, else `configuration` of the AdminServer, which tells less; by the names of `conf`. */
+/** Reads `conf`, falling back to the AdminServer's shorter `configuration`. Uses `conf` names. */
 export async function readSettings({
   target,
   index,
@@ -59,7 +59,7 @@ export async function readSettings({
   );
 }
 
-/** Only those that begin with `zookeeper.`, and no passwords. */
+/** Reads the `zookeeper.*` properties, except passwords. */
 export async function readProperties({
   target,
   index,

@@ -1,8 +1,7 @@
 /**
- * One ZooKeeper session through node-zookeeper-client, with what that client lacks: a deadline on
- * every call, bigint stats, and a hard end. Any loss of the connection ends the session here: the
- * client would keep unsent packets and send them after a reconnect, also a delete whose caller gave
- * up long ago.
+ * A node-zookeeper-client session with request deadlines, bigint stats and immediate shutdown. A
+ * lost connection ends the session. Otherwise, the library would send queued requests after a
+ * reconnect, including deletes that have timed out.
  */
 import { PermissionError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
@@ -61,8 +60,8 @@ export interface ConnectOptions {
 
 /**
  * Opens a session.
- * @throws {TargetError} no server reachable, or reachable but serving nobody (no quorum); no chroot
- * @throws {PermissionError} the login was refused
+ * @throws {TargetError} if no server is reachable, there is no quorum, or the chroot is missing
+ * @throws {PermissionError} if authentication fails
  */
 export async function openSession(target: Target, options: ConnectOptions): Promise<Session> {
   const reachable = await reachableEndpoints(target, options.connectTimeoutMs);
@@ -84,7 +83,7 @@ export async function openSession(target: Target, options: ConnectOptions): Prom
   return session;
 }
 
-/** The published types leave out the connection manager, which a hard end needs. */
+/** The published types omit the connection manager, which immediate shutdown requires. */
 function rawClient(client: unknown): RawClient {
   const candidate = client as Partial<RawClient>;
   if (typeof candidate.connectionManager?.packetQueue.shift !== 'function') {
@@ -93,7 +92,7 @@ function rawClient(client: unknown): RawClient {
   return candidate as RawClient;
 }
 
-/** A live session. Paths are below the target's chroot, as people type them. */
+/** A live session. Paths are relative to the target's chroot. */
 export class Session {
   readonly #raw: RawClient;
   readonly #target: Target;
@@ -109,7 +108,7 @@ export class Session {
     this.#chroot = path === '' ? '' : `/${path}`;
   }
 
-  /** Why the session is over, or undefined while it lives. */
+  /** Why the session ended, or undefined while it is active. */
   get lost(): string | undefined {
     return this.#lost;
   }
@@ -175,7 +174,8 @@ export class Session {
       });
       this.#raw.on('disconnected', () => {
         turnedAway = true;
-        // Before the first connection the client goes on to the next member; after it, we stop.
+        // The library tries other members until it has a session. After that, a disconnect is
+        // final.
         if (this.#raw.getSessionId().some((byte) => byte !== 0)) this.end('connection lost');
       });
       if (this.#target.username !== undefined && !usesSasl(this.#target)) {
@@ -219,7 +219,7 @@ export class Session {
     });
   }
 
-  /** Without an answer within `timeoutMs` the session ends, so that it is never sent later. */
+  /** A timeout ends the session, so that the write is never sent later. */
   setData(path: string, data: Buffer, version: number, timeoutMs?: number): Promise<NodeStat> {
     return this.#call(
       path,
@@ -233,10 +233,7 @@ export class Session {
     );
   }
 
-  /**
-   * `version` 0 is honoured here, unlike in the client's transactions. Without an answer within
-   * `timeoutMs` the session ends.
-   */
+  /** Unlike the library's transactions, this honors `version` 0. A timeout ends the session. */
   remove(path: string, version: number, timeoutMs?: number): Promise<void> {
     return this.#call(
       path,
@@ -288,7 +285,7 @@ export class Session {
         return;
       }
       const timer = setTimeout(() => {
-        // A late answer to a read harms nobody; an unanswered write must never be sent later.
+        // A late read is harmless, but a write that timed out must never be sent later.
         if (kind === 'write') this.end('request timed out');
         reject(toFencepostError('request timed out', path, target, 'sent'));
       }, timeoutMs);
@@ -305,7 +302,7 @@ export class Session {
     return path === '/' ? this.#chroot : this.#chroot + path;
   }
 
-  /** Ends the session on this side at once: nothing queued is sent any more. Idempotent. */
+  /** Ends the session locally and discards queued requests. Idempotent. */
   end(reason: string): void {
     if (this.#lost !== undefined) return;
     this.#lost = reason;
@@ -328,7 +325,7 @@ export class Session {
   }
 }
 
-/** A member that serves nobody closes the connection; this one says nothing at all. */
+/** The error for an unresponsive member. One that is not serving closes the connection instead. */
 function silent(target: Target, { connectTimeoutMs }: ConnectOptions): TargetError {
   return new TargetError(
     `cannot reach ${displayTarget(target)}: it accepts connections, but did not answer within ${connectTimeoutMs} ms`,

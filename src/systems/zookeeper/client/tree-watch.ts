@@ -1,6 +1,6 @@
 /**
- * Every change below a node, by one watch that stays until its session ends (ZooKeeper 3.6 and later),
- * on a session of its own: it holds nothing, and keeps itself alive.
+ * A persistent recursive watch (ZooKeeper 3.6 or later) on a dedicated session that sends pings and
+ * holds no locks.
  */
 import type { Target } from '../../../domain/target.ts';
 import { attach } from './lean-attach.ts';
@@ -9,8 +9,8 @@ import type { LeanConnection, WatchEvent } from './lean-connection.ts';
 const sessionMs = 10_000;
 
 /**
- * Resolves when it watches; until `signal` is aborted or it is lost.
- * @throws {FencepostError} no member takes us, or this server has no such watch
+ * Resolves once the watch is set. It lasts until `signal` aborts or the connection is lost.
+ * @throws {FencepostError} if no member accepts the session, or the watch is unsupported
  */
 export async function watchTree(
   target: Target,
@@ -33,7 +33,7 @@ export async function watchTree(
     throw error;
   }
   const ping = setInterval(() => {
-    // One that fails ends the connection, and that is reported.
+    // A failed ping closes the connection, which `onClosed` reports.
     connection.ping().catch(() => undefined);
   }, connection.sessionTimeoutMs / 3);
   const stop = (): void => void close(connection);
@@ -47,7 +47,7 @@ export async function watchTree(
 }
 
 async function close(connection: LeanConnection): Promise<void> {
-  // Without an answer the session ends by itself.
+  // If this fails, the session times out.
   await connection.closeSession().catch(() => undefined);
   connection.drop('the watch has ended');
 }

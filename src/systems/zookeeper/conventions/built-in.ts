@@ -1,4 +1,4 @@
-/** ZooKeeper conventions, most specific first; of two that are equally sure the first one is named. */
+/** ZooKeeper conventions, most specific first. With equal confidence, the earlier one wins. */
 import {
   curatorLeaderLatch,
   curatorMutex,

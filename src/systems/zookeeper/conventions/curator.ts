@@ -24,7 +24,7 @@ const mutex = queueConvention({
   uniqueNames: true,
 });
 
-/** Also a leader selector, and Spring Integration's registry, which keeps its locks at one place. */
+/** Also covers LeaderSelector, and Spring Integration's registry, which is recognized by path. */
 export const curatorMutex: ZooKeeperConvention = {
   ...mutex,
   decode: (record) => ({
@@ -50,7 +50,7 @@ export const curatorReadWriteLock: ZooKeeperConvention = {
   decode: (record) => withOwnReaders(readWrite.decode(record), record),
 };
 
-/** A thread that holds the write lock may take the read lock too: behind it, yet not waiting for it. */
+/** The thread that holds the write lock can also acquire the read lock without waiting. */
 function withOwnReaders(decoded: Decoded, record: ZooKeeperRecord): Decoded {
   const { holders, waiters } = decoded;
   const writer =
@@ -114,7 +114,7 @@ export const curatorSemaphore: ZooKeeperConvention = {
     }),
 };
 
-/** What stands before the last part of a path, if that part is `end`. */
+/** Removes the suffix `end`, or returns undefined if the path does not have it. */
 function before(path: Text, end: string): Text | undefined {
   return path.endsWith(end) && path.length > end.length
     ? parseText(path.slice(0, -end.length))

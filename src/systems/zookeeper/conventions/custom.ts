@@ -1,4 +1,4 @@
-/** A convention on ZooKeeper from a team's description: one node, or a queue of sequential children. */
+/** Builds a custom ZooKeeper convention: one node, or a queue of sequential children. */
 import { parseText, type Text } from '../../../domain/text.ts';
 import { parseSequence } from './sequence.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
@@ -26,7 +26,7 @@ export function customZooKeeper(description: CustomZooKeeper): ZooKeeperConventi
       description.contender === undefined
         ? description.key.source
         : `${description.key.source}/${description.contender.source}<seq>`,
-    // Nothing proves that a name is never created again: the release raises the version first.
+    // Names may be reused, so a release raises the version first.
     uniqueNames: false,
     contender,
     warnings,
@@ -39,7 +39,7 @@ export function customZooKeeper(description: CustomZooKeeper): ZooKeeperConventi
   };
 }
 
-/** `job-0000000007`: the template, then the sequence: ten characters, or eleven of a far negative one. */
+/** Parses a name such as `job-0000000007`. Large negative sequence numbers have 11 characters. */
 function readContender({ contender }: CustomZooKeeper, name: Text): ContenderName | undefined {
   if (contender === undefined) return undefined;
   for (const length of [10, 11]) {

@@ -1,6 +1,6 @@
 /**
- * The .NET library DistributedLock: a mutex of `lock-`, a reader-writer lock of `read-` and `write-`,
- * a semaphore of `semaphore-` nodes, all without a GUID, so that hand-made recipes look the same.
+ * DistributedLock (.NET) names its nodes `lock-`, `read-`, `write-` and `semaphore-`. The names
+ * have no GUID, so custom recipes can look the same.
  * @see madelson/DistributedLock@3da3eaf DistributedLock.ZooKeeper
  */
 import { unknown } from '../../../domain/known.ts';
@@ -39,7 +39,7 @@ const places = queueConvention({
   uniqueNames: false,
 });
 
-/** Holders mark their own node; whoever has not waits, whatever its place. */
+/** Holders mark their nodes. An unmarked node is a waiter regardless of its position. */
 export const distributedLockSemaphore: ZooKeeperConvention = {
   ...places,
   needsData: (names) => places.matches(names) !== undefined,
@@ -57,7 +57,7 @@ function decode(record: ZooKeeperRecord): Decoded {
     mode: 'semaphore',
     holders: {
       kind: 'known',
-      // The mark is the same for all: only the node names its owner.
+      // All holders write the same marker, so the node name serves as the owner.
       value: holding.map((one) => ({ ...toHolder(one), owner: one.node.name })),
     },
     waiters: { kind: 'exact', list: waiting.map((one, index) => toWaiter(one, index + 1)) },

@@ -1,7 +1,7 @@
 /**
  * Hadoop's ActiveStandbyElector (HDFS NameNode, YARN ResourceManager): an ephemeral lock node and a
- * persistent breadcrumb beside it, both with the application data of the active. The breadcrumb
- * outlives a crash: the next active fences whoever it names before it goes to work.
+ * persistent breadcrumb, both with the active instance's data. The breadcrumb survives a crash, so
+ * that the next instance can fence the old one before it starts.
  * @see apache/hadoop@00e37c8 ActiveStandbyElector
  */
 import { known, unknown } from '../../../domain/known.ts';
@@ -22,7 +22,7 @@ export const hadoopElector: ZooKeeperConvention = {
   uniqueNames: false,
   contender: (child) => (child === lockName ? { kind: 'exclusive', sequence: 0 } : undefined),
   helper: (child) => child === breadcrumbName,
-  // Data tells an active from one that must be fenced; there is one such parent for each cluster.
+  // The data shows whether fencing is pending. Each cluster has only one such parent.
   needsData: (names) => matches(names) !== undefined,
   warnings: [
     'after the release, a standby fences the instance named in ActiveBreadCrumb and becomes active immediately',

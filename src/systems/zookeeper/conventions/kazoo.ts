@@ -62,7 +62,7 @@ export const kazooSemaphore: ZooKeeperConvention = {
     }),
 };
 
-/** Permits have no order of their own but that of their creation. */
+/** Permits have no sequence number, so they are ordered by creation. */
 function permit(name: Text): ContenderName | undefined {
   return permitName.test(name) ? { kind: 'exclusive', sequence: 0 } : undefined;
 }

@@ -9,11 +9,11 @@ export interface QueueLayout {
   readonly id: string;
   readonly title: string;
   readonly recognises: string;
-  /** Groups: `kind` (through `kinds`) when the layout has readers and writers, and `sequence`. */
+  /** Captures `sequence` and, for read/write locks, `kind`, which is a key of `kinds`. */
   readonly child: RegExp;
   readonly kinds?: Readonly<Record<string, ContenderName['kind']>>;
   readonly confidence: Confidence;
-  /** Names hold a GUID: the same name can never be created again. */
+  /** Whether names contain a GUID and are therefore never reused. */
   readonly uniqueNames: boolean;
 }
 

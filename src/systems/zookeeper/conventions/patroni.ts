@@ -1,6 +1,6 @@
 /**
- * Patroni's leader node: an ephemeral `/<namespace>/<scope>/leader` with the member's name. Its
- * PostgreSQL cluster fails over when it goes, so it is never released by force.
+ * Patroni's leader node: an ephemeral `/<namespace>/<scope>/leader` with the member's name.
+ * Deleting it triggers a PostgreSQL failover, so it is never force-released.
  * @see patroni@de6b22c patroni/dcs/zookeeper.py
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';

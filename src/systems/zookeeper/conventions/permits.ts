@@ -1,6 +1,6 @@
 /**
- * Semaphores: every contender at the permits holds one, and whoever wants one queues at a gate
- * lock first. Order among the permits says nothing; the gate's order is the order of the waiters.
+ * Semaphores with one node per permit. Clients queue at a gate lock first, so the gate determines
+ * the order of waiters. The order of permits is irrelevant.
  */
 import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
@@ -21,13 +21,13 @@ import type { ContenderName, ZooKeeperRecord } from './types.ts';
 export interface PermitsLayout {
   contender(child: Text): ContenderName | undefined;
   gateContender(child: Text): ContenderName | undefined;
-  /** One sentence on how many permits there are. */
+  /** A description of the total number of permits. */
   readonly capacity: string;
-  /** Whoever is through the gate makes its permit's node at once, and waits with it for its turn. */
+  /** The gate's holder creates its permit node before a permit is available. */
   readonly waitsWithNode?: true;
 }
 
-/** Reads a semaphore. Its fence is the czxid of the oldest permit: no single token orders them all. */
+/** Decodes a semaphore. Permits have no common fencing token, so the oldest one's czxid is used. */
 export function decodePermits(record: ZooKeeperRecord, layout: PermitsLayout): Decoded {
   const nodes = orderContenders(record, (name) => layout.contender(name));
   const early = layout.waitsWithNode === true ? earlyNode(nodes, record, layout) : undefined;
@@ -48,8 +48,8 @@ export function decodePermits(record: ZooKeeperRecord, layout: PermitsLayout): D
 }
 
 /**
- * The permit's node of the first at the gate, which holds the gate until its turn: made last, after
- * its node at the gate. With no other node there, it is its turn.
+ * Finds the gate holder's pending permit: the newest permit node, if that session created it after
+ * its gate node. A sole permit node is never pending.
  */
 function earlyNode(
   nodes: readonly Contender[],

@@ -1,6 +1,6 @@
 /**
- * One ephemeral node without children, as hand-made leader flags and simple locks are: whoever
- * created it holds, others watch for its deletion and create it again under the same name.
+ * A single ephemeral node, as in simple locks and leader flags. Its creator is the holder. Other
+ * clients wait for its deletion and then create the same name.
  */
 import { known, unknown } from '../../../domain/known.ts';
 import type { ZooKeeperConvention } from './types.ts';

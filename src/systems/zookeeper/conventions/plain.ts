@@ -1,7 +1,6 @@
 /**
- * Names without a GUID: ZooKeeper's own WriteLock recipe (`x-<session>-`) and hand-made recipes. A
- * node of the same name can be created again after the parent was re-created, so a release needs
- * the version bump.
+ * Names without a GUID: ZooKeeper's WriteLock recipe (`x-<session>-`) and custom recipes. A
+ * recreated parent can reuse a name, so a release must raise the version first.
  * @see apache/zookeeper zookeeper-recipes-lock WriteLock
  */
 import { sequenceSuffix } from './sequence.ts';
@@ -36,12 +35,12 @@ export const bareLock = queueConvention({
   uniqueNames: false,
 });
 
-/** Any other sequential ephemeral children: only when asked for, or under a lock-like parent. */
+/** Any other sequential children. Listed only on request or under a lock-like parent name. */
 export const sequentialNodes = queueConvention({
   id: 'sequential-nodes',
   title: 'sequential nodes (library unknown)',
   recognises: 'any sequential children of a znode with a lock-like name',
-  // A single hyphen belongs to the prefix, so `n-1500000000` is no negative number.
+  // A single hyphen belongs to the prefix, so `n-1500000000` is not negative.
   child: new RegExp(`^(?:[^/]*[^-/]-|[^/]*[^0-9/-])?${sequenceSuffix}`),
   confidence: 'low',
   uniqueNames: false,

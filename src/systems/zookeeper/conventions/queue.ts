@@ -1,7 +1,6 @@
 /**
- * The ZooKeeper lock recipe, as every library varies it: sequential children of one parent, the
- * lowest holds, each waiter watches a predecessor. Pure ordering and holding rules; which names a
- * library writes is in that library's own file.
+ * Ordering rules of the ZooKeeper lock recipe: the lowest sequential child holds the lock, and each
+ * waiter watches a predecessor. Each library's module defines its node names.
  */
 import type { Holder, Waiter } from '../../../domain/lock/holder.ts';
 import { known, unknown } from '../../../domain/known.ts';
@@ -16,7 +15,7 @@ export interface Contender extends ContenderName {
   readonly node: ZooKeeperChild;
 }
 
-/** Contenders in the order of their sequence numbers, also where the counter came round. */
+/** Sorts contenders by sequence number, allowing for wraparound. */
 export function orderContenders(
   record: Pick<ZooKeeperRecord, 'children'>,
   read: (name: Text) => ContenderName | undefined,
@@ -31,7 +30,7 @@ export function orderContenders(
   return inSequenceOrder(contenders);
 }
 
-/** Who holds: the first; or every reader before the first writer. The rest wait. */
+/** The holders are the first contender, or all readers before the first writer. */
 export function splitHolders(ordered: readonly Contender[]): {
   readonly holding: readonly Contender[];
   readonly waiting: readonly Contender[];
@@ -58,15 +57,15 @@ export function predecessorsOf(
   return predecessors;
 }
 
-/** What Curator's Revoker writes over the data of a holder, and with it over the owner's name. */
+/** Curator's Revoker overwrites a holder's data with this value. */
 const revoked = '__REVOKE__';
 
-/** Node data as the owner's own word; an empty or overwritten value leaves only the node's name. */
+/** The node's data, or its name if the data is empty or revoked. */
 export function ownerOf(node: ZooKeeperChild): Text {
   return node.data === '' || node.data === revoked ? node.name : node.data;
 }
 
-/** The data is a host, an address or a constant, which other holders may write alike. */
+/** Whether other holders could write the same data, such as a host, address or constant. */
 export function isWeakOwner(node: ZooKeeperChild): boolean {
   return node.data !== '' && node.data !== revoked && weakness(node.data) !== undefined;
 }
@@ -99,7 +98,7 @@ export function decodeQueue(
   };
 }
 
-/** A persistent contender outlives its session: nothing frees it but a deletion. */
+/** A persistent contender outlives its session and must be deleted explicitly. */
 export function stateOf(holding: readonly Contender[]): 'free' | 'held' | 'no-ttl' {
   if (holding.length === 0) return 'free';
   return holding.some((one) => one.node.ephemeralOwner === 0n) ? 'no-ttl' : 'held';
@@ -126,7 +125,7 @@ export function toWaiter(one: Contender, position: number): Waiter {
 
 const address = /^(?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:]+)$/;
 
-/** Node data often is the client's address or host; it is the owner's claim, not the server's word. */
+/** The client address in the node's data, if any. The server does not verify it. */
 export function placeOf(node: ZooKeeperChild): Holder['place'] {
   return address.test(node.data)
     ? known({ host: node.data, source: 'node data' })

@@ -1,23 +1,23 @@
 /**
- * ZooKeeper's sequence suffix: ten characters of a signed 32-bit counter that the parent keeps. It
- * goes on past 2147483647 with negative numbers and comes round to zero again.
+ * ZooKeeper's sequence suffix is the parent's signed 32-bit counter, padded to ten characters.
+ * After 2147483647 it becomes negative and counts back up to zero.
  */
 
 const span = 2 ** 32;
 
 /**
- * `%010d` as the source of a regular expression: the server pads with zeros, the sign included. So
- * the minus of eleven characters is no hyphen before a padded number, as in `n-0000000001`.
+ * The regex source for `%010d`, whose width includes the sign. An 11-character number is never
+ * zero-padded, so the hyphen in `n-0000000001` is not a sign.
  */
 const paddedNumber = String.raw`\d{10}|-\d{9}|-[12]\d{9}`;
 const wholly = new RegExp(`^(?:${paddedNumber})$`);
 
-/** The end of a contender's name, as the source of a regular expression with the group `sequence`. */
+/** The regex source for a contender's suffix, captured as `sequence`. */
 export const sequenceSuffix = `(?<sequence>${paddedNumber})$`;
 
 /**
- * Parses the suffix (`%010d` of the counter). After 2147483647 the server writes `-2147483648`; the
- * value here is unsigned, so it goes on growing. Undefined: not such a suffix.
+ * Parses a `%010d` suffix as unsigned, so that it keeps increasing after 2147483647. Returns
+ * undefined if it is invalid.
  */
 export function parseSequence(digits: string): number | undefined {
   if (!wholly.test(digits)) return undefined;
@@ -32,8 +32,8 @@ export function hasWrapped(sequence: number): boolean {
 }
 
 /**
- * A new list in the order of creation. The counter is cyclic: when items lie on both sides of its
- * end, the ones after the end come last. Items of one sequence keep their order.
+ * Returns a stably sorted copy in creation order. Items created after the counter wrapped around
+ * come last.
  */
 export function inSequenceOrder<T extends { readonly sequence: number }>(
   items: readonly T[],

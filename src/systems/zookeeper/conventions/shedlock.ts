@@ -1,6 +1,6 @@
 /**
- * ShedLock on ZooKeeper: one persistent node for each task, `/shedlock/<name>`, whose data is the
- * instant until which it is locked. Unlocking writes a past instant; nobody's name is written.
+ * ShedLock on ZooKeeper: a persistent node `/shedlock/<name>` for each task, containing the expiry
+ * time and no owner. A release writes a past time.
  * @see lukas-krecan/ShedLock@2495b14 ZookeeperCuratorLockProvider
  */
 import { unknown } from '../../../domain/known.ts';
@@ -60,7 +60,7 @@ function decode(record: ZooKeeperRecord): Decoded {
   };
 }
 
-/** Undefined for what ShedLock cannot parse either: it takes that for locked. */
+/** Returns undefined for an invalid timestamp, which ShedLock treats as locked. */
 function instantOf(data: Text): number | undefined {
   const ms = instant.test(data) ? Date.parse(data) : Number.NaN;
   return Number.isNaN(ms) ? undefined : ms;

@@ -8,13 +8,13 @@ import type { CustomDescription } from '../../../locks/conventions/custom/descri
 export interface ZooKeeperRecord {
   readonly system: 'zookeeper';
   readonly path: Text;
-  /** The parent itself; also the whole lock where a layout is one node without children. */
+  /** The parent node, which is the lock itself in single-node conventions. */
   readonly node: ZooKeeperChild;
   readonly cversion: number;
   readonly children: readonly ZooKeeperChild[];
   /** The lock at which waiters queue, where the convention has a gate and it was read. */
   readonly gate?: { readonly path: Text; readonly children: readonly ZooKeeperChild[] };
-  /** This machine's wall clock in epoch ms when read: ZooKeeper tells no time. Undefined: not noted. */
+  /** The local time of the read in epoch ms, if recorded. ZooKeeper does not report its clock. */
   readonly readAtMs?: number;
 }
 
@@ -27,28 +27,25 @@ export interface ZooKeeperChild {
   readonly ephemeralOwner: bigint;
 }
 
-/**
- * How one child name reads in a layout. `sequence` is the unsigned reading of the server's counter,
- * so it goes on growing past 2147483647.
- */
+/** A parsed contender name. `sequence` is unsigned, so it keeps increasing after 2147483647. */
 export interface ContenderName {
   readonly kind: 'exclusive' | 'read' | 'write';
   readonly sequence: number;
 }
 
 export interface ZooKeeperConvention extends Convention<ZooKeeperRecord> {
-  /** How a child reads in this layout; undefined: not a contender. */
+  /** Parses a child name. Returns undefined if it is not a contender. */
   contender(child: Text): ContenderName | undefined;
-  /** Children that belong to the lock and contend for nothing, e.g. a breadcrumb. Never listed. */
+  /** Whether a child is auxiliary, such as a breadcrumb. Auxiliary nodes are never listed. */
   helper?(child: Text): boolean;
-  /** Names hold a GUID, so the same name can never be created again. */
+  /** Whether names contain a GUID and are therefore never reused. */
   readonly uniqueNames: boolean;
   /**
-   * A listing reads names first. Whether, by these names, it is worth reading the data as well
-   * before `matches` is asked again; undefined: names are enough to recognise and to order.
+   * Given a record with only names, whether a listing must read the data before calling `matches`.
+   * By default, names suffice to recognize and order contenders.
    */
   needsData?(names: ZooKeeperRecord): boolean;
-  /** Where the lock is called otherwise than its node: `/sem` for the permits at `/sem/leases`. */
+  /** The lock name, if it differs from the path: `/sem` for the permits at `/sem/leases`. */
   nameOf?(path: Text): Text | undefined;
   /** The inverse of `nameOf`. */
   pathOf?(name: Text): Text;
@@ -56,15 +53,15 @@ export interface ZooKeeperConvention extends Convention<ZooKeeperRecord> {
   readonly gate?: ZooKeeperGate;
   /** Data that frees the lock: written conditionally, as the library does, instead of deleting. */
   readonly freedBy?: Text;
-  /** What a plan of a forced release says of this layout. */
+  /** Shown in the release plan. */
   readonly warnings?: readonly string[];
 }
 
-/** The gate belongs to its semaphore: it is never listed while that one is there. */
+/** A gate is not listed separately while its semaphore exists. */
 export interface ZooKeeperGate {
   /** Path of the gate of the semaphore at `path`. */
   pathFor(path: Text): Text;
-  /** Path of the semaphore whose gate is at `gate`; undefined: the path is nobody's gate. */
+  /** The path of the gate's semaphore, or undefined if `gate` is not a gate path. */
   semaphoreAt(gate: Text): Text | undefined;
   contender(child: Text): ContenderName | undefined;
 }

@@ -1,10 +1,10 @@
-/** The ZooKeeper session of a holder is ended on the server while its process lives. */
+/** Ends a holder's ZooKeeper session on the server while its process keeps running. */
 import { createIntervention, type InterventionKind } from '../../../chaos/faults/intervention.ts';
 
 export const expiringSession: InterventionKind = {
   name: 'expire-session',
   title: "end a holder's session on the server",
-  // To end the session is also how the holder of a lone node releases it.
+  // A single-node lock is also released by ending its session.
   causes: ['session-ended', 'released'],
   needs: 'this fault requires ZooKeeper',
 };

@@ -55,10 +55,7 @@ export function findJava(env: Environment): Program | undefined {
   return file === undefined ? undefined : { file, env: libraryPath(tree), from: 'installed' };
 }
 
-/**
- * macOS has a `java` on PATH that only tells where to buy one. Homebrew, which brings a real one
- * with ZooKeeper, leaves that off PATH.
- */
+/** On macOS, /usr/bin/java is a stub. Homebrew installs Java with ZooKeeper, but not on PATH. */
 function findJavaOfHomebrew(env: Environment): string | undefined {
   const prefixes = [env['HOMEBREW_PREFIX'] ?? '/opt/homebrew', '/usr/local'];
   const files = prefixes.map((prefix) => join(prefix, 'opt/openjdk/bin/java'));

@@ -1,4 +1,4 @@
-/** One or three ZooKeeper servers with AdminServer: their zoo.cfg and when they are ready. */
+/** Configuration and readiness checks for one or three ZooKeeper servers with AdminServer. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -122,7 +122,7 @@ function configuration(
   const { '4lw': fourLetterWords = 'on', ...options } = security.settings;
   const settings: Record<string, string> = {
     tickTime: '500',
-    // Ticks. Generous: a busy machine with two cores starts three Javas at once.
+    // In ticks. High enough for three JVMs to start at once on a busy two-core machine.
     initLimit: '40',
     syncLimit: '20',
     forceSync: 'no',
@@ -150,7 +150,7 @@ function configuration(
     .join('');
 }
 
-/** A ZooKeeper four-letter word. */
+/** Sends a four-letter word and returns the reply. */
 export function queryZooKeeper(port: number, word: string): Promise<string> {
   return querySocket(port, word, () => false);
 }

@@ -1,6 +1,6 @@
 /**
- * What the ZooKeeper lock clients share: a session for each grant, the paths of locks, outcomes of
- * failures, and telling lock requests apart on the wire.
+ * Shared by the ZooKeeper lock clients: per-grant sessions, lock paths, failure outcomes and
+ * request classification.
  */
 import { definiteCodes, isSessionExpired } from '../client/answers.ts';
 import { isNodeError, zooKeeperCodes } from '../client/errors.ts';
@@ -19,18 +19,18 @@ import type {
 import { LeaseSession } from './lease.ts';
 import { zooKeeperFraming } from '../framing.ts';
 
-/** One tick, 2000 ms unless configured: sessions end at the tick after their timeout. */
+/** The default tick. Sessions expire at the first tick after their timeout. */
 export const tickMs = 2000;
 
-/** Codes of the clients' own refusals and of the server's: the request surely had no effect. */
+/** Client and server error codes that guarantee that the request had no effect. */
 export const zooKeeperDefiniteCodes: readonly string[] = ['busy', 'not-owner', ...definiteCodes];
 
-/** The node of a lock, as the scenario names it. */
+/** The node path for a scenario's lock name. */
 export function lockPath(lock: string): string {
   return `/${lock}`;
 }
 
-/** @throws whatever is no FencepostError */
+/** @throws `error` if it is not a FencepostError */
 export function failure(error: unknown): Reply<never> {
   return failureOf(error, zooKeeperDefiniteCodes);
 }
@@ -43,12 +43,12 @@ export function isNotEmpty(error: unknown): boolean {
   return isNodeError(error, zooKeeperCodes.notEmpty);
 }
 
-/** Node or session is gone: whatever was held is held no more. */
+/** Whether the grant's node or session is gone. */
 export function isOver(error: unknown): boolean {
   return isNoNode(error) || isSessionExpired(error);
 }
 
-/** Makes every node above `path`, and `path` itself, where there is none; persistent and empty. */
+/** Creates `path` and any missing ancestors as empty persistent nodes. */
 export async function makeNodes(session: LeaseSession, path: string): Promise<void> {
   const names = path.split('/').slice(1);
   for (const at of names.keys()) {
@@ -64,8 +64,9 @@ export async function makeNodes(session: LeaseSession, path: string): Promise<vo
 const probeTimeoutMs = 4000;
 
 /**
- * Makes sure that a member takes sessions, and that the target's chroot is there.
- * @throws {FencepostError} as `attach` does @throws {TargetError} `no-chroot`
+ * Verifies that a member accepts sessions and that the target's chroot exists.
+ * @throws {FencepostError} as `attach` does
+ * @throws {TargetError} `no-chroot`
  */
 export async function reachZooKeeper(context: Omit<ProtocolContext, 'mutation'>): Promise<void> {
   const { target } = context;
@@ -106,8 +107,8 @@ export class Leases {
   }
 
   /**
-   * The owner's session where it has one that may live: what an acquire without an answer made hangs
-   * on it. Else a new one.
+   * Reuses the owner's live session, which may own a node from an unanswered acquire. Otherwise,
+   * opens a new one.
    * @throws {FencepostError} as `attach` does
    */
   async open(request: AcquireRequest): Promise<{ session: LeaseSession; isNew: boolean }> {
@@ -121,7 +122,7 @@ export class Leases {
     return { session, isNew: true };
   }
 
-  /** Forgets the owner's session and ends it on the server, which need not be waited for. */
+  /** Removes the owner's session and closes it in the background. */
   end(owner: OwnerOfLock): void {
     const session = this.#forget(owner);
     if (session === undefined) return;
@@ -129,12 +130,12 @@ export class Leases {
     this.#ending.add(ending);
   }
 
-  /** Forgets the owner's session and leaves it to its timeout. */
+  /** Removes the owner's session and lets it expire. */
   drop(owner: OwnerOfLock): void {
     this.#forget(owner)?.drop();
   }
 
-  /** Leaves every grant to its timeout. Idempotent. */
+  /** Disconnects and lets every grant expire. Idempotent. */
   async close(): Promise<void> {
     for (const session of this.#sessions.values()) session.drop();
     this.#sessions.clear();
@@ -173,16 +174,16 @@ export function bytesOf(owner: OwnerToken): Buffer {
 }
 
 /**
- * Reads a request by its operation and its last field: an ephemeral node is an acquire; a read
- * without a watch renews (`exists`) or confirms (`getData`), with one it only waits.
- * @param closing what the end of a session is in this layout
+ * Classifies a request by its opcode and last field. An ephemeral create is an acquire. Without a
+ * watch, `exists` is a renewal and `getData` is a confirmation.
+ * @param closing the action that closing a session represents
  */
 export function zooKeeperWire(closing: 'release' | undefined): WireFormat {
   return {
     framing: zooKeeperFraming,
     requestAction({ bytes }) {
       const frame = Buffer.from(bytes);
-      // A connect request opens with zero where others have their number.
+      // A connect request has zero in place of the xid.
       if (frame.length < 12 || frame.readInt32BE(4) === 0) return undefined;
       const ephemeral = (frame.readInt32BE(frame.length - 4) & 1) === 1;
       const watches = frame.at(-1) === 1;

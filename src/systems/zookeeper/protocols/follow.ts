@@ -1,7 +1,7 @@
 /**
- * Follows the nodes of one lock from its first reading on: who held it and how each hold ended.
- * ZooKeeper keeps no history, so what came and went between two readings is missing here; the
- * parent's own counter tells how much that was.
+ * Tracks a lock's grants and how they ended, starting at the first read. ZooKeeper has no history,
+ * so contenders that exist only between two reads are missed. The parent's cversion gives their
+ * number.
  */
 import type { WatchEvent } from '../client/lean-connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
@@ -15,7 +15,7 @@ import type { SessionTrack } from './sessions.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 const timeoutMs = 5000;
-/** A release deletes its node at once after it wrote to it. */
+/** The expected maximum delay between a release's write and its delete. */
 const promptMs = 1000;
 
 /** `queue`: contenders under the lock's node, the first holds. `node`: the lock's node itself. */
@@ -27,13 +27,13 @@ interface Noted {
   readonly owner: OwnerToken;
   readonly czxid: bigint;
   readonly session: bigint;
-  /** When its owner was seen to have written to it: that is how the release of a queue's node begins. */
+  /** When a write to the node was first seen. In a queue, that is the first step of a release. */
   markedMs: number | undefined;
-  /** Number of the connection that its watch hangs on. */
+  /** The number of the connection on which the watch was set. */
   armedOn: number;
 }
 
-/** One grant as it was seen. */
+/** An observed grant. */
 export interface Hold {
   readonly owner: OwnerToken;
   /** czxid of its node. */
@@ -41,14 +41,14 @@ export interface Hold {
   /** Transaction that made it the holder. */
   readonly order: bigint;
   readonly record: string;
-  /** Requested as soon as its node was seen gone. */
+  /** Set as soon as the node's deletion is observed. */
   end: Promise<Omit<ObservedEnd, 'owner'>> | undefined;
 }
 
-/** What one reading shows, contenders in their order. */
+/** The result of one read, with contenders in queue order. */
 interface Reading {
   readonly present: readonly Noted[];
-  /** Transaction of the last change, where the layout tells it. */
+  /** The zxid of the last change. Only queues have it. */
   readonly changedAt: bigint | undefined;
 }
 
@@ -61,7 +61,7 @@ export class LockFollower {
   readonly #holds: Hold[] = [];
   #counted: { readonly parent: bigint; readonly creations: number } | undefined;
   #missed = 0;
-  /** When the last reading that succeeded was begun, by this machine's monotonic clock. */
+  /** The start of the last successful read, by the local monotonic clock. */
   #readMs: number | undefined;
   #readings: Promise<unknown> = Promise.resolve();
 
@@ -86,13 +86,16 @@ export class LockFollower {
     return last?.end === undefined ? last : undefined;
   }
 
-  /** What a reader of the holds must know, for a witness. */
+  /** Describes any gaps in `holds`, for use in evidence. */
   get completeness(): string {
     const missed = `${this.#missed} contenders came and went between two polls`;
     return this.#layout === 'queue' ? missed : 'grants between two polls cannot be observed';
   }
 
-  /** Brings everything up to date. Readings are made one after the other. @throws {FencepostError} */
+  /**
+   * Refreshes the state. Reads are serialized.
+   * @throws {FencepostError}
+   */
   read(): Promise<void> {
     const reading = this.#readings.then(() => this.#readWithRetries());
     this.#readings = reading.catch(() => undefined);
@@ -110,7 +113,7 @@ export class LockFollower {
     });
   }
 
-  /** A connection that broke, or an election, is no reason to give up: reading changes nothing. */
+  /** Reads are safe to retry after a lost connection or an election. */
   #readWithRetries(): Promise<void> {
     return this.#session.persist(() => this.#readOnce(), performance.now() + timeoutMs);
   }
@@ -127,7 +130,7 @@ export class LockFollower {
     await this.#track.follow(
       reading.present.map(({ session, czxid }) => ({
         session,
-        // Made since the reading before: its session was heard of then.
+        // A new node shows that its session was active after the previous read.
         heardAfterMs: known.has(czxid) ? undefined : this.#readMs,
         answered,
       })),
@@ -168,7 +171,7 @@ export class LockFollower {
 
   async #readNode(): Promise<Reading> {
     const path = this.#path;
-    // Also tells of a creation, unlike a watch on the data.
+    // Unlike a getData watch, this also reports creation.
     const stat = await this.#session.use((connection) => connection.exists(path, true));
     if (stat === undefined) return { present: [], changedAt: undefined };
     const noted = await this.#note(path, this.#noted.get(stat.czxid));
@@ -202,7 +205,7 @@ export class LockFollower {
     }
   }
 
-  /** The parent counts creations and deletions: contenders that no reading showed are in it. */
+  /** Counts missed contenders from the parent's cversion, which is creations plus deletions. */
   #count({ czxid: parent, cversion, numChildren }: NodeStat, added: number): void {
     const creations = (cversion + numChildren) / 2;
     const before = this.#counted?.parent === parent ? this.#counted.creations : creations - added;
@@ -230,17 +233,17 @@ export class LockFollower {
     const { fate, seen } = await this.#track.endOf(noted.session);
     const witness = `deleted${at}; ${seen}`;
     if (fate === 'alive') {
-      // Without a mark a release looks like anybody's deletion.
+      // Without the marker write, a release looks like a deletion by another client.
       const cause = queue && !marksItsRelease(noted.path) ? 'unknown' : 'removed-early';
       return { order, cause, witness };
     }
     if (fate === 'ran-out') return { order, cause: 'expired', witness };
     if (fate === 'unknown') return { order, cause: 'unknown', witness };
-    // To end the session is how the lone node is released; a queue's node goes before its session.
+    // Closing the session releases a single-node lock. A queue release deletes the node first.
     return { order, cause: queue ? 'session-ended' : 'released', witness };
   }
 
-  /** A release whose second request was lost leaves the node to the end of its session. */
+  /** If a release's delete was lost, the node remains until its session ends. */
   async #endOfMarked(
     { session }: Noted,
     markedMs: number,

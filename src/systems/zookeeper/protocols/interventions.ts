@@ -1,7 +1,6 @@
 /**
- * What an operator can do to a ZooKeeper lock past its holder: delete its node, or end its session.
- * A session is ended by a second connection with its id and password, which the servers derive from
- * the id alone.
+ * Deletes a holder's node or ends its session, as an operator might. Ending a session uses a second
+ * connection with its ID and password. Servers derive the password from the ID alone.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
@@ -29,11 +28,10 @@ interface Held {
 type Act = (own: LeaseSession, held: Held, context: Context) => Promise<ServerShown>;
 
 const sessionMs = 10_000;
-/** The holder's client takes its session back at once: it may be faster than our closing. */
+/** The holder may reconnect before the session is closed, so retries are needed. */
 const attempts = 20;
 const pauseMs = 50;
 
-/** Both, for a layout. */
 export function zooKeeperInterventions(
   layout: ZooKeeperLayout,
 ): Readonly<Partial<Record<InterventionName, Intervention>>> {
@@ -75,7 +73,7 @@ async function find(
   }
 }
 
-/** Its session is left alone: attaching to it would take it away from its holder. */
+/** Does not attach to the holder's session, because that would disconnect the holder. */
 async function removeNode(own: LeaseSession, { path }: Held): Promise<ServerShown> {
   await own.use((connection) => connection.remove(path, -1));
   const gone = (await own.use((connection) => connection.exists(path))) === undefined;
@@ -103,7 +101,7 @@ function identityOf({ session }: Held): SessionIdentity {
   return { id: session, password: sessionPassword(session) };
 }
 
-/** @returns whether the session may live on */
+/** @returns whether the session may still be alive */
 async function closeOnce(held: Held, context: Context): Promise<boolean> {
   try {
     const connection = await takeUp(held, context);
@@ -111,7 +109,7 @@ async function closeOnce(held: Held, context: Context): Promise<boolean> {
     connection.drop('closed');
     return false;
   } catch (error) {
-    // Taken back by its holder meanwhile, the connection ends without an answer.
+    // If the holder has reconnected, this connection closes without a reply.
     return !isSessionExpired(error);
   }
 }
@@ -120,7 +118,7 @@ function takeUp(held: Held, context: Context): ReturnType<typeof attach> {
   return attach({ ...context, session: identityOf(held), wishMs: sessionMs, lastZxid: 0n });
 }
 
-/** Checks by attaching to the session. While a member closes it, it turns everybody away for a moment. */
+/** Attaches to the session, with retries: a member briefly rejects a session that it is closing. */
 async function sessionLives(held: Held, context: Context): Promise<boolean> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -138,7 +136,7 @@ const passwordBytes = 16;
 const mask = (1n << 48n) - 1n;
 
 /**
- * What java.util.Random gives for the id and a constant of the servers.
+ * Reproduces java.util.Random, seeded with the session ID and a server constant.
  * @see apache/zookeeper ZooKeeperServer.generatePasswd: superSecret 0xB3415C00
  */
 function sessionPassword(id: bigint): Buffer {

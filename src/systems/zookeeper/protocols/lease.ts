@@ -1,8 +1,8 @@
 /**
- * A ZooKeeper session as the lease of one grant. It lives for its timeout after each request that
- * was answered, counted here from the sending, and nothing prolongs it but what its user requests.
- * A broken connection is taken up again under the same session. Against a follower that is cut off
- * from its leader an answer proves less than it seems: the fence is what protects.
+ * A ZooKeeper session as the lease of one grant. It is valid for its timeout from when the last
+ * answered request was sent, and is not renewed automatically. A new connection resumes the same
+ * session. A reply from a partitioned follower does not prove that the session is alive, so safety
+ * depends on the fencing token.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isConnectionLost, isSessionExpired, sessionExpired } from '../client/answers.ts';
@@ -13,7 +13,7 @@ import { FencepostError, TargetError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import type { ProtocolContext } from '../../../chaos/protocol/protocol.ts';
 
-/** Between attempts to reach a member again. */
+/** The delay between reconnection attempts. */
 const pauseMs = 100;
 
 type LeaseContext = Pick<ProtocolContext, 'target' | 'requestTimeoutMs'>;
@@ -68,22 +68,22 @@ export class LeaseSession {
     return this.#first.session.id;
   }
 
-  /** What the server granted, in ms: never less than two of its ticks. */
+  /** The negotiated session timeout, at least two server ticks. */
   get timeoutMs(): number {
     return this.#first.sessionTimeoutMs;
   }
 
-  /** Until when the server surely keeps the session: process.hrtime ns. */
+  /** The earliest possible expiry, in process.hrtime ns. */
   get validUntilNs(): bigint {
     return this.#heardNs + BigInt(this.timeoutMs) * 1_000_000n;
   }
 
-  /** The server said that it is over. */
+  /** Whether the server has reported the session as expired. */
   get expired(): boolean {
     return this.#expired;
   }
 
-  /** Whether the server ended it, checked on a new connection; not before its time is up. */
+  /** Once the lease has run out locally, reconnects if necessary to check for expiry. */
   async hasRunOut(): Promise<boolean> {
     if (process.hrtime.bigint() < this.validUntilNs) return false;
     await this.#attached().catch(tolerate);
@@ -96,8 +96,8 @@ export class LeaseSession {
   }
 
   /**
-   * Sends one request, on the connection that there is or on a new one of the same session.
-   * @throws {FencepostError} `session-expired`; whatever the request rejects with
+   * Sends one request, reconnecting first if necessary.
+   * @throws {FencepostError} `session-expired`, or the request's error
    */
   async use<T>(request: (connection: LeanConnection) => Promise<T>): Promise<T> {
     const connection = await this.#attached();
@@ -113,14 +113,17 @@ export class LeaseSession {
     }
   }
 
-  /** Tells the holder from now on when the node goes, the session ends, or nobody answers in time. */
+  /**
+   * Notifies the holder if the node is deleted, the session ends or the service is unreachable for
+   * a whole timeout.
+   */
   guard(path: string): void {
     this.#guarded = path;
     this.#lost = undefined;
     this.#armLossTimer();
   }
 
-  /** The holder ends the grant itself. */
+  /** Stops loss notifications, as before a release. */
   unguard(): void {
     this.#guarded = undefined;
     clearTimeout(this.#lossTimer);
@@ -133,7 +136,7 @@ export class LeaseSession {
     this.#onLost(reason);
   }
 
-  /** How many connections it had: watches of an earlier one are gone. */
+  /** The number of connections so far. A reconnect discards all watches. */
   get connections(): number {
     return this.#connections;
   }
@@ -143,10 +146,13 @@ export class LeaseSession {
     this.#eventListeners.push(listener);
   }
 
-  /** Pings three times in a session timeout. @returns what stops it */
+  /**
+   * Pings three times per session timeout.
+   * @returns a function that stops the pings
+   */
   keepAlive(): () => void {
     const timer = setInterval(() => {
-      // Whoever uses the session meets the same failure, or the next ping succeeds.
+      // A persistent failure is reported by the next request.
       this.use((connection) => connection.ping()).catch(tolerate);
     }, this.timeoutMs / 3);
     return () => {
@@ -155,8 +161,8 @@ export class LeaseSession {
   }
 
   /**
-   * Makes a read again while the connection is lost, as in an election, until `deadlineMs` of
-   * `performance.now()` or the session's own end. Only for what has no effect.
+   * Retries after connection loss, as in an election, until `deadlineMs` (`performance.now()`) or
+   * the end of the session. `read` must have no side effects.
    */
   async persist<T>(read: () => Promise<T>, deadlineMs: number): Promise<T> {
     for (;;) {
@@ -172,8 +178,8 @@ export class LeaseSession {
   }
 
   /**
-   * Watches a node until something happens to it or to the connection, or until `waitMs` is over.
-   * Returns at once when there is no such node.
+   * Waits up to `waitMs` for a watch event or a disconnect. Returns immediately if the node does
+   * not exist.
    */
   async watchFor(path: string, waitMs: number): Promise<void> {
     let wake: () => void = () => undefined;
@@ -193,7 +199,7 @@ export class LeaseSession {
     }
   }
 
-  /** Ends the session on the server, if it is reachable, else leaves it to its timeout. */
+  /** Closes the session on the server if connected. Otherwise, lets it expire. */
   async close(): Promise<void> {
     this.unguard();
     try {
@@ -205,7 +211,7 @@ export class LeaseSession {
     }
   }
 
-  /** Leaves the session to its timeout. Idempotent. */
+  /** Disconnects and lets the session expire. Idempotent. */
   drop(): void {
     this.unguard();
     this.#ended = true;
@@ -250,7 +256,7 @@ export class LeaseSession {
       for (const listener of this.#eventListeners) listener(event);
       if (path !== this.#guarded) return;
       if (type === 'deleted') this.lose(`${path} was deleted`);
-      // Written to by somebody: the watch is spent, and the node is still there.
+      // A write consumed the watch, so set it again.
       else this.#watch(connection, path).catch(tolerate);
     });
     connection.onClosed((byUs) => {
@@ -299,10 +305,10 @@ export class LeaseSession {
     );
   }
 
-  /** Without a connection, and without an answer for a whole timeout: it must be taken for lost. */
+  /** Reports a loss if a disconnected session has had no reply for a whole timeout. */
   #loseIfLate(): void {
     if (process.hrtime.bigint() < this.validUntilNs) {
-      // A timer counts from the time of its event loop's turn, and may be early by what that took.
+      // Timers use the event loop's cached time, so they can fire early.
       if (this.#guarded !== undefined) this.#armLossTimer();
       return;
     }

@@ -1,7 +1,7 @@
 /**
- * Reads ZooKeeper locks from the outside, in a session of its own: the present holder by reads
- * after a sync, past grants and their ends by following each lock from the first time it is asked
- * about. Whether a session ran out is reported by the members' own lists of connections.
+ * Observes ZooKeeper locks in a separate session. It reads the current holder after a sync, and
+ * tracks each lock's grants from the first query. Session expiry is inferred from the members'
+ * connection lists.
  */
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
 import { InternalError } from '../../../domain/errors.ts';
@@ -60,7 +60,7 @@ class ZooKeeperObserver implements LockObserver {
     const { present } = await this.#read(lock);
     if (present === undefined) return { kind: 'absent' };
     const { owner, record } = present;
-    // The server does not say how much of a session's timeout is left.
+    // The server does not report a session's remaining time.
     return { kind: 'held', owner, fence: this.#fence(present.fence), ttlMs: undefined, record };
   }
 
@@ -80,7 +80,7 @@ class ZooKeeperObserver implements LockObserver {
     return { owner, cause: 'unknown', order: undefined, witness };
   }
 
-  /** Undefined when no member tells, or not every one. */
+  /** Returns undefined unless every member reports its connections. */
   async clientAddresses(): Promise<readonly string[] | undefined> {
     const connections = await this.#track.connections();
     if (connections.kind !== 'known') return undefined;
@@ -127,7 +127,7 @@ class ZooKeeperObserver implements LockObserver {
     return follower;
   }
 
-  /** Children first; again when somebody puts one there meanwhile. */
+  /** Deletes children first, and retries if one is created concurrently. */
   async #removeTree(path: string): Promise<void> {
     try {
       for (;;) {

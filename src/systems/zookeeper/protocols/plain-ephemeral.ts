@@ -1,8 +1,7 @@
 /**
- * One ephemeral node, created only where there is none, as hand-made locks and leader flags are,
- * with the owner token as its data. It has no queue, and its users take no number from it. It is
- * released by ending its session, which takes away this grant's node and no other: deleting it by
- * version would not do, because the next holder's node has the same name and the same version 0.
+ * A lock that is one ephemeral node containing the owner token, with no queue or fencing token. A
+ * release closes the session, which deletes only this grant's node. A delete by version would be
+ * unsafe, because the next holder's node has the same name and version 0.
  */
 import { isNodeError, zooKeeperCodes } from '../client/errors.ts';
 import { notOwner } from '../../../chaos/protocol/failure.ts';

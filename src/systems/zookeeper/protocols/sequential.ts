@@ -1,9 +1,9 @@
 /**
- * The ZooKeeper lock recipe: a queue of ephemeral sequential nodes `_c_<guid>-lock-<number>` under
- * the lock's own node, each with its owner token as the data. The lowest number holds, its czxid is
- * the fence, every other contender watches the one before it only. The names are Curator's, so that
- * its mutexes queue with ours; the guid comes from the owner token, so that a node whose creation
- * was not answered is found again. Sequence numbers are no fence: they start again with the parent.
+ * The ZooKeeper lock recipe: a queue of ephemeral sequential nodes `_c_<guid>-lock-<number>`, each
+ * containing its owner token. The lowest holds the lock, and each waiter watches its predecessor.
+ * The names are compatible with Curator's mutex. The GUID is derived from the owner token, so a
+ * node can be found after an unanswered create. The fencing token is the czxid, because a recreated
+ * parent restarts sequence numbers.
  */
 import { isSessionExpired } from '../client/answers.ts';
 import { notOwner } from '../../../chaos/protocol/failure.ts';
@@ -72,7 +72,7 @@ export const zooKeeperSequential: LockProtocol = {
 };
 
 class SequentialClient extends ZooKeeperLockClient {
-  /** Enters the queue, unless there is somebody in it and no time to wait. */
+  /** Joins the queue, unless it is nonempty and `waitMs` is 0. */
   protected async contend(
     request: AcquireRequest,
     session: LeaseSession,
@@ -85,7 +85,7 @@ class SequentialClient extends ZooKeeperLockClient {
     try {
       return await this.#waitFirst(request, session, name, deadlineMs);
     } catch (error) {
-      // With its session our node has gone, too. Otherwise it may still get the lock.
+      // Session expiry deletes our node. After any other error, it may still acquire the lock.
       if (isSessionExpired(error)) return { ...busy, detail: 'the session ended while waiting' };
       return { ...failure(error), outcome: 'unknown' };
     }
@@ -99,7 +99,7 @@ class SequentialClient extends ZooKeeperLockClient {
     return path.slice(path.lastIndexOf('/') + 1);
   }
 
-  /** Waits until `name` is the first, and gives its place up when the time is over. */
+  /** Waits until `name` is first, or leaves the queue at the deadline. */
   async #waitFirst(
     request: AcquireRequest,
     session: LeaseSession,
@@ -128,7 +128,7 @@ class SequentialClient extends ZooKeeperLockClient {
     }
   }
 
-  /** Contenders in their order; makes the lock's node where there is none. */
+  /** Returns the ordered contenders. Creates the lock's node if it is missing. */
   async #queue(lock: string, session: LeaseSession): Promise<readonly Contender[]> {
     const path = lockPath(lock);
     try {
@@ -166,8 +166,8 @@ class SequentialClient extends ZooKeeperLockClient {
   }
 
   /**
-   * Writes the node before deleting that version of it: who watches the node sees by that it was
-   * released, not taken away.
+   * Writes the node before deleting that version, so that observers can distinguish a release from
+   * a forced removal.
    */
   protected async removeNode(
     lock: string,

@@ -12,26 +12,26 @@ import { readSessionTable } from './session-table.ts';
 /** `alive`: it outlived the observed node. */
 export interface SessionEnd {
   readonly fate: 'alive' | 'ran-out' | 'closed' | 'unknown';
-  /** What was seen, for a witness. */
+  /** A description of the evidence. */
   readonly seen: string;
 }
 
-/** One session as the polls so far show it; ms of this machine's monotonic clock. */
+/** A session's observed activity. Times are in ms by the local monotonic clock. */
 export interface Track {
   readonly timeoutMs: number | undefined;
-  /** The member's own account of the last exchange: it grows with each. Undefined: not connected. */
+  /** The member's activity counters, which change with each request. Undefined if disconnected. */
   readonly sign: string | undefined;
-  /** The last exchange took place after this. */
+  /** A lower bound on the time of the last request. */
   readonly heardAfterMs: number;
-  /** End of the poll that first showed the sign. */
+  /** The end of the poll that first showed the current `sign`. */
   readonly signSinceMs: number;
-  /** Begin of the last poll. */
+  /** The start of the last poll. */
   readonly lastPollMs: number;
-  /** The longest that the same sign was seen since the last exchange that was seen. */
+  /** The longest time that `sign` was unchanged since the last observed request. */
   readonly silentMs: number;
 }
 
-/** When a poll was made: what it shows was so at some moment in between. */
+/** A poll reflects the state at some time in this interval. */
 export interface Poll {
   readonly begunMs: number;
   readonly endedMs: number;
@@ -40,9 +40,9 @@ export interface Poll {
 /** A session to follow, and what is known of it before the first poll. */
 export interface FollowedSession {
   readonly session: bigint;
-  /** It was heard of after this moment, if one is known; this machine's monotonic clock. */
+  /** A lower bound on its last activity, by the local monotonic clock, if known. */
   readonly heardAfterMs: number | undefined;
-  /** Another session, that a member answered after a known moment. */
+  /** A reference session that received a reply after a known time. */
   readonly answered: { readonly session: bigint; readonly afterMs: number };
 }
 
@@ -56,7 +56,7 @@ export class SessionTrack {
   readonly #target: Target;
   readonly #timeoutMs: number;
   readonly #followed = new Map<bigint, Track | FollowedSession>();
-  /** When the node of a session was seen gone: a poll after that tells nothing of its end. */
+  /** When each session's node was found missing. Later polls cannot show how the session ended. */
   readonly #goneMs = new Map<bigint, number>();
   #timer: NodeJS.Timeout | undefined;
   #polls: Promise<unknown> = Promise.resolve();
@@ -66,7 +66,7 @@ export class SessionTrack {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Polls at once if one of them is new, and then regularly until each is forgotten. */
+  /** Polls immediately if a session is new, then periodically until `forget`. */
   async follow(sessions: readonly FollowedSession[]): Promise<void> {
     const fresh = sessions.filter(({ session }) => !this.#followed.has(session));
     if (fresh.length === 0) return;
@@ -81,7 +81,7 @@ export class SessionTrack {
     if (this.#followed.size === 0) this.close();
   }
 
-  /** What became of a session whose node has just gone; it is forgotten. */
+  /** Determines a session's state after its node is deleted. Stops following it if it has ended. */
   async endOf(session: bigint): Promise<SessionEnd> {
     const goneMs = performance.now();
     this.#goneMs.set(session, goneMs);
@@ -98,7 +98,7 @@ export class SessionTrack {
     return fateOf(track === undefined || 'session' in track ? undefined : track, goneMs);
   }
 
-  /** One poll; every session followed is brought up to date. Polls are made one after the other. */
+  /** Polls once and updates every followed session. Polls are serialized. */
   connections(): Promise<Known<Connections>> {
     const poll = this.#polls.then(async () => {
       const begunMs = performance.now();
@@ -137,7 +137,7 @@ export class SessionTrack {
   #note(connections: Connections, complete: boolean, poll: Poll): void {
     for (const [session, before] of this.#followed) {
       const connection = connections.get(session);
-      // It may be connected to a member that did not tell.
+      // It may be connected to a member that did not report.
       if (connection === undefined && !complete) continue;
       if (poll.begunMs > (this.#goneMs.get(session) ?? Infinity)) continue;
       if (!('session' in before)) {
@@ -155,9 +155,8 @@ type SeenConnection = Pick<
 >;
 
 /**
- * The first poll. When a session was last heard of is bounded from below by its being alive, by
- * what was known before, and by the clock of its member, which the answered session sets against
- * this machine's.
+ * Starts a track. The last activity has three lower bounds: one timeout ago, `heardAfterMs`, and
+ * the member's last response time, converted to the local clock through the reference session.
  */
 export function firstTrack(
   followed: FollowedSession,
@@ -182,7 +181,7 @@ export function firstTrack(
   };
 }
 
-/** @param connection undefined: no member has one of this session, which is no sign of life */
+/** @param connection undefined if the session is disconnected, which does not count as activity */
 export function nextTrack(
   before: Track,
   connection: SeenConnection | undefined,
@@ -204,8 +203,8 @@ function signOf({ packetsReceived, lastResponseMs }: SeenConnection): string {
 }
 
 /**
- * A session can only run out after a whole timeout of silence; one whose client lives is heard of
- * at least every half of it. Polls that were too far apart to tell the two leave it unknown.
+ * Expiry requires a whole timeout of silence, and a live client is active at least every half
+ * timeout. The result is unknown if the polls were too far apart to distinguish these cases.
  */
 export function fateOf(track: Track | undefined, goneMs: number): SessionEnd {
   if (track?.timeoutMs === undefined) {
