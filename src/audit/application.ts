@@ -1,4 +1,4 @@
-/** Checks of an application's account, for `audit --as USER`: it must be able to let go what it takes. */
+/** Checks for `audit --as USER`: the account must be able to release the locks it acquires. */
 import type { Judgement } from '../domain/audit/audit-report.ts';
 import type { ApplicationRights } from '../domain/audit/application-rights.ts';
 import { mapKnown, valueOf } from '../domain/known.ts';

@@ -28,13 +28,13 @@ export interface CommonFacts extends TargetFacts {
 /** A bounded sample of the locks of the target. */
 export interface LockSample {
   readonly locks: readonly LockSnapshot[];
-  /** Keys that were read to find them. */
+  /** The number of keys read. */
   readonly read: number;
-  /** Of those, how many are no locks, and belong to none. */
+  /** The number of keys read that are not part of any lock. */
   readonly others: number;
-  /** Names of some records that are named like locks, and are in no known convention. */
+  /** Examples of records that are named like locks but match no known convention. */
   readonly alike: readonly Text[];
-  /** Whether there is nothing beyond the sample. */
+  /** Whether the sample covers all locks. */
   readonly complete: boolean;
   /** Set if the sample covers only these key ranges, because the account may read no others. */
   readonly ranges?: readonly string[] | undefined;
@@ -46,15 +46,15 @@ export interface AuditFacts<S extends TargetFacts = TargetFacts> {
   readonly locks: Known<LockSample>;
 }
 
-/** What latencies and lock lives are measured against, and what the profile says of the locks. */
+/** The thresholds and profile declarations that checks use. */
 export interface Limits {
-  /** Lease that the locks are taken with: a pause of a tenth of it is too long. */
+  /** The lease length. A pause of one tenth of it is too long. */
   readonly leaseMs: number;
   /** The source of `leaseMs`: `--lease` or a profile's path. Undefined for the default. */
   readonly leaseFrom?: string;
   /** Thresholds that the profile overrides. */
   readonly overrides?: ReadonlyMap<Threshold, number>;
-  /** What the profile declares of the locks; none where there is no profile. */
+  /** The lock groups of the profile, if there is one. */
   readonly groups?: readonly LockGroup[];
   /** The fence source to suggest for locks that the profile does not declare. */
   readonly suggestedFence?: string | undefined;

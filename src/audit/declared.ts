@@ -19,7 +19,10 @@ export const checkedFences: Check = {
   judge: judgeDeclaredFences,
 };
 
-/** Fails for a group without a fence or a place that checks it; locks without a group are unknown. */
+/**
+ * Fails if a group has no fencing token or no resource that checks it. Undeclared locks are
+ * unknown.
+ */
 export function judgeDeclaredFences(
   { locks }: AuditFacts,
   { groups = [], suggestedFence }: Limits,

@@ -1,4 +1,4 @@
-/** Checks of how live locks are named and scoped, for `audit --keys`: over the same bounded sample. */
+/** Checks the names and scope of the sampled locks, for `audit --keys`. */
 import { formatDuration } from '../domain/duration.ts';
 import { valueOf } from '../domain/known.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';
@@ -6,10 +6,10 @@ import type { Threshold } from '../domain/audit/profile.ts';
 import { limit, type Check } from './check.ts';
 import { judgeLocks, sampleReads } from './locks.ts';
 
-/** Words that say only that it is a lock. */
+/** Generic words that do not identify a resource. */
 const bare = /^(?:locks?|mutex(?:es)?|leases?|leaders?|fencepost)$/i;
 
-/** The parts of a name that mean something: `order:42:lock` has two. */
+/** Returns the identifying parts of a name: `order:42:lock` has two. */
 function partsOf(name: string): readonly string[] {
   return name.split(/[:/.|{}#]+/).filter((part) => part !== '' && !bare.test(part));
 }
@@ -34,7 +34,7 @@ const maxLength: Threshold = {
   value: 128,
   about: 'maximum length of a lock name',
 };
-/** Blanks, bytes that are no text, addresses, documents, whole URLs. */
+/** Signs of user input: whitespace, binary data, email addresses, markup and URLs. */
 const typed = /\s|\\x[0-9a-f]{2}|[^@\s]+@[^@\s]+\.[a-z]|["<>[\]]|:\/\//i;
 
 const boundedNames: Check = {

@@ -1,4 +1,4 @@
-/** Which group of the profile a lock belongs to, and how to declare one. */
+/** Matches locks to profile groups and suggests declarations. */
 import { globMatcher } from '../domain/glob.ts';
 import type { LockGroup } from '../domain/audit/profile.ts';
 import type { Text } from '../domain/text.ts';
@@ -13,7 +13,7 @@ export function isFencedElsewhere(name: Text, groups: readonly LockGroup[]): boo
   return groupOf(name, groups)?.fenceSource === 'sql-column';
 }
 
-/** What to write into a profile for locks like this one: a whole file on one line, valid as it stands. */
+/** Suggests a valid one-line profile for locks named like `like`. */
 export function declaration(like: Text | undefined, fenceSource = 'sql-column'): string {
   const name = like === undefined ? 'order:*' : exampleOf(like);
   const group = [

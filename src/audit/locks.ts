@@ -1,4 +1,4 @@
-/** Judging the locks themselves, over the bounded sample that was listed. */
+/** Helpers for checks on the lock sample. */
 import { amount } from '../domain/amount.ts';
 import type { Judgement } from '../domain/audit/audit-report.ts';
 import type { Known } from '../domain/known.ts';
@@ -6,10 +6,10 @@ import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { LockSample } from './check.ts';
 import { judgeBy, notApplicable, reading } from './readings.ts';
 
-/** What the sample is, for the `reads` of its checks. */
+/** Describes the sample in a check's `reads`. */
 export const sampleReads = 'the locks, as `fencepost ls` lists them; at most 1,000 or 5 s';
 
-/** What was not seen may be at fault. */
+/** The result for an incomplete sample: the unread locks may have problems. */
 export const partOnly = {
   state: 'unknown',
   reason: 'not all keys could be read',
@@ -21,7 +21,7 @@ export const partOnly = {
 /** The result of a lock check when there are no locks. */
 export const noLocks = notApplicable('no locks exist at the moment');
 
-/** What is said where a sample has nothing to judge: it must be whole for that. */
+/** The result for a sample without findings: `whole` if it is complete, otherwise unknown. */
 export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgement {
   if (sample.kind === 'unknown')
     return judgeBy([reading('fencepost ls', sample, () => '')], () => whole);
@@ -37,7 +37,7 @@ export function rangeNote(sample: LockSample | undefined): string {
   return sample?.ranges === undefined ? '' : ` (only ${sample.ranges.join(', ')} is readable)`;
 }
 
-/** Fails when `fault` finds one in any lock; a part of the locks proves nothing of the rest. */
+/** Fails if `fault` reports a problem with any lock. An incomplete sample cannot pass. */
 export function judgeLocks(
   sample: Known<LockSample>,
   wanted: string,

@@ -1,7 +1,4 @@
-/**
- * Facts with the command they came from, and the one rule all checks share: what is not known is
- * judged unknown, never passed.
- */
+/** Pairs facts with the commands that read them. A check never passes on an unknown fact. */
 import type { AuditEvidence, Judgement } from '../domain/audit/audit-report.ts';
 import { mapKnown, unknown, type Known } from '../domain/known.ts';
 
@@ -11,24 +8,29 @@ export interface Reading {
   readonly answer: Known<string>;
 }
 
-/** Pass or fail, with what was found and what would be right. */
+/** Pass or fail, with the actual and expected values. */
 export interface Decision {
   readonly ok: boolean;
   readonly found: string;
   readonly wanted: string;
 }
 
-/** The first that is known: managed servers hide CONFIG, and INFO reports some of the same. */
+/**
+ * Returns the first known reading. Managed servers hide CONFIG, but INFO has some of its values.
+ */
 export function either(first: Reading, second: Reading): Reading {
   return first.answer.kind === 'unknown' && second.answer.kind !== 'unknown' ? second : first;
 }
 
-/** Any other fact as a reading. */
+/** Converts a fact to a reading. */
 export function reading<T>(command: string, fact: Known<T>, words: (value: T) => string): Reading {
   return { command, answer: mapKnown(fact, words) };
 }
 
-/** The reading, unknown where its answer is not of this form: what says nothing neither passes nor fails. */
+/**
+ * Marks the reading unknown unless it matches `form`, so a malformed reply neither passes nor
+ * fails.
+ */
 export function inForm({ command, answer }: Reading, form: RegExp): Reading {
   if (answer.kind === 'unknown' || form.test(answer.value)) return { command, answer };
   const reason = `${command} answered "${answer.value}"`;
@@ -41,8 +43,8 @@ export function whole(one: Reading): Reading {
 }
 
 /**
- * Decides once every reading is known; otherwise unknown, with the reason of each that is not. What was
- * read with gaps can show a fault, but not that there is none.
+ * Calls `decide` if all readings are known. Otherwise returns unknown with their reasons. A partial
+ * reading can fail a check but cannot pass it.
  */
 export function judgeBy(
   readings: readonly Reading[],
@@ -57,7 +59,7 @@ export function judgeBy(
   return judged.state === 'pass' && gaps.length > 0 ? undecided(gaps, evidence) : judged;
 }
 
-/** The answers that are there. */
+/** Returns the values of the known and partial readings. */
 function valuesOf(readings: readonly Reading[]): readonly string[] {
   return readings.flatMap(({ answer }) => (answer.kind === 'unknown' ? [] : [answer.value]));
 }
@@ -79,7 +81,7 @@ function undecided(
   };
 }
 
-/** Judges each reading alone: one fault is enough to fail, and passing needs every one. */
+/** Checks each reading separately. Any problem fails the check. A pass requires all readings. */
 export function judgeEach(
   readings: readonly Reading[],
   fault: (value: string) => string | undefined,
@@ -110,8 +112,10 @@ export interface Together {
   readonly wanted: string;
 }
 
-/** Judges readings by each other: a fault among those that answered is enough to fail, and passing
- * needs every one, and `others` too. */
+/**
+ * Compares the readings. A problem among the known ones fails the check. A pass requires all
+ * readings, including `others`.
+ */
 export function judgeTogether(
   readings: readonly Reading[],
   others: readonly Reading[],

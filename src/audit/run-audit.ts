@@ -28,12 +28,12 @@ export interface AuditPlan {
   readonly checks: readonly RegisteredCheck[];
   readonly limits: Limits;
   readonly failOn: Severity;
-  /** Ids whose unknown is no reason for exit 3. */
+  /** IDs of checks whose unknown result does not cause exit code 3. */
   readonly allowUnknown: ReadonlySet<string>;
   /** Time limit of the lock sample. */
   readonly sampleMs?: number | undefined;
   readonly waivers?: readonly Waiver[];
-  /** Account of an application whose rights are judged. */
+  /** The application account whose permissions are checked. */
   readonly application?: Text;
 }
 
@@ -71,7 +71,7 @@ export async function auditTarget(
   return { target, server, at, failOn: plan.failOn, results, verdict, idleWaivers: idle };
 }
 
-/** Every check of this kind of service over the same facts, in their order. */
+/** Runs the applicable checks in order. */
 export function judgeAll(facts: AuditFacts, plan: AuditPlan): readonly AuditResult[] {
   return plan.checks.flatMap((check) => {
     const judgement = check.judge(facts, plan.limits);
@@ -83,7 +83,7 @@ export function judgeAll(facts: AuditFacts, plan: AuditPlan): readonly AuditResu
   });
 }
 
-/** A failure goes before what is unknown; both count from `failOn` upward. */
+/** A failure takes precedence over an unknown result. Severities below `failOn` are ignored. */
 export function verdictOf(
   results: readonly AuditResult[],
   failOn: Severity,
@@ -94,7 +94,7 @@ export function verdictOf(
   return open ? 'unknown' : 'passed';
 }
 
-/** A bounded sample of the locks; unknown where they cannot be listed. */
+/** Returns a bounded sample of the locks, or unknown if they cannot be listed. */
 export async function sampleLocks(
   backend: Backend,
   signal: AbortSignal,
@@ -125,7 +125,7 @@ export async function sampleLocks(
   } catch (error) {
     if (!(error instanceof FencepostError) || signal.aborted) throw error;
     if (!(error instanceof Interrupted)) return unknown(error.message, error.remedy);
-    // Our own time limit: what was found until then is a sample.
+    // The sample time limit expired. Keep the locks found so far.
     complete = false;
   }
   progress.locks = locks.length;
@@ -151,7 +151,7 @@ function nothingToJudge(target: string, checks: readonly RegisteredCheck[]): Usa
   );
 }
 
-/** A listing that is limited to key ranges is whole within them, and the report names the ranges. */
+/** A listing limited to key ranges counts as complete. The report names the ranges. */
 function isWhole({ hidden, outOfReach, ranges }: ListTally): boolean {
   return hidden === 0 && (outOfReach === undefined || ranges !== undefined);
 }

@@ -1,4 +1,4 @@
-/** What a lock system provides for `audit` and `checklist`. */
+/** The interface that a lock system implements for `audit` and `checklist`. */
 import type { PointId } from '../domain/audit/checklist.ts';
 import type { FenceSource } from '../domain/audit/profile.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';

@@ -7,11 +7,11 @@ import type { Waiver } from '../domain/audit/waiver.ts';
 
 export interface Waived {
   readonly results: readonly AuditResult[];
-  /** Waivers that concern this target and excuse nothing, in words. */
+  /** Messages about this target's unnecessary waivers. */
   readonly idle: readonly string[];
 }
 
-/** Only failures and unknowns can be waived; of several waivers the one that lasts longest counts. */
+/** Waives failed and unknown results. If several waivers match, the last to expire applies. */
 export function waive(
   results: readonly AuditResult[],
   waivers: readonly Waiver[],

@@ -1,6 +1,6 @@
 /**
- * How bad a finding is depends on what the locks are for: two holders of a cache lock cost a query,
- * two holders of an order cost an order. What is not declared is unknown, never harmless.
+ * Adjusts a finding's severity to the purpose of the locks: two holders of a cache lock only waste
+ * a query. An undeclared purpose is never assumed to be harmless.
  */
 import {
   severities,
@@ -17,11 +17,11 @@ import { declaration, groupOf } from './lock-group.ts';
 export interface Weighed {
   readonly judgement: Judgement;
   readonly severity: Severity;
-  /** What made the severity what it is; undefined where purpose plays no part. */
+  /** The reason for the severity. Undefined if the purpose does not affect it. */
   readonly basis: string | undefined;
 }
 
-/** A finding with its severity. Only a failure needs the purpose: what is sound is sound for all. */
+/** Assigns a severity to a finding. Only a failure requires a declared purpose. */
 export function weigh(
   check: { readonly severity: Severity; readonly weights?: Weights },
   judgement: Judgement,
@@ -70,7 +70,7 @@ function worstGroup(
 /** The locks that have no declared purpose. */
 interface Undeclared {
   readonly whose: string;
-  /** One of them, where there are any. */
+  /** An example lock name, if any. */
   readonly like: Text | undefined;
 }
 

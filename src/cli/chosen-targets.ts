@@ -1,6 +1,6 @@
 /**
- * Which lock services a command asks: URLs or contexts of the command line, else FENCEPOST_TARGET,
- * else the current context.
+ * Selects a command's targets from the command line, FENCEPOST_TARGET or the current context, in
+ * that order of precedence.
  */
 import { contextNamed, type ContextsFile } from './config/contexts-file.ts';
 import type { Context } from './config/contexts-schema.ts';
@@ -15,35 +15,36 @@ import { parseTarget } from '../systems/registry.ts';
 export interface ChoiceOptions extends PasswordOptions, ConfigOption {
   readonly target?: readonly string[];
   readonly context?: readonly string[];
-  /** The name given is the server's own: no context makes another of it. */
+  /** The lock name is the server's name, so a context must not translate it. */
   readonly ownName?: true;
-  /** What people call the lock, where the context says that the server's name is another. */
+  /** The display name of the lock, if the context maps it to a different server name. */
   readonly readableName?: string;
-  /** Whose account is used, where a context has two. Default: the one that looks. */
+  /** Selects the context's release account. Default: the inspection account. */
   readonly account?: 'release';
-  /** Only the one that looks has the password given: the context names another one for releases. */
+  /** The given password is for inspection only. The context has a separate release account. */
   readonly passwordIsReadOnly?: true;
-  /** The environment has a password: a word alone before the `@` of a URL is a user name. */
+  /** The environment has a password, so a single word before a URL's `@` is a username. */
   readonly passwordInEnvironment?: true;
 }
 
 export interface ChosenTarget {
   readonly target: Target;
-  /** Undefined: it was named by its URL. */
+  /** Undefined if the target was specified by URL. */
   readonly context: Context | undefined;
 }
 
-/** A context that cannot be asked: its password is not where it should be. */
+/** A context whose password could not be read. */
 export interface FailedTarget {
   readonly context: Context;
   readonly failure: FencepostError;
 }
 
 /**
- * The targets in the order given, with their passwords. FENCEPOST_TARGET counts where the command
- * line names none, its URLs separated by spaces; the current context where that names none either.
- * @throws {UsageError} no target, a bad URL, no such context, both kinds named, an unreadable file
- * @throws {InputFileError} a config file with errors
+ * Returns the targets in the given order, with their passwords. FENCEPOST_TARGET can contain
+ * several URLs, separated by spaces.
+ * @throws {UsageError} no target, a bad URL, an unknown context, an unreadable file, or both
+ * --target and --context
+ * @throws {InputFileError} an invalid config file
  */
 export async function chosenTargets(
   options: ChoiceOptions,
@@ -55,7 +56,7 @@ export async function chosenTargets(
   });
 }
 
-/** As `chosenTargets`; a context that fails by itself is one of the answers. */
+/** Like `chosenTargets`, but returns a context's failure instead of throwing it. */
 export async function eachChosen(
   options: ChoiceOptions,
   io: Io,
@@ -111,14 +112,14 @@ async function ofContexts(
   options: ChoiceOptions,
   io: Io,
 ): Promise<readonly (ChosenTarget | FailedTarget)[]> {
-  // A password of the command line makes the context's own unneeded, and perhaps it is not there.
+  // A command-line password replaces the context's, which may be unavailable.
   const given = options.passwordFile !== undefined || options.askPassword === true;
   const chosen: (ChosenTarget | FailedTarget)[] = [];
   for (const context of contexts) {
     const other = options.account === 'release' ? context.release : undefined;
     const place = given ? undefined : (other ?? context).password;
     try {
-      // One after another: each may ask on the terminal.
+      // Sequential, because each context may prompt on the terminal.
       const password = await contextPassword(place, context, all, io);
       const target = {
         ...context.target,
@@ -135,9 +136,9 @@ async function ofContexts(
 }
 
 /**
- * The context whose rules a target has: its own, or for one that was named by its URL the production
- * context that has one of its servers: its rules are not passed by leaving its name out. Hosts are
- * compared without resolving them.
+ * Returns the context whose rules apply to a target. A URL uses the production context that shares
+ * one of its servers, so that --target cannot bypass safeguards. Host names are compared without
+ * resolving them.
  */
 export async function rulingContext(
   { target: { endpoints }, context }: ChosenTarget,
@@ -158,7 +159,7 @@ function comparable({ host, port }: Endpoint): string {
   return displayEndpoint({ host: host.toLowerCase().replace(/\.$/, ''), port });
 }
 
-/** Those of FENCEPOST_TARGET; undefined: it names none. */
+/** Returns the URLs in FENCEPOST_TARGET, or undefined if it is empty. */
 export function urlsOfEnvironment(io: Io): readonly string[] | undefined {
   const text = io.env['FENCEPOST_TARGET']?.trim() ?? '';
   return text === '' ? undefined : text.split(/(?<![,\s])\s+/);

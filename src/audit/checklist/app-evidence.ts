@@ -1,4 +1,4 @@
-/** What saved application tests show about each point. A pass counts only for what its trials tested. */
+/** Evaluates saved application tests for each point. A pass covers only the trials that ran. */
 import type { PointId, SourceResult } from '../../domain/audit/checklist.ts';
 import {
   builtInInvariants,
@@ -11,10 +11,10 @@ import { staleText } from './staleness.ts';
 import { newestFirst } from '../../domain/run/shard.ts';
 
 interface Rule {
-  /** The faults that bear on the point. Undefined: all. */
+  /** The faults relevant to the point. Default: all. */
   readonly faults?: readonly string[];
   readonly failsOn: (finding: Finding) => boolean;
-  /** What a passed test left untested, given the trials of one fault. */
+  /** Describes the coverage gap of a passed test, given the trials of one fault. */
   readonly gap: (trials: readonly TrialReport[], test: AppReport) => string | undefined;
   /** If set, only this fault can answer the point. The others can still fail it. */
   readonly requires?: string;

@@ -13,13 +13,13 @@ export interface Draft {
   /** Undefined if neither a target nor `--for` was given. */
   readonly system: { readonly kind: TargetKind; readonly suite: AuditSuite } | undefined;
   readonly answers: ReadonlyMap<PointId, Answer>;
-  /** What the target showed, a line each. */
+  /** Observations about the target, one per line. */
   readonly seen: readonly string[];
   /** If true, application tests take the place of the built-in scenarios. */
   readonly hasAppFile?: boolean;
 }
 
-/** A whole file, valid as it stands; what nobody answered stays unanswered. */
+/** Returns a complete, valid file. Points without an answer stay unanswered. */
 export function draftChecklist(draft: Draft): string {
   return [
     '# Pre-release checklist for the locks of this service. Evaluate it with `fencepost checklist`.',
@@ -95,7 +95,7 @@ function answerLines({ satisfied, link, ...answer }: Answer): readonly string[] 
   ];
 }
 
-/** What the locks of a target look like, for the head of the file. */
+/** Summarizes the target's locks for the file header. */
 export function seenOf(target: string, locks: readonly LockSnapshot[]): readonly string[] {
   const names = locks.slice(0, 5).map(({ ref }) => ref.name);
   const layouts = new Set(locks.map(({ recognition }) => recognition.title));

@@ -157,7 +157,7 @@ function newestRun(named: string, runs: readonly SavedRun[]): ScenarioRun | unde
     .sort((a, b) => newestFirst(a.run, b.run))[0];
 }
 
-/** What fault tests must have shown, and how a run shows it. */
+/** The conditions that fault tests must cover, each with a predicate on a cell. */
 const coverage: Readonly<Record<string, (cell: CellReport) => boolean>> = {
   pause: (cell) => proven(cell, 'pause'),
   expiry: (cell) => held(cell, 'takeover'),
@@ -167,7 +167,7 @@ const coverage: Readonly<Record<string, (cell: CellReport) => boolean>> = {
     ['lose-primary', 'change-leader', 'failover'].some((fault) => proven(cell, fault)),
 };
 
-/** Which of pause, expiry, takeover, resumption and failover the named runs have put to the test. */
+/** Reports whether the listed runs cover pause, expiry, takeover, resumption and failover. */
 export function coverageResult(
   { scenarios }: PointSources,
   { runs }: SavedEvidence,

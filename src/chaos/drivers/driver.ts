@@ -1,4 +1,4 @@
-/** Where the lock service of a run comes from: throwaway servers, or a live target. */
+/** A driver provides the lock service of a run: lab servers or a live target. */
 import type { TargetKind, Endpoint, Target } from '../../domain/target.ts';
 import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
@@ -6,19 +6,19 @@ import type { UndoJournal } from '../recovery/undo-journal.ts';
 /** Servers that a fault may act on. */
 export interface DeploymentServers {
   readonly all: readonly { readonly name: string; readonly endpoint: Endpoint }[];
-  /** Others rely on them, too: no fault may risk what is not the run's. */
+  /** Other clients use these servers, so faults must not endanger their data. */
   readonly shared: boolean;
   /** SIGKILL, or the user's own command. */
   kill(name: string): Promise<void>;
-  /** Starts a killed one again, with its data or without; resolves when it serves. */
+  /** Restarts a killed server, with or without its data. Resolves when it is ready. */
   start(name: string, how: { readonly empty: boolean }): Promise<void>;
-  /** The address of a killed server leads to another one from now on, as a virtual address moves. */
+  /** Redirects a killed server's address to another server, like a virtual IP address. */
   moveAddress(from: Endpoint, to: Endpoint): Promise<void>;
-  /** Makes a replica the primary by the user's own command; undefined: there is none. */
+  /** Promotes a replica with the user's command. Undefined if there is no such command. */
   promote?(name: string): Promise<void>;
   /**
-   * Starts again whatever was ended and is not back. Undefined: they end with the run.
-   * @throws {UndoFailed} one does not come back
+   * Restarts all servers that are still down. Undefined for temporary servers.
+   * @throws {UndoFailed} if a server does not restart
    */
   restore?(): Promise<void>;
 }
@@ -31,14 +31,14 @@ export interface ServerLog {
 
 /** A lock service to run one cell on. */
 export interface Deployment {
-  /** Undefined: they are not ours, and only workers can be hit. */
+  /** Undefined if faults may affect only workers. */
   readonly servers?: DeploymentServers;
   readonly target: Target;
-  /** Its servers end with the run, and nothing in them needs to be cleaned up. */
+  /** The servers stop with the run, so their data needs no cleanup. */
   readonly throwaway: boolean;
-  /** Binds a worker's process group to the servers: it is killed with them, also when stopped. */
+  /** Registers a worker's process group to be killed with the servers, even if it is paused. */
   adopt(group: ProcessIdentity): void;
-  /** Log files of its servers, there until it is closed; none for servers that are not ours. */
+  /** Server log files, available until `close`. Empty for live servers. */
   readonly logs: readonly ServerLog[];
   /** Idempotent. */
   close(): Promise<void>;
@@ -46,9 +46,9 @@ export interface Deployment {
 
 export interface Driver {
   /**
-   * @param members how many servers the run needs at least; a live target has those that it has
-   * @param journal of the run: where the servers outlive it, what is done to them is in it before
-   * @throws {TargetError} when the servers cannot be started, or are not those that the user named
+   * @param members the minimum number of servers; ignored for a live target
+   * @param journal records each action on a live server before it runs
+   * @throws {TargetError} if the servers cannot start or are not the configured ones
    */
   open(
     kind: TargetKind,

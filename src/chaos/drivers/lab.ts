@@ -1,4 +1,4 @@
-/** Driver of throwaway servers: one lab for each cell, gone with it. */
+/** The driver that starts a temporary lab for each cell. */
 import type { Lab } from '../../lab/lab.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { Driver, DeploymentServers } from './driver.ts';
@@ -7,7 +7,7 @@ import { topologyOf } from '../../lab/lab-spec.ts';
 import type { ChaosSystems } from '../systems.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';
 
-/** @param env tells where servers and records are */
+/** @param env locates the servers and lab records */
 export function labDriver(
   { parseTarget }: ChaosSystems,
   labRecipe: (topology: string) => Promise<LabRecipe>,
@@ -40,7 +40,10 @@ export function labDriver(
   };
 }
 
-/** The servers of a lab as faults see them. @param moved takes the addresses that were moved */
+/**
+ * Exposes a lab's servers to faults.
+ * @param moved collects the redirected addresses
+ */
 export function labServers(lab: Lab, moved: MovedAddress[]): DeploymentServers {
   return {
     all: lab.servers.map(({ name, host, port }) => ({ name, endpoint: { host, port } })),

@@ -1,24 +1,24 @@
 /**
- * What the user allowed to be done to servers that are not ours: which faults, and by which commands
- * of their own. Decided from command line and config file alone, before the target is asked.
+ * The faults and server commands that the user allows on a live target. They depend only on the
+ * command line and config file, and are checked before connecting.
  */
 import { commandFor, type HookedServer, type HookName } from '../../domain/run/server-command.ts';
 
 export interface LiveMeans {
-  /** Faults named by `--allow`; `all`: whatever a permission could allow, for lists. */
+  /** Faults named by `--allow`. Listings use `all` to assume every permission. */
   readonly allowed: readonly string[] | 'all';
-  /** The context that is marked `chaos: allowed`; undefined: there is none. */
+  /** The context marked `chaos: allowed`, if any. */
   readonly context: string | undefined;
   readonly servers: readonly HookedServer[];
 }
 
-/** Workers can be hit, servers cannot. */
+/** Allows faults on workers only. */
 export const workersOnly: LiveMeans = { allowed: [], context: undefined, servers: [] };
 
-/** All that could be allowed. */
+/** Grants every permission. */
 export const whateverAllowed: LiveMeans = { allowed: 'all', context: 'any', servers: [] };
 
-/** What of the permission for a fault is missing; undefined: nothing that is known beforehand. */
+/** Describes the permission or command that a fault lacks, if any. */
 export function missingPermission(
   fault: string,
   needed: readonly HookName[],

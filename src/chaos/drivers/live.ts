@@ -1,6 +1,6 @@
 /**
- * Driver of a target that the user named. Its servers are touched only as far as the user allowed:
- * by what they offer themselves, and by the user's own commands for each of them.
+ * The driver for a live target. It acts on servers only with permission, through their APIs or the
+ * user's commands.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { FaultNotApplied, UndoFailed, UsageError } from '../../domain/errors.ts';
@@ -13,7 +13,7 @@ import { workersOnly, type LiveMeans } from './live-means.ts';
 import { endServer, runServerCommand, settledWithinMs, startServer } from './server-command.ts';
 import type { ChaosSystems } from '../systems.ts';
 
-/** @param means what may be done to its servers; default: nothing */
+/** @param means the allowed server faults; none by default */
 export function liveDriver(systems: ChaosSystems, target: Target, means = workersOnly): Driver {
   return {
     async open(_kind, _members, signal, journal) {
@@ -26,7 +26,7 @@ export function liveDriver(systems: ChaosSystems, target: Target, means = worker
         ...(servers === undefined
           ? {}
           : { servers: new LiveServers(servers, means, journal, signal) }),
-        // Their undo is in the journal, and the watchdog reads it.
+        // The watchdog cleans up workers from the undo journal.
         adopt: () => undefined,
         close: () => Promise.resolve(),
       };
@@ -36,7 +36,7 @@ export function liveDriver(systems: ChaosSystems, target: Target, means = worker
 
 type Reached = DeploymentServers['all'][number] & { readonly hooked: HookedServer | undefined };
 
-/** Every server that a client may be sent to, by the name that the user gave it, if any. */
+/** Returns every server that a client can be directed to, with its configured name, if any. */
 async function reachServers(
   systems: ChaosSystems,
   target: Target,
@@ -47,7 +47,7 @@ async function reachServers(
   const protocol = await systems.openProtocol('unfenced', target.kind);
   const clientName = 'fencepost-run';
   const reported = (await protocol.servers?.({ target, requestTimeoutMs, clientName })) ?? [];
-  // What Sentinel or a Cluster tell is complete; else the target names its servers itself.
+  // Sentinel and Cluster report all their servers. Other targets list them in the URL.
   const found = reported.length > 0 ? reported.map(({ reachable }) => reachable) : target.endpoints;
   const all = new Map(found.map((endpoint) => [displayEndpoint(endpoint), endpoint]));
   const stranger = servers.find(({ endpoint }) => !all.has(displayEndpoint(endpoint)));
@@ -58,7 +58,7 @@ async function reachServers(
   });
 }
 
-/** Servers that go on with the same replication history as the one behind the target. */
+/** Verifies that the configured servers have the same replication ID as the target. */
 async function replicated(
   target: Target,
   servers: readonly HookedServer[],
@@ -76,7 +76,7 @@ async function replicated(
   );
 }
 
-/** A command for a server that is not one of these would hit something else. */
+/** A command for a server outside the target would affect an unrelated system. */
 function notAmong(
   { name, endpoint }: HookedServer,
   target: Target,
@@ -92,14 +92,14 @@ function notAmong(
   );
 }
 
-/** Every end of a server is in the journal, with the command that starts it again, before it is done. */
+/** Records a server's restart command in the journal before killing the server. */
 class LiveServers implements DeploymentServers {
   readonly all: readonly Reached[];
   readonly shared = true;
   readonly #context: string;
   readonly #journal: Pick<UndoJournal, 'will' | 'done'>;
   readonly #signal: AbortSignal;
-  /** Journal entries of those that are down, by name. */
+  /** Journal entry IDs of the stopped servers, by name. */
   readonly #down = new Map<string, number>();
 
   constructor(
@@ -151,7 +151,7 @@ class LiveServers implements DeploymentServers {
     );
   }
 
-  /** A command outlives this process: should that be killed, nothing is undone before its end. */
+  /** A command can outlive this process. The journal entry makes rollback wait for it. */
   async #whole(
     what: string,
     until: { readonly down?: Endpoint },

@@ -1,4 +1,4 @@
-/** Stands in for a server that is gone: every connection to its address goes to another one. */
+/** Forwards connections from a stopped server's address to another server. */
 import { connect, createServer, type Socket } from 'node:net';
 import type { Endpoint } from '../../domain/target.ts';
 
@@ -18,7 +18,7 @@ export async function moveAddress(from: Endpoint, to: Endpoint): Promise<MovedAd
       sockets.add(socket);
       socket.setNoDelay(true);
       socket.pipe(other);
-      // The close that follows is what counts.
+      // The close event that follows handles cleanup.
       socket.on('error', () => undefined);
       socket.on('close', () => {
         sockets.delete(socket);

@@ -1,6 +1,6 @@
 /**
- * The user's own commands for servers that are not ours. A command that fails may have done its work
- * all the same: what became of the server is proven by asking it, never by an exit code.
+ * Runs the user's commands for live servers. A failed command may still have taken effect, so the
+ * server's state is checked by connecting, never by the exit code.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
@@ -21,35 +21,35 @@ interface CommandedServer {
 const commandWithinMs = 60_000;
 const downWithinMs = 30_000;
 const downAfterFailureMs = 10_000;
-/** After this long a command for a server does nothing more. */
+/** The maximum time for a server command to take effect. */
 export const settledWithinMs = commandWithinMs + downWithinMs;
 const servesWithinMs = 60_000;
 const answerWithinMs = 1000;
 const unabortable = new AbortController().signal;
 
 /**
- * Runs `command` by `sh -c`; it finds FENCEPOST_SERVER and FENCEPOST_ADDRESS in its environment.
- * Ctrl-C does not end it halfway.
- * @throws {FaultNotApplied} `server-command` when it fails or takes longer than a minute
+ * Runs `command` with `sh -c`, with FENCEPOST_SERVER and FENCEPOST_ADDRESS set. Ctrl-C does not
+ * interrupt it.
+ * @throws {FaultNotApplied} `server-command` if it fails or takes longer than a minute
  */
 export async function runServerCommand(command: string, server: CommandedServer): Promise<void> {
   requireDone(await run(command, server, { killLate: true }), server);
 }
 
 /**
- * Ends a server and waits until it lets nobody in: started before that it would do nothing, and die
- * afterwards.
+ * Stops a server and waits until it refuses connections. An earlier restart would have no effect,
+ * and the server would then exit.
  * @throws {FaultNotApplied} as `runServerCommand`
  */
 export async function endServer(command: string, server: CommandedServer): Promise<void> {
   const failure = await run(command, server, { killLate: true });
-  // After a failure, too: it may be on its way down.
+  // Wait even after a failure: the server may be shutting down.
   const withinMs = failure === undefined ? downWithinMs : downAfterFailureMs;
   await untilDown(server.endpoint, withinMs);
   requireDone(failure, server);
 }
 
-/** Waits until a server lets nobody in, for so long at most. */
+/** Waits up to `withinMs` for a server to stop accepting connections. */
 export async function untilDown(endpoint: Endpoint, withinMs: number): Promise<void> {
   await untilTrue(async () => !(await letsIn(endpoint)), withinMs, unabortable);
 }
@@ -63,9 +63,9 @@ function requireDone(failure: string | undefined, server: CommandedServer): void
 }
 
 /**
- * Starts a server again, also one that runs, and waits until it lets clients in. Not ended by Ctrl-C:
- * it is an undo.
- * @param folder where the command is run; default: here
+ * Runs the start command, even if the server is up, and waits until it accepts connections. This is
+ * an undo action, so Ctrl-C does not interrupt it.
+ * @param folder the working directory; the current one by default
  * @throws {UndoFailed} `server-not-back`
  */
 export async function startServer(
@@ -73,7 +73,7 @@ export async function startServer(
   server: CommandedServer,
   folder?: string,
 ): Promise<void> {
-  // The server itself may be among what it started: nothing of it is killed.
+  // Do not kill the process group on timeout: it may contain the server.
   const failure = await run(command, server, { folder, killLate: false });
   const { name, endpoint } = server;
   const timeoutMs = failure === undefined ? servesWithinMs : 0;
@@ -86,8 +86,8 @@ export async function startServer(
 }
 
 /**
- * How it failed; undefined: it exited with 0. What it starts in the background lives on: it has a
- * group of its own, which Ctrl-C does not reach, and no pipe to us that could break.
+ * Returns the cause of a failure, or undefined after exit code 0. Background children survive
+ * Ctrl-C: the command has its own process group and no pipe to this process.
  */
 async function run(
   command: string,
@@ -133,7 +133,7 @@ function killGroup(leader: number | undefined): void {
   try {
     process.kill(-leader, 'SIGKILL');
   } catch {
-    // It ended just now.
+    // The group has already exited.
   }
 }
 

@@ -1,9 +1,9 @@
-/** Faults of a worker's routes that may be aimed at some of the independent servers: `servers: [4, 5]`. */
+/** Limits a network fault to some of the independent servers: `servers: [4, 5]`. */
 import { z } from 'zod';
 import type { ServiceProxy } from '../../proxy/proxy.ts';
 import type { FaultContext, FaultPlace } from './fault.ts';
 
-/** Servers by their number in the target. Options are plain values: it travels as `4,5`. */
+/** 1-based positions in the target. Options are scalars, so the list is stored as `4,5`. */
 export const serversOption = {
   servers: z
     .array(z.int().min(1).max(99))
@@ -12,7 +12,7 @@ export const serversOption = {
     .optional(),
 };
 
-/** Why it cannot be aimed at some servers there; undefined: it can, or is not. */
+/** Returns the reason why the `servers` option cannot be used on this target, if any. */
 export function cannotAim(
   { kind, support }: FaultPlace,
   { servers }: FaultContext['options'],
@@ -21,7 +21,7 @@ export function cannotAim(
   return 'only Redlock has independent servers';
 }
 
-/** The worker's proxies that it concerns: to the servers it names, or to all. */
+/** Returns the worker's proxies to the selected servers, or to all servers by default. */
 export function aimedProxies({
   worker: { proxies },
   options,

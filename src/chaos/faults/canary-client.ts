@@ -14,7 +14,7 @@ export interface CanaryClient {
   close(): Promise<void>;
 }
 
-/** Outlives every fault; it goes with its client, or with the keys of the run. */
+/** Longer than any fault. The lock is removed on close or with the run's keys. */
 const leaseMs = 60_000;
 
 /** @throws {FaultNotApplied} if the route was already blocked before the fault */

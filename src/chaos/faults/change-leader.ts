@@ -1,7 +1,7 @@
 /**
- * A change of leader: the leading member of an ensemble is killed, or hands over where it may not be;
- * another one leads, and the old one comes back as a follower. Sessions survive it; etcd gives every
- * lease its full time anew, so that a dead holder's lock lives longer than its lease.
+ * Forces a leader election by killing the leader or transferring leadership. The old leader rejoins
+ * as a follower. Sessions survive. etcd resets every lease to its full TTL, so a dead holder's lock
+ * outlasts its lease.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -11,7 +11,7 @@ import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } fro
 import { untilTrue } from './until-true.ts';
 import { notApplied } from './not-applied.ts';
 
-/** How the leader is ended and brought back; tests break it to see that the evidence notices. */
+/** Removes and restores the leader. Tests replace it to verify the evidence. */
 export interface LeaderEnder {
   end(ensemble: Ensemble, leader: string): Promise<void>;
   bringBack(ensemble: Ensemble, leader: string): Promise<void>;
@@ -22,7 +22,7 @@ const byKilling: LeaderEnder = {
   bringBack: ({ servers }, leader) => servers.start(leader, { empty: false }),
 };
 
-/** Servers of others hand over by the service's own command, where it has one; nobody dies. */
+/** On live servers, transfers leadership without killing a member, if the service supports it. */
 const byCommand: LeaderEnder = {
   async end({ access, members, target }, leader) {
     const from = members.find(({ name }) => name === leader);
@@ -35,7 +35,10 @@ const byCommand: LeaderEnder = {
 
 const electedWithinMs = 20_000;
 
-/** @param broken what of the shipped injector is swapped out @param withinMs for an election */
+/**
+ * @param broken overrides parts of the default injector
+ * @param withinMs the election timeout
+ */
 export function createChangeLeader(
   broken: Partial<LeaderEnder> = {},
   withinMs = electedWithinMs,

@@ -1,7 +1,7 @@
 /**
- * A jump of a worker's wall clock, as by a time server or an operator: everything in the process
- * that reads it is fooled, while the monotonic clock and timers go on. Clocks of lock services are
- * not set: etcd and ZooKeeper count leases by their monotonic clocks, and Redis cannot be lied to.
+ * Shifts a worker's wall clock. Its monotonic clock and timers are unaffected. Server clocks are
+ * not shifted: etcd and ZooKeeper time leases with monotonic clocks, and the Redis clock cannot be
+ * faked.
  */
 import { z } from 'zod';
 import { formatDuration, parseDuration } from '../../domain/duration.ts';
@@ -13,7 +13,10 @@ import { endOnce, type ActiveFault, type Fault, type FaultContext } from './faul
 import { untilTrue } from './until-true.ts';
 import { channelOf } from './participant.ts';
 
-/** How a worker is told; tests break it to see that the evidence notices. @param byMs 0: right again */
+/**
+ * Sets a worker's clock offset. Tests replace it to verify the evidence.
+ * @param byMs 0 restores the clock
+ */
 export type ClockSetter = (worker: WorkerHandle, byMs: number) => void;
 
 const byMessage: ClockSetter = (worker, byMs) => {
@@ -22,11 +25,14 @@ const byMessage: ClockSetter = (worker, byMs) => {
 
 const minMs = 500;
 const maxMs = 365 * 24 * 3600 * 1000;
-/** Between the two stamps of one heartbeat; a jump is several times as long. */
+/** The allowed gap between a heartbeat's two timestamps. Any jump is several times larger. */
 const toleranceMs = 100;
 const pingWithinMs = 2000;
 
-/** @param setter the injector instead of the shipped one @param withinMs how long proof is waited for */
+/**
+ * @param setter replaces the default injector
+ * @param withinMs how long to wait for evidence
+ */
 export function createClockJump(setter: ClockSetter = byMessage, withinMs = 5000): Fault {
   return {
     name: 'clock-jump',
@@ -64,7 +70,7 @@ async function beginJump(
     });
     clock.forget();
     setter(worker, byMs);
-    // A heartbeat that was in flight tells the old time.
+    // A heartbeat that was in flight reports the old time.
     await untilTrue(() => clock.isOffBy(byMs), withinMs, signal);
     if (clock.isOffBy(byMs)) clock.forgetAllButLatest();
     const began = clock.evidence(context, `was shifted by ${byMs} ms`, byMs);
@@ -87,7 +93,7 @@ async function beginJump(
   }
 }
 
-/** What the worker's heartbeats say of its wall clock, measured by the clock that it shares with us. */
+/** Measures a worker's wall clock offset from its heartbeats, using the shared monotonic clock. */
 class WallClock {
   #offsetsMs: number[] = [];
   readonly close: () => void;
@@ -116,7 +122,7 @@ class WallClock {
     this.#offsetsMs = this.#offsetsMs.slice(-1);
   }
 
-  /** Of all heartbeats since the last `forget`, each must tell the same. */
+  /** Every heartbeat since the last `forget` must show the offset `byMs`. */
   evidence({ worker, nowNs }: FaultContext, what: string, byMs: number): Evidence {
     const seen = this.#offsetsMs;
     const [min, max] = [Math.min(...seen), Math.max(...seen)];
@@ -135,13 +141,13 @@ class WallClock {
   }
 }
 
-/** As people write it, where that loses nothing. */
+/** Uses a human-readable duration if it loses no precision. */
 function exactText(byMs: number): string {
   const text = formatDuration(byMs);
   return parseDuration(text) === byMs ? text : `${byMs}ms`;
 }
 
-/** A worker that does not answer proves nothing. */
+/** Returns undefined if the worker does not reply. */
 async function queryClock(worker: WorkerHandle): Promise<ClockCheck | undefined> {
   try {
     return await worker.checkClock(pingWithinMs);

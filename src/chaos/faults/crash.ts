@@ -1,4 +1,4 @@
-/** Crash of a worker: SIGKILL to its whole group. Nothing undoes it, and nothing needs to. */
+/** Crashes a worker by sending SIGKILL to its process group. There is nothing to undo. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { openProcessReader } from '../../platform/processes/process-evidence.ts';
@@ -6,12 +6,18 @@ import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import type { Participant } from './participant.ts';
 import { notApplied } from './not-applied.ts';
 
-/** How it is killed; tests break it to see that the evidence notices. @returns whether it was there */
+/**
+ * Kills a worker. Tests replace it to verify the evidence.
+ * @returns whether the worker was running
+ */
 export type Killer = (worker: Participant) => Promise<boolean>;
 
 const endsWithinMs = 5000;
 
-/** @param kill the injector instead of the shipped one @param withinMs for the end of the worker */
+/**
+ * @param kill replaces the default injector
+ * @param withinMs how long to wait for the worker to exit
+ */
 export function createCrash(
   kill: Killer = (worker) => worker.signal('SIGKILL'),
   withinMs = endsWithinMs,

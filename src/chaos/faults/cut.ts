@@ -1,7 +1,7 @@
 /**
- * A cut between a worker and its lock service, one direction or both: bytes of that direction are dropped, the
- * connections stay. That the other direction is open is proven, too: a cut of both directions looks the same to
- * the worker, but not to its lock, which a renewal still reaches when only the replies are lost.
+ * Drops traffic between a worker and its lock service in one or both directions, without closing
+ * connections. A one-way cut also proves that the other direction is open. The worker sees no
+ * difference, but its renewals still take effect if only replies are dropped.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
@@ -13,7 +13,7 @@ import { endOnce, type ActiveFault, type Fault, type FaultContext } from './faul
 import { openCanaryClient, type CanaryClient } from './canary-client.ts';
 import { untilTrue } from './until-true.ts';
 
-/** How it is done to each proxy; tests break these to see that the evidence notices. */
+/** Applies the cut to a proxy. Tests replace it to verify the evidence. */
 export interface Cutter {
   cut(proxy: WorkerProxy, direction: Direction | 'both'): void;
   heal(proxy: WorkerProxy): void;
@@ -30,20 +30,20 @@ const byProxy: Cutter = {
 
 const directions = ['to-server', 'to-worker'] as const;
 const probeTimeoutMs = 800;
-/** How long what is in flight is held up, so that it is still in flight when the cut comes. */
+/** How long a probe request is delayed, so that it is in flight when the cut begins. */
 const heldMs = 60;
-/** By how much a busy machine may let it go later: sent before the cut, it is no proof against it. */
+/** Extra time for a busy machine to forward data that was sent before the cut. */
 const lateMs = 150;
 const pollIntervalMs = 10;
 const requestIntervalMs = 100;
 
-/** How long proof is waited for. */
+/** How long to wait for evidence. */
 export interface CutTimeouts {
   readonly beginMs: number;
   readonly healMs: number;
 }
 
-/** @param broken what of the shipped injector is swapped out */
+/** @param broken overrides parts of the default injector */
 export function createCut(
   broken: Partial<Cutter> = {},
   timeouts: CutTimeouts = { beginMs: 2000, healMs: 10_000 },
@@ -103,8 +103,8 @@ async function beginCut(
 }
 
 /**
- * Those by which a question of the probe goes: behind Sentinel and in a Cluster not every server is
- * asked, and where nobody says anything no counter can show that nothing passes.
+ * Returns the proxies that carry probe requests. Sentinel and Cluster clients do not use every
+ * server, and the counters of an idle proxy cannot prove a cut.
  */
 async function probedProxies(
   service: readonly WorkerProxy[],
@@ -112,7 +112,7 @@ async function probedProxies(
 ): Promise<readonly WorkerProxy[]> {
   const bytesTo = (proxy: WorkerProxy): number => proxy.counters('to-server').bytesIn;
   let probed = service;
-  // The worker may ask another server at the same time, but hardly each time.
+  // Repeat to exclude proxies that only carried concurrent worker traffic.
   for (let question = 1; question <= 3; question += 1) {
     const before = new Map(probed.map((proxy) => [proxy, bytesTo(proxy)]));
     await probe.request();
@@ -122,8 +122,8 @@ async function probedProxies(
 }
 
 /**
- * Cuts while a question of the probe is held up between worker and server: its reply comes after the
- * cut, and shows that the way back is open where it should be.
+ * Applies the cut while a probe request is delayed in the proxy. Its reply arrives after the cut
+ * and shows whether the return direction is open.
  */
 async function cutOff(
   context: FaultContext,
@@ -141,7 +141,7 @@ async function cutOff(
   await untilTrue(arrived, beginMs, signal, pollIntervalMs);
   for (const proxy of service) cutter.cut(proxy, direction);
   const opened = new Counts(probed);
-  // Not after the first has gone unanswered: a client of Sentinel then asks other servers.
+  // Send now: after the first request times out, a Sentinel client switches to other servers.
   probing.queryBeside();
   for (const proxy of service) proxy.delay('to-server', 0);
   await delay(heldMs + lateMs, undefined, { signal });
@@ -152,11 +152,11 @@ async function cutOff(
 
 type Since = (direction: Direction) => ReturnType<WorkerProxy['counters']>;
 
-/** The proxies' counters, from the moment that this was made. */
+/** The change in the proxies' counters since construction. */
 class Counts {
   readonly #proxies: readonly WorkerProxy[];
   readonly #begun: readonly Readonly<Record<Direction, ReturnType<WorkerProxy['counters']>>>[];
-  /** From the cut on: what was dropped, and on the way that is open the replies to what was under way. */
+  /** Counts from the start of the cut, including the replies to in-flight requests. */
   readonly #opened: Counts;
 
   constructor(proxies: readonly WorkerProxy[], opened?: Counts) {
@@ -203,7 +203,7 @@ class Counts {
     const isCutDirection = direction === 'both' || one === direction;
     const { bytesDropped: dropped } = this.#opened.#since(index, one);
     const { bytesForwarded: forwarded } = (isCutDirection ? this : this.#opened).#since(index, one);
-    // Without requests there are no replies to drop: when both directions are cut, requests must be.
+    // A two-way cut produces no replies to drop, so only dropped requests are required.
     const tried = dropped > 0 || (direction === 'both' && one === 'to-worker');
     const holds = isCutDirection ? forwarded === 0 && tried : forwarded > 0 && dropped === 0;
     return { isCutDirection, forwarded, dropped, holds };
@@ -223,7 +223,7 @@ class Counts {
   }
 }
 
-/** Questions one after the other, as long as the cut lasts: an opening in between would be seen. */
+/** Sends requests throughout the cut, to detect any interval in which traffic passes. */
 class Probing {
   readonly #probe: CanaryClient;
   #stopped = false;
@@ -238,7 +238,7 @@ class Probing {
     this.#loop = this.#queryOn();
   }
 
-  /** One more question, without waiting for the answer to another one. */
+  /** Sends one extra request concurrently with the loop. */
   queryBeside(): void {
     this.#beside = this.#probe.request();
   }
@@ -256,7 +256,7 @@ class Probing {
   }
 }
 
-/** A worker that went round its proxies would not feel the cut. */
+/** The cut does not affect a worker that bypasses its proxies. */
 async function usedEvidence({ worker, observer, nowNs }: FaultContext): Promise<Evidence> {
   const bytes = workerBytes(worker.proxies.service);
   const ours = worker.proxies.service.flatMap((one) => one.upstreamAddresses());
@@ -275,7 +275,7 @@ async function usedEvidence({ worker, observer, nowNs }: FaultContext): Promise<
   };
 }
 
-/** @param since the healing: some servers may be cut off while the others answer. */
+/** @param since counts from the end of the cut; some servers may stay cut off while others reply */
 async function healedEvidence(
   probe: CanaryClient,
   since: Counts,
@@ -284,7 +284,7 @@ async function healedEvidence(
 ): Promise<Evidence> {
   const deadline = performance.now() + withinMs;
   const replied = (counted: Since): boolean => counted('to-worker').bytesForwarded > 0;
-  // A Redlock client has an answer for its user also when no server gave one.
+  // A Redlock client returns a result even if no server replied.
   const isBack = async (): Promise<boolean> =>
     (await probe.request()) &&
     (options['servers'] === undefined ? since.any(replied) : since.all(replied));

@@ -1,7 +1,6 @@
 /**
- * A delay between a worker and its lock service, one direction or both: every frame of that direction arrives
- * late, in order. Which direction it is is seen by the bytes that wait in the proxy; how long it lasts, by
- * the time that questions take which take the same route.
+ * Delays frames between a worker and its lock service in one or both directions, preserving their
+ * order. Bytes queued in the proxy prove the direction. Probe latency proves the duration.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
@@ -15,7 +14,7 @@ import { endOnce, type ActiveFault, type Fault, type FaultContext } from './faul
 import { openCanaryClient, type CanaryClient } from './canary-client.ts';
 import { untilTrue } from './until-true.ts';
 
-/** How it is done to each proxy; tests break it to see that the evidence notices. */
+/** Applies the delay to a proxy. Tests replace it to verify the evidence. */
 export type Delayer = (proxy: WorkerProxy, direction: Direction, delayMs: number) => void;
 
 const byProxy: Delayer = (proxy, direction, delayMs) => {
@@ -25,15 +24,15 @@ const byProxy: Delayer = (proxy, direction, delayMs) => {
 const directions = ['to-server', 'to-worker'] as const;
 const minMs = 50;
 const maxMs = 60_000;
-/** Timers of Node may fire a little early. */
+/** Node timers can fire slightly early. */
 const earlyMs = 5;
 const pollIntervalMs = 5;
 const requestIntervalMs = 50;
 const answerWithinMs = 2000;
-/** Of one question, one after the other, in any protocol. */
+/** The maximum number of sequential requests per probe, in any protocol. */
 const maxRequests = 3;
 
-/** How long proof is waited for, besides the delay itself. */
+/** How long to wait for evidence, in addition to the delay. */
 export interface DelayTimeouts {
   readonly beginMs: number;
   readonly healMs: number;
@@ -41,7 +40,7 @@ export interface DelayTimeouts {
 
 const byDefault: DelayTimeouts = { beginMs: 2000, healMs: 10_000 };
 
-/** @param delayer the injector instead of the shipped one */
+/** @param delayer replaces the default injector */
 export function createDelay(delayer: Delayer = byProxy, timeouts = byDefault): Fault {
   return {
     name: 'delay',
@@ -101,7 +100,7 @@ async function beginDelay(
     const answered = [...canary.tookMs];
     lift();
     await canary.stop();
-    // One that is in flight still waits on its first direction; nothing holds up its answer any more.
+    // A probe that was still in flight may have been delayed in only one direction.
     const slow =
       answered.length > 0
         ? slowEvidence(context, answered, late.length * byMs)
@@ -129,12 +128,12 @@ function trackTraffic(context: FaultContext, delayed: readonly Direction[]): () 
   });
 }
 
-/** Asks one question after the other, and sees what waits in the proxies meanwhile. */
+/** Sends probes in sequence and samples the bytes queued in the proxies. */
 class CanaryLoop {
   readonly #probe: CanaryClient;
   readonly #proxies: readonly WorkerProxy[];
   readonly #waitedBytes: Record<Direction, number> = { 'to-server': 0, 'to-worker': 0 };
-  /** Bytes whose connection is gone wait for ever. */
+  /** Bytes of closed connections, which stay counted as queued. */
   readonly #lost: Readonly<Record<Direction, number>>;
   readonly #took: number[] = [];
   #stopped = false;
@@ -150,7 +149,7 @@ class CanaryLoop {
     };
   }
 
-  /** How long each question took that was answered. */
+  /** The latency of each answered probe. */
   get tookMs(): readonly number[] {
     return this.#took;
   }
@@ -192,7 +191,7 @@ class CanaryLoop {
     }
   }
 
-  /** A frame of which a part is still to come does not wait: what counts is seen twice. */
+  /** Counts only bytes seen in two consecutive polls, to ignore partially received frames. */
   async #pollLoop(): Promise<void> {
     const before = { ...this.#lost };
     while (!this.#stopped) {
@@ -255,7 +254,7 @@ async function healedEvidence(
   };
 }
 
-/** Timers may fire early: an answer that was held up must never pass for one that was not. */
+/** Timers can fire early, so a wide margin separates delayed replies from normal ones. */
 function isQuick(tookMs: number | undefined, byMs: number): boolean {
   return tookMs !== undefined && tookMs < byMs / 2;
 }

@@ -1,7 +1,6 @@
 /**
- * One exchange of a worker that is lost on the way: its request never arrives, or its reply never
- * comes back. To the worker both look the same; what the server then has tells them apart. This is
- * what lose-request and lose-reply share.
+ * The shared implementation of lose-request and lose-reply. The worker cannot distinguish the two
+ * faults, so the evidence uses the server's state.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
@@ -19,7 +18,7 @@ import {
 } from './fault.ts';
 import { openCanaryClient } from './canary-client.ts';
 
-/** How it is done at each proxy; tests break these to see that the evidence notices. */
+/** Applies the drop rule to a proxy. Tests replace it to verify the evidence. */
 export interface Dropper {
   arm(proxy: WorkerProxy, rule: DropRule): ArmedDrop;
   disarm(armed: ArmedDrop): void;
@@ -41,7 +40,7 @@ const answerWithinMs = 8000;
 const pollIntervalMs = 10;
 const probeTimeoutMs = 2000;
 
-/** @param broken what of the shipped injector is swapped out */
+/** @param broken overrides parts of the default injector */
 export function createDrop(
   { name, title, what }: Pick<Fault, 'name' | 'title'> & { readonly what: What },
   broken: Partial<Dropper> = {},
@@ -90,7 +89,7 @@ async function beginDrop(
   let loss: Loss | undefined;
   const done = firstHit(armed).then(async (hit) => {
     if (hit === undefined) return;
-    // Exactly one: no other server's proxy may take one more.
+    // Disarm the other proxies so that exactly one message is dropped.
     disarm();
     const framesLost = frames() - framesBefore;
     loss = { hit, framesLost, after: await inspect(context, operation) };
@@ -118,7 +117,7 @@ interface Loss {
   readonly after: Poll | undefined;
 }
 
-/** What the server showed, and between which times, in ms. */
+/** The lock state, with the times of the request and the reply. */
 interface Poll {
   readonly state: ObservedState;
   readonly requestedAtMs: number;
@@ -129,7 +128,7 @@ function directionOf(what: What): 'to-server' | 'to-worker' {
   return what === 'request' ? 'to-server' : 'to-worker';
 }
 
-/** The first that hits; undefined once none can any more. */
+/** Resolves with the first drop, or undefined once no rule can match. */
 async function firstHit(armed: readonly ArmedDrop[]): Promise<Dropped | undefined> {
   return new Promise((resolve, reject) => {
     const all = armed.map(async (one) => {
@@ -153,7 +152,7 @@ async function inspect(
     const state = await observer.state(lock);
     return { state, requestedAtMs, answeredAtMs: performance.now() };
   } catch (error) {
-    // Told as missing evidence.
+    // Reported as missing evidence.
     if (error instanceof FencepostError) return undefined;
     throw error;
   }
@@ -190,7 +189,7 @@ function exchangeEvidence(
   };
 }
 
-/** The server's own word: it did what was asked, or never heard of it. */
+/** Uses the server's state to show whether it executed the request. */
 function stateEvidence(
   context: FaultContext,
   operation: Operation,
@@ -222,10 +221,10 @@ function stateEvidence(
   return [{ ...about, fact, holds: grown.isLonger === (what === 'reply') }];
 }
 
-/** The server counts in its own steps, and answers a moment after it looked. */
+/** Allows for the server's clock granularity and reply latency. */
 const minMs = 100;
 
-/** How much longer a lease is than it would be had it run on; undefined when that cannot be told. */
+/** Returns how much the lease was extended, or undefined if that cannot be determined. */
 function grownMs(
   before: Poll | undefined,
   after: Poll,
@@ -242,7 +241,7 @@ function grownMs(
   return { byMs, isLonger: byMs > enoughMs };
 }
 
-/** What the worker itself says of its operations of one kind, from the moment that this was made. */
+/** Collects the outcomes that the worker reports for one type of operation. */
 class Answers {
   readonly #worker: WorkerHandle;
   readonly #operation: Operation;
@@ -292,7 +291,7 @@ class Answers {
   }
 }
 
-/** A client that takes the same route is answered: nothing more is lost. */
+/** Sends a probe over the same route to show that no further messages are dropped. */
 async function openEvidence(context: FaultContext): Promise<Evidence> {
   const { worker, nowNs } = context;
   let fact = 'the next request was answered';

@@ -1,6 +1,6 @@
 /**
- * The worker's connection pool to its lock service is used up: it lives and works, but an acquire, a
- * renewal or a release waits in its process until a connection is free. The service hears nothing of it.
+ * Exhausts a worker's connection pool. The worker keeps running, but its lock requests wait for a
+ * free connection and do not reach the service.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -17,18 +17,18 @@ import { workerBytes } from '../workers/worker-proxies.ts';
 import { untilTrue } from './until-true.ts';
 import { channelOf } from './participant.ts';
 
-/** How the worker is told; tests break it to see that the evidence notices. */
+/** Exhausts or frees the pool. Tests replace it to verify the evidence. */
 type PoolExhauster = (worker: WorkerHandle, exhausted: boolean) => void;
 
 const byMessage: PoolExhauster = (worker, exhausted) => {
   worker.exhaustPool(exhausted);
 };
 
-/** Of the heartbeats that are due: a busy machine is late with some. */
+/** The required fraction of expected heartbeats. A busy machine delays some. */
 const minBeats = 0.25;
 const freeWithinMs = 2000;
 
-/** @param tell the injector instead of the shipped one */
+/** @param setExhausted replaces the default injector */
 export function createExhaustPool(setExhausted: PoolExhauster = byMessage): Fault {
   return {
     name: 'exhaust-pool',
@@ -60,7 +60,7 @@ async function beginExhaustion(
   const worker = channelOf(context.worker);
   await context.willDo(`connections of worker ${worker.id} used up`, { type: 'ends-with-run' });
   setExhausted(worker, true);
-  // One question and its answer: what the worker sent before it was told has left by now.
+  // One round trip ensures that the worker's earlier requests have been sent.
   await worker.checkClock(2000);
   const sent = (): number => workerBytes(context.worker.proxies.service);
   const [sentBefore, sinceMs, sinceNs] = [sent(), performance.now(), process.hrtime.bigint()];
@@ -76,7 +76,7 @@ async function beginExhaustion(
     const [bytes, lastedMs] = [sent() - sentBefore, performance.now() - sinceMs];
     const [wanted, lived] = [waiting.size, beats];
     setExhausted(worker, false);
-    // A client that knows by now that its lease is over ends its request without a byte.
+    // A client that knows its lease has expired completes the request without sending data.
     const freed = await untilTrue(() => waiting.size < wanted, freeWithinMs, signal);
     unsubscribe();
     return [

@@ -1,12 +1,12 @@
 /**
- * Expiry of a lease: nothing is injected, time does it. What must be proven is that the record
- * really was there, and that it went by the server's own clock and not because somebody deleted it.
+ * Lease expiry requires no injection. The evidence must show that the record existed, and that it
+ * expired by the server's clock instead of being deleted.
  */
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { ObservedEnd } from '../protocol/protocol.ts';
 import type { SeenHold } from '../run/lock-watch.ts';
 
-/** @param holder worker whose hold was waited out */
+/** @param holder the worker whose lease was left to expire */
 export function expiryEvidence(
   holder: string,
   hold: SeenHold | undefined,

@@ -1,7 +1,7 @@
 /**
- * The worker's connections to the lock service break and it is not told, as when a firewall forgets
- * them or a server dies without a word: the server's side is closed, the worker's stays open and takes
- * what is written to it. New connections are whole.
+ * Silently breaks a worker's connections to the lock service, like a firewall that drops their
+ * state. The server's side closes. The worker's side stays open and accepts writes. New connections
+ * are unaffected.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -10,7 +10,7 @@ import { endOnce, type ActiveFault, type Fault, type FaultContext } from './faul
 import { untilTrue } from './until-true.ts';
 import { notApplied } from './not-applied.ts';
 
-/** How it is done to each proxy; tests break it to see that the evidence notices. */
+/** Applies the fault to a proxy. Tests replace it to verify the evidence. */
 interface Halver {
   halve(proxy: WorkerProxy): void;
   close(proxy: WorkerProxy): void;
@@ -24,7 +24,7 @@ const byProxy: Halver = {
 };
 const seenWithinMs = 2000;
 
-/** @param broken what of the shipped injector is swapped out */
+/** @param broken overrides parts of the default injector */
 export function createHalfOpen(broken: Partial<Halver> = {}): Fault {
   return {
     name: 'half-open',
@@ -88,7 +88,7 @@ async function closedEvidence(
   let seen: readonly string[] | undefined;
   const gone = async (): Promise<boolean> => {
     seen = await observer.clientAddresses();
-    // A service that does not report its clients: our own ends are closed, at least.
+    // If the service does not list its clients, check the proxies' upstream connections.
     const open = seen ?? worker.proxies.service.flatMap((proxy) => proxy.upstreamAddresses());
     return !before.some((address) => open.includes(address));
   };

@@ -1,4 +1,4 @@
-/** The silence of a worker, told by the worker's own sequence: its heartbeats must have a gap. */
+/** Proves that a worker was silent by finding a gap in its heartbeats. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
@@ -6,7 +6,7 @@ import type { Received, WorkerHandle } from '../workers/worker.ts';
 const deadlineMs = 2000;
 const pollIntervalMs = 5;
 
-/** Begins when it is made: the worker must be silent by then. */
+/** Starts watching on construction. The worker must already be silent. */
 export class HeartbeatWatch {
   readonly #worker: WorkerHandle;
   readonly #beatsNs: bigint[] = [];
@@ -22,12 +22,12 @@ export class HeartbeatWatch {
 
   /**
    * Waits for the first heartbeat after the silence.
-   * @param fault what made it silent, in a word
+   * @param fault a one-word name of the fault
    * @param endingNs monotonic ns just before the fault was undone
    */
   async evidence(fault: string, endingNs: bigint, nowNs: () => bigint): Promise<Evidence> {
     const deadline = performance.now() + deadlineMs;
-    // Heartbeats written before the silence may be read after it; their own stamps tell them apart.
+    // Heartbeats sent before the silence can arrive late, so use the worker's timestamps.
     const first = (): bigint | undefined => this.#beatsNs.find((at) => at > this.#beganNs);
     while (first() === undefined && performance.now() < deadline) await delay(pollIntervalMs);
     this.#unsubscribe();

@@ -1,6 +1,6 @@
 /**
- * Faults that somebody with access to the server brings about: the record of a holder deleted by
- * hand, its lease revoked, its session ended. They are over at once, and leave nothing to undo.
+ * Faults that simulate an operator: deleting a holder's record, revoking its lease or ending its
+ * session. They are instant and leave nothing to undo.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -8,18 +8,18 @@ import type { Intervention, InterventionName, ObservedEnd } from '../protocol/pr
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import { notApplied } from './not-applied.ts';
 
-/** What is named, and how the observer sees a hold end by it. */
+/** Describes an intervention and the end causes that the observer may report for it. */
 export interface InterventionKind {
   readonly name: InterventionName;
   readonly title: string;
   readonly causes: readonly ObservedEnd['cause'][];
-  /** What it takes, for protocols without it. */
+  /** The message for protocols that do not support it. */
   readonly needs: string;
 }
 
 const requestTimeoutMs = 2000;
 
-/** @param broken the injector instead of the protocol's; tests see that the evidence notices */
+/** @param broken replaces the protocol's injector, so that tests can verify the evidence */
 export function createIntervention(kind: InterventionKind, broken?: Intervention): Fault {
   const { name, title, needs } = kind;
   return {
@@ -29,7 +29,7 @@ export function createIntervention(kind: InterventionKind, broken?: Intervention
     kind: 'instant',
     silences: false,
     undo: 'nothing to undo: the lock record was removed',
-    // It reaches the run's own hold alone, and the service has a command for it.
+    // Affects only the run's own grant, through the service's API.
     live: () => [],
     unavailable({ protocol }) {
       return protocol.interventions?.[name] === undefined ? needs : undefined;

@@ -1,6 +1,6 @@
 /**
- * Loss of the quorum: all members but one are killed for a while and then started again. Meanwhile
- * nobody can take, renew or release a lock, and holders cannot know whether theirs is still there.
+ * Temporarily kills all members but one. Without a quorum, clients cannot acquire, renew, release
+ * or confirm a lock.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
@@ -11,7 +11,7 @@ import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import { leaderIn, minMembers, openEnsemble, withoutMembers, type Ensemble } from './members.ts';
 import { untilTrue } from './until-true.ts';
 
-/** How members are ended and brought back; tests break it to see that the evidence notices. */
+/** Stops and restarts members. Tests replace it to verify the evidence. */
 export interface QuorumEnder {
   end(ensemble: Ensemble, names: readonly string[]): Promise<void>;
   bringBack(ensemble: Ensemble, names: readonly string[]): Promise<void>;
@@ -28,7 +28,10 @@ const byKilling: QuorumEnder = {
 
 const withinMsByDefault = 20_000;
 
-/** @param broken what of the shipped injector is swapped out @param withinMs for each change */
+/**
+ * @param broken overrides parts of the default injector
+ * @param withinMs the timeout for each state change
+ */
 export function createLoseQuorum(
   broken: Partial<QuorumEnder> = {},
   withinMs = withinMsByDefault,

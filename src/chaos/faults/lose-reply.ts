@@ -1,8 +1,8 @@
-/** One request of a worker arrives and is carried out; only its reply is lost on the way back. */
+/** Drops the reply to one worker request after the server has executed it. */
 import type { Fault } from './fault.ts';
 import { createDrop, type Dropper } from './drop.ts';
 
-/** @param broken what of the shipped injector is swapped out */
+/** @param broken overrides parts of the default injector */
 export function createLoseReply(broken: Partial<Dropper> = {}): Fault {
   const name = 'lose-reply';
   const title = 'lose exactly one reply to a worker whose request arrived';

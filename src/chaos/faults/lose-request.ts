@@ -1,8 +1,8 @@
-/** One request of a worker is lost in flight: the server never hears of it. */
+/** Drops one worker request before it reaches the server. */
 import type { Fault } from './fault.ts';
 import { createDrop, type Dropper } from './drop.ts';
 
-/** @param broken what of the shipped injector is swapped out */
+/** @param broken overrides parts of the default injector */
 export function createLoseRequest(broken: Partial<Dropper> = {}): Fault {
   const name = 'lose-request';
   const title = 'lose exactly one request of a worker on its way to the server';

@@ -1,4 +1,4 @@
-/** The members of an etcd or ZooKeeper ensemble as faults see them: each asked directly, about itself. */
+/** Gives faults direct access to each member of an etcd or ZooKeeper ensemble. */
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { DeploymentServers } from '../drivers/driver.ts';
 import { requestTimeoutMs } from '../run/timing.ts';
@@ -13,7 +13,7 @@ export interface Member {
 
 export const minMembers = 3;
 
-/** Why no fault can act on the members of an ensemble there; undefined: one can. */
+/** Returns the reason why member faults cannot run on this target, if any. */
 export function withoutMembers({ support }: FaultPlace): string | undefined {
   if (support.members !== undefined) return undefined;
   return 'only etcd and ZooKeeper elect a leader';
@@ -24,11 +24,11 @@ export interface Ensemble {
   readonly target: Target;
   readonly servers: DeploymentServers;
   readonly members: readonly Member[];
-  /** By name; asked of each member itself. */
+  /** Queries each member for its role. Keyed by member name. */
   roles(): Promise<ReadonlyMap<string, MemberRole>>;
 }
 
-/** @throws {FaultNotApplied} unless the servers may be acted on, and are enough to lose one */
+/** @throws {FaultNotApplied} if server faults are not allowed or there are too few members */
 export function openEnsemble({ servers, support, target }: ServerFaultContext): Ensemble {
   const access = support.members;
   const members = servers?.all ?? [];
@@ -52,7 +52,7 @@ export function openEnsemble({ servers, support, target }: ServerFaultContext): 
   };
 }
 
-/** The one that leads and is followed by at least one other; undefined: nobody, or more than one. */
+/** Returns the leader if there is exactly one, and at least one follower. */
 export function leaderIn(roles: ReadonlyMap<string, MemberRole>): string | undefined {
   const having = (role: MemberRole): readonly string[] =>
     [...roles].filter(([, one]) => one === role).map(([name]) => name);

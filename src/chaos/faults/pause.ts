@@ -1,6 +1,6 @@
 /**
- * Pause of a worker: SIGSTOP to its whole process group, timers and all, until SIGCONT. That it
- * stood still is read from the operating system and from the silence of its heartbeats.
+ * Pauses a worker's process group with SIGSTOP until SIGCONT. The evidence is the process state and
+ * the gap in its heartbeats.
  */
 import { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
@@ -21,7 +21,7 @@ export const pause: Fault = createPause((worker, name) => worker.signal(name));
 
 type SendSignal = (worker: Participant, name: 'SIGSTOP' | 'SIGCONT') => Promise<boolean>;
 
-/** @param send how signals are sent; tests break it to see that the evidence notices */
+/** @param send sends the signals; tests replace it to verify the evidence */
 export function createPause(send: SendSignal): Fault {
   return {
     name: 'pause',

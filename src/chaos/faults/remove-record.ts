@@ -1,4 +1,4 @@
-/** The record of a holder is deleted by hand, before its time: as by an eviction, or an operator. */
+/** Deletes a holder's record before it expires, like an eviction or an operator. */
 import { createIntervention, type InterventionKind } from './intervention.ts';
 
 export const removingRecord: InterventionKind = {

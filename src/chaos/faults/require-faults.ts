@@ -1,4 +1,4 @@
-/** What the faults of a scenario need: refused, before anything is touched, where it cannot run. */
+/** Checks the requirements of a scenario's faults before the run changes anything. */
 import { UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { missingPermission } from '../drivers/live-means.ts';
@@ -24,7 +24,7 @@ export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: 
   );
 }
 
-/** Why a fault cannot run there; undefined: it can. */
+/** Returns the reason why a fault cannot run on this target, if any. */
 export function whyUnavailable(
   fault: Fault,
   place: FaultPlace,

@@ -1,7 +1,6 @@
 /**
- * A herd of clients that all want the lock and try again at once whenever they are refused, as after an
- * outage or with a retry loop without a pause. Each leaves once it has had the lock, which the history
- * shows like any other grant.
+ * Starts many clients that retry the lock without backoff, as after an outage. Each client stops
+ * after one grant, which is recorded in the history.
  */
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -17,19 +16,19 @@ import { workerMutationOf } from '../workers/worker-mutations.ts';
 import { endOnce, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 import { untilTrue } from './until-true.ts';
 
-/** What the lock service said to one try. */
+/** The outcome of one acquire attempt. */
 type Answer = 'refused' | 'granted' | 'unknown';
 
-/** What each client does until it is told to stop; tests break it to see that the evidence notices. */
+/** The retry loop of one client. Tests replace it to verify the evidence. */
 type Insister = (
   tryOnce: () => Promise<Answer>,
   stopped: AbortSignal,
   pauseMs: () => number,
 ) => Promise<void>;
 
-/** Between two tries of one client: long enough for one machine to play them all. */
+/** The retry interval of a client. It is long enough for one machine to run all clients. */
 const everyMs = 10;
-/** The same where every try is in the history. */
+/** The fixed retry interval when every attempt is recorded in the history. */
 const noJitterMs = 20;
 
 const again: Insister = async (tryOnce, stopped, pauseMs) => {
@@ -47,14 +46,17 @@ function pauseMsOf({ options, mutation }: FaultContext): number {
 
 const usualClients = 12;
 /**
- * Of a herd: together they ask more often than any one client that waits between tries, or at least
- * half as often as the answers of a slow service let them.
+ * The minimum combined retry rate, which exceeds that of one client with backoff. For a slow
+ * service, half of the achievable rate is enough.
  */
 const minPerSecond = 20;
 const leaseMs = 10_000;
 const withinMsByDefault = 5000;
 
-/** @param insist the injector instead of the shipped one @param withinMs for the herd to ask, and to go */
+/**
+ * @param insist replaces the default injector
+ * @param withinMs how long to wait for the clients to start and to stop
+ */
 export function createRetryHerd(insist = again, withinMs = withinMsByDefault): Fault {
   return {
     name: 'retry-herd',
@@ -70,7 +72,7 @@ export function createRetryHerd(insist = again, withinMs = withinMsByDefault): F
     }),
     kind: 'lasting',
     silences: false,
-    // Nothing of the servers is touched, but they have the load.
+    // The fault does not modify the servers, but it adds load.
     live: () => [],
     undo: 'stop the clients and release their locks; after a crash: they exit with the run',
     begin: (context) => beginHerd(context, insist, withinMs),
@@ -107,7 +109,7 @@ async function beginHerd(
   return { target: worker.id, evidence: [], end: endOnce(end) };
 }
 
-/** Counts what the lock service answers, whatever each client does. */
+/** Runs the clients and counts the service's replies, independently of the retry loop. */
 class Herd {
   readonly tally: Record<Answer, number> = { refused: 0, granted: 0, unknown: 0 };
   readonly size: number;
@@ -123,7 +125,7 @@ class Herd {
     this.#clients = clients;
     this.#context = context;
     this.size = clients.length;
-    // Each client that pauses listens to it.
+    // Every sleeping client listens to this signal.
     setMaxListeners(0, this.#stopped.signal);
   }
 
@@ -131,7 +133,7 @@ class Herd {
     return this.tally.refused + this.tally.granted;
   }
 
-  /** How many tries a second there would be if each client asked again as soon as it may. */
+  /** The attempts per second if every client retried at the minimum interval. */
   get possiblePerSecond(): number {
     const tries = this.answers + this.tally.unknown;
     return (1000 * this.size) / (everyMs + this.#answeringMs / Math.max(1, tries));
@@ -156,11 +158,11 @@ class Herd {
         this.#there -= 1;
       }
     });
-    // What went wrong in one is told at the end.
+    // `stop` reports client errors.
     void Promise.allSettled(this.#members);
   }
 
-  /** @returns how many went on all the same, until they were cut off */
+  /** @returns the number of clients that ignored the stop signal and were aborted */
   async stop(withinMs: number): Promise<number> {
     this.#stopped.abort();
     await untilTrue(() => this.#there === 0, withinMs, new AbortController().signal);
@@ -207,7 +209,7 @@ function goneEvidence(left: number, { nowNs }: FaultContext): Evidence {
   };
 }
 
-/** Round the proxies: the worker is one of the crowd, not its cause. */
+/** Connects directly, because these clients are independent of the worker and its proxies. */
 async function openAll(
   { protocol, target, prefix }: FaultContext,
   size: number,
@@ -224,7 +226,9 @@ async function openAll(
   throw why instanceof Error ? why : new Error(String(why));
 }
 
-/** Of a herd without jitter only what may have taken effect goes into the history: refusals are counted. */
+/**
+ * Without `jitter`, refusals are only counted. Attempts that may have taken effect are recorded.
+ */
 async function tryOnce(
   client: LockClient,
   id: string,
@@ -236,7 +240,7 @@ async function tryOnce(
   const request: AcquireRequest = { lock, owner, leaseMs, waitMs: 0 };
   const requestedNs = nowNs();
   const reply = await client.acquire(request);
-  // Any other failure is no word of the service on the lock.
+  // Only `busy` is a refusal. Other failures do not reveal the lock's state.
   if (reply.outcome === 'fail' && reply.code !== 'busy') return 'unknown';
   if (reply.outcome === 'fail' && context.options['jitter'] === undefined) return 'refused';
   const base = { process: id, source: 'worker' } as const;

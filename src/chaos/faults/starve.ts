@@ -1,6 +1,6 @@
 /**
- * Starvation of a worker's renewals: its event loop is kept busy while the process lives, as by a
- * long computation or garbage collection. To the system it runs; to the lock service it is silent.
+ * Blocks a worker's event loop, like a long computation or garbage collection. The process keeps
+ * running but sends no renewals.
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { endOnce, type ActiveFault, type Fault, type FaultContext } from './faul
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 import { channelOf } from './participant.ts';
 
-/** How the worker is told, and how it is let go; tests break these to see that the evidence notices. */
+/** Blocks and unblocks the worker. Tests replace it to verify the evidence. */
 export interface Starver {
   begin(worker: WorkerHandle, file: string, atMostMs: number): void;
   end(file: string): void;
@@ -33,12 +33,12 @@ const byFile: Starver = {
 const pollIntervalMs = 10;
 /** Several heartbeats long. */
 const silenceMs = 200;
-/** The processor's time is counted in ticks of 10 ms. */
+/** CPU time is counted in 10 ms ticks. */
 const minCpuMs = 20;
 
 /**
- * @param broken what of the shipped injector is swapped out
- * @param beginMs how long proof of the begin is waited for
+ * @param broken overrides parts of the default injector
+ * @param beginMs how long to wait for evidence that the fault began
  */
 export function createStarve(broken: Partial<Starver> = {}, beginMs = 2000): Fault {
   const starver = { ...byFile, ...broken };
@@ -68,7 +68,7 @@ async function beginStarve(
   const file = join(folder, `starving-${id}`);
   const before = await groupOf(worker);
   const sinceMs = performance.now();
-  // Its own bound is a little later than ours: the runner ends it, not the clock of the worker.
+  // The worker's time limit is slightly longer, so that the runner ends the fault first.
   starver.begin(worker, file, lifetimeMs + beginMs);
   const [silent, group] = await untilSilent(worker, before, beginMs);
   const beats = new HeartbeatWatch(worker);
@@ -125,7 +125,7 @@ function bytesToServers({ worker: { proxies } }: FaultContext): number {
   return workerBytes(proxies.service);
 }
 
-/** Alive, not stopped, and at work: what tells it from a pause and from a crash. */
+/** Shows that the worker is running and using CPU, which rules out a pause or a crash. */
 function runningEvidence(
   worker: WorkerHandle,
   before: readonly ProcessFacts[],

@@ -1,10 +1,10 @@
-/** Waiting for what a fault must bring about, with a deadline. */
+/** Waits for a fault's effect, with a deadline. */
 import { setTimeout as delay } from 'node:timers/promises';
 
 /**
- * Asks until it is true. Does not look at the clock before the first answer.
- * @returns whether it became true in time
- * @throws {Error} `AbortError`, when `signal` comes between two questions
+ * Polls `request` until it returns true. Always polls at least once.
+ * @returns whether it returned true in time
+ * @throws {Error} `AbortError` if `signal` aborts between polls
  */
 export async function untilTrue(
   request: () => boolean | Promise<boolean>,

@@ -1,10 +1,10 @@
-/** A service's failure as the outcome of an operation: it surely did nothing, or nobody knows. */
+/** Converts a service error to an operation outcome: a definite failure or unknown. */
 import { FencepostError } from '../../domain/errors.ts';
 import type { Reply } from './protocol.ts';
 
 /**
- * @param definiteCodes of the service: the request surely had no effect
- * @throws whatever is no FencepostError
+ * @param definiteCodes error codes that guarantee that the request had no effect
+ * @throws `error` if it is not a FencepostError
  */
 export function failureOf(error: unknown, definiteCodes: readonly string[]): Reply<never> {
   if (!(error instanceof FencepostError)) throw error;
@@ -12,7 +12,7 @@ export function failureOf(error: unknown, definiteCodes: readonly string[]): Rep
   return { outcome, code: error.code, detail: error.message };
 }
 
-/** The record is gone, or another's. */
+/** The record is missing or has another owner. */
 export function notOwner(detail?: string): Reply<never> {
   return { outcome: 'fail', code: 'not-owner', ...(detail === undefined ? {} : { detail }) };
 }

@@ -1,12 +1,12 @@
-/** Trying again while a lock is busy, with jitter: the way to wait where the layout has no queue. */
+/** Retries a busy lock with jitter, for conventions that have no queue. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Grant, Reply } from './protocol.ts';
 
 const pollMs = { min: 20, spread: 60 } as const;
 
 /**
- * Tries until something else than `busy` comes, or `waitMs` is over. Every try is one request; an
- * unknown one ends the wait, because a further try could not tell whose grant it sees.
+ * Retries while the reply is `busy`, for up to `waitMs`. Each attempt is one request. An unknown
+ * outcome stops the retries, because a later attempt could not determine who owns the grant.
  */
 export async function pollWhileBusy(
   attempt: () => Promise<Reply<{ grant: Grant }>>,

@@ -192,7 +192,7 @@ export type Intervention = (
   owner: OwnerToken,
 ) => Promise<ServerShown | undefined>;
 
-/** What a broken variant calls between its two requests. */
+/** Returns the hook that a mutation calls between its two requests. */
 export function betweenRequestsOf({ betweenRequests }: ProtocolContext): () => Promise<void> {
   return betweenRequests ?? (() => Promise.resolve());
 }

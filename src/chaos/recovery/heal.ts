@@ -27,15 +27,15 @@ import {
 } from './undo-journal.ts';
 import type { ChaosSystems } from '../systems.ts';
 
-/** What the journal leaves out. */
+/** Credentials that the journal does not store. */
 export interface HealSecrets {
-  /** Of the lock service. */
+  /** The lock service password. */
   readonly password: Secret | undefined;
-  /** Of the resource's database; the URL with its password. */
+  /** The URL of the resource database, including its password. */
   readonly resourceUrl: Secret | undefined;
 }
 
-/** @param env where `FENCEPOST_PASSWORD` and `FENCEPOST_RESOURCE` may be */
+/** Reads `FENCEPOST_PASSWORD` and `FENCEPOST_RESOURCE`. */
 export function secretsFrom(env: Environment): HealSecrets {
   const secret = (name: string): Secret | undefined => {
     const value = env[name];
@@ -46,15 +46,15 @@ export function secretsFrom(env: Environment): HealSecrets {
 
 export interface HealResult {
   readonly runId: string;
-  /** What was undone, for people. */
+  /** Descriptions of the undone actions. */
   readonly undone: readonly string[];
   /** What could not be undone, with the reason. */
   readonly left: readonly string[];
 }
 
 /**
- * Heals every run that is over and left something, also one that is stopped (SIGSTOP, Ctrl-Z): it
- * is ended first, or it would go on with what is undone. Runs that still go on are not touched.
+ * Undoes the pending actions of every run that has exited. A suspended run (SIGSTOP, Ctrl-Z) is
+ * killed first, so that it cannot resume after the rollback. Active runs are skipped.
  */
 export async function heal(
   systems: ChaosSystems,
@@ -66,7 +66,7 @@ export async function heal(
     const owner = await ownerOf(journal);
     if (owner === 'runs') continue;
     const ended = owner === 'stopped' ? [await endStopped(journal)] : [];
-    // What it wrote last is on disk by now.
+    // Reread the journal to include the run's final entries.
     const { undone, left } = await healJournal(
       systems,
       readJournal(journal.file) ?? journal,
@@ -84,7 +84,11 @@ function notRead(file: string): HealResult {
 
 const endsWithinMs = 5000;
 
-/** Kills a stopped run. @returns what was done @throws {UndoFailed} it is there after all */
+/**
+ * Kills a suspended run.
+ * @returns a description of the action
+ * @throws {UndoFailed} if the process does not exit
+ */
 export async function endStopped(journal: JournalState): Promise<string> {
   const { pid } = journal.owner;
   if ((await ownerOf(journal)) === 'stopped') process.kill(pid, 'SIGKILL');
@@ -104,7 +108,7 @@ export async function endStopped(journal: JournalState): Promise<string> {
   return `the run itself, which was stopped (pid ${pid})`;
 }
 
-/** Undoes one journal. Idempotent; what fails stays in the journal. */
+/** Undoes one journal. Idempotent. Failed entries stay in the journal. */
 export async function healJournal(
   systems: ChaosSystems,
   journal: JournalState,
@@ -121,17 +125,14 @@ export async function healJournal(
     } catch (error) {
       left.push(`${what}: ${error instanceof Error ? error.message : String(error)}`);
     }
-    // What was started again needs a while until it serves: an ensemble elects a leader first.
+    // A restarted server needs time to become ready, for example to elect a leader.
     if (undo.type === 'start-server') deadline = performance.now() + readyWithinMs;
   }
   if (left.length === 0) rmSync(journal.file, { force: true });
   return { runId: journal.runId, undone, left };
 }
 
-/**
- * Refuses to go on while an earlier run has left something.
- * @throws {UndoFailed} `dirty-journal`
- */
+/** @throws {UndoFailed} `dirty-journal` if an earlier run left actions to undo */
 export async function requireCleanJournals(env: Environment): Promise<void> {
   requireKnownJournals(env);
   for (const journal of listJournals(env)) {
@@ -149,7 +150,10 @@ export async function requireCleanJournals(env: Environment): Promise<void> {
   }
 }
 
-/** What an unknown journal left may still act. @throws {UndoFailed} `dirty-journal` */
+/**
+ * An unreadable journal may list faults that are still active.
+ * @throws {UndoFailed} `dirty-journal`
+ */
 function requireKnownJournals(env: Environment): void {
   const [file] = unknownJournals(env);
   if (file === undefined) return;
@@ -170,7 +174,7 @@ function stoppedRun({ runId, owner: { pid } }: JournalState): UndoFailed {
 
 const readyWithinMs = 60_000;
 
-/** Again and again while the target does not answer and the deadline is not over. */
+/** Retries after a TargetError until the deadline. */
 async function applyUntil(
   systems: ChaosSystems,
   deadline: number,
@@ -215,7 +219,7 @@ async function apply(
         stringToText(undo.owner),
       );
     case 'drop-schema': {
-      // Loads a client that most heals do without.
+      // Imported lazily: most journals do not need the PostgreSQL client.
       const { dropPostgresRun } = await import('../resource/postgres-database.ts');
       return dropPostgresRun(fullUrl(undo.url, secrets.resourceUrl), undo.run);
     }
@@ -264,7 +268,7 @@ function revertServer(
 }
 
 async function awaitCommand({ endsMs, down }: Undo & { type: 'await-command' }): Promise<void> {
-  // The clock may have been set since.
+  // Clamp the wait, because the wall clock may have changed.
   const leftMs = Math.max(0, Math.min(endsMs - Date.now(), settledWithinMs));
   await (down === undefined ? delay(leftMs) : untilDown(down, leftMs));
 }
@@ -272,7 +276,7 @@ async function awaitCommand({ endsMs, down }: Undo & { type: 'await-command' }):
 const resourceEndsWithinMs = 5000;
 const pollIntervalMs = 25;
 
-/** Left to itself for a while: what it drops from its database needs no password of ours. */
+/** Gives the resource time to exit first: it has the credentials to clean up its own database. */
 async function endResource(group: ProcessIdentity): Promise<void> {
   const reader = openProcessReader();
   const deadline = performance.now() + resourceEndsWithinMs;
@@ -285,7 +289,9 @@ async function endResource(group: ProcessIdentity): Promise<void> {
   await signalGroup(group, 'SIGKILL', reader);
 }
 
-/** The given URL with its password when it is the journal's; else PGPASSWORD or ~/.pgpass must do. */
+/**
+ * Returns `given` if it matches the journal's URL. Otherwise PGPASSWORD or ~/.pgpass is required.
+ */
 function fullUrl(url: string, given: Secret | undefined): string {
   const full = given?.reveal();
   return full !== undefined && URL.canParse(full) && withoutPassword(full) === url ? full : url;

@@ -1,7 +1,7 @@
 /**
- * The undo journal: what a run is about to do to processes, keys and databases, and how to undo it.
- * Each line is written before its action. One copy lies in the user's state folder, where `heal` and
- * the next run find it; it is removed when nothing is left to undo.
+ * The undo journal records each change to processes, keys and databases before it is made, with its
+ * undo action. `heal` and the next run read the copy in the user's state folder. That copy is
+ * removed when nothing is left to undo.
  */
 import {
   closeSync,
@@ -35,37 +35,37 @@ const undoShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('kill-tagged'), tag: z.string().min(1) }),
   /** The user's program in a container. Like a worker, it is never resumed. */
   z.object({ type: z.literal('stop-container'), stop: containerCommandShape }),
-  /** The resource: it ends by itself with its run, and by force if it is stopped or stuck. */
+  /** The resource process exits with its run. It is killed if it is suspended or stuck. */
   z.object({ type: z.literal('end-resource'), group: identity }),
   z.object({
     type: z.literal('remove-keys'),
     protocol: z.string(),
-    /** Without password. */
+    /** The URL without its password. */
     target: z.string(),
     prefix: z.string(),
-    /** The server itself ends with the run: when it cannot be reached, nothing is left. */
+    /** The server stops with the run, so an unreachable server needs no cleanup. */
     throwaway: z.boolean(),
   }),
-  /** The mark of the run on a target without password: taken away only from this owner. */
+  /** The run marker, removed only if it has this owner. `target` has no password. */
   z.object({ type: z.literal('release-marker'), target: z.string(), owner: z.string() }),
-  /** Without password; the run names the schema. */
+  /** `url` has no password. `run` determines the schema name. */
   z.object({ type: z.literal('drop-schema'), url: z.string(), run: z.string() }),
-  /** A server of the user that was ended by their own command: started again by another. */
+  /** Restarts a live server that the user's command stopped. */
   z.object({
     type: z.literal('start-server'),
     name: z.string(),
     command: z.string(),
-    /** Where it is run. */
+    /** The command's working directory. */
     folder: z.string(),
     host: z.string(),
     port: z.int(),
   }),
-  /** A command of the user that may still run: what it does is undone afterwards. */
+  /** Waits for a user command that may still be running, before its effect is undone. */
   z.object({
     type: z.literal('await-command'),
-    /** By the wall clock: it has ended by then. */
+    /** The wall clock time by which the command has finished. */
     endsMs: z.number(),
-    /** It has done its work once this server lets nobody in. */
+    /** The command is complete once this server refuses connections. */
     down: z.object({ host: z.string(), port: z.int() }).optional(),
   }),
   /** A change to one server, reverted by an undo handler of its system. `target` has no password. */
@@ -77,9 +77,9 @@ const undoShape = z.discriminatedUnion('type', [
     host: z.string(),
     port: z.int(),
   }),
-  /** An action of the run's own proxies, or on its throwaway servers: gone when they are. */
+  /** A change to the run's proxies or lab servers, which stop with the run. */
   z.object({ type: z.literal('ends-with-run') }),
-  /** As another version of this program wrote it. */
+  /** An entry written by another version of fencepost. */
   z.object({ type: z.literal('not-known') }),
 ]);
 export type Undo = z.infer<typeof undoShape>;
@@ -96,7 +96,7 @@ const lineShape = z.discriminatedUnion('kind', [
     kind: z.literal('will'),
     id: z.int(),
     what: z.string(),
-    // Not to be read is no reason to be forgotten.
+    // Keep an unrecognized entry pending instead of dropping it.
     undo: undoShape.catch({ type: 'not-known' }),
   }),
   z.object({ kind: z.literal('done'), id: z.int() }),
@@ -132,7 +132,7 @@ export class UndoJournal {
     this.#copy = copy;
   }
 
-  /** Begins the journal of a run that this process carries out. */
+  /** Creates the journal of a run that this process owns. */
   static async open(env: Environment, runId: string, folder: string): Promise<UndoJournal> {
     const facts = await openProcessReader().read(process.pid);
     const owner = { pid: process.pid, startTime: facts?.startTime ?? '' };
@@ -148,12 +148,12 @@ export class UndoJournal {
     this.#next += 1;
     if (survivesReboot(undo)) this.#durable.add(id);
     this.#write({ kind: 'will', id, what, undo });
-    // What is gone with the run is never left over, however a fault was cut short.
+    // These actions never need cleanup, even if the fault is interrupted.
     if (undo.type !== 'ends-with-run') this.#pending.add(id);
     return id;
   }
 
-  /** The action is undone. */
+  /** Marks an action as undone. */
   done(id: number): void {
     this.#write({ kind: 'done', id });
     this.#pending.delete(id);
@@ -181,7 +181,7 @@ function survivesReboot(undo: Undo): boolean {
   return !['kill-group', 'kill-tagged', 'end-resource', 'ends-with-run'].includes(undo.type);
 }
 
-/** The folder of a run is shown to others, and a command of the user may hold a secret. */
+/** Run folders get shared, and user commands may contain secrets. */
 function withoutCommand(line: Line): Line {
   if (line.kind !== 'will') return line;
   if (line.undo.type === 'stop-container')
@@ -201,7 +201,7 @@ function appendLine(file: string, line: Line, durable: boolean): void {
   }
 }
 
-/** A crash may have cut the last line: what is written after it must not become part of it. */
+/** Returns a newline if a crash truncated the last line, so that the next entry stays separate. */
 function startOfLine(descriptor: number): string {
   const { size } = fstatSync(descriptor);
   if (size === 0) return '';
@@ -226,14 +226,14 @@ function journalFile(env: Environment, runId: string): string {
   return join(journalsFolder(env), `${runId}.jsonl`);
 }
 
-/** Every journal of this user that still is there. */
+/** Returns the current user's readable journals. */
 export function listJournals(env: Environment): readonly JournalState[] {
   return journalFiles(env).flatMap((file) => readJournal(file) ?? []);
 }
 
-/** Files of journals of which nobody knows what they say: damaged, or of another version. */
+/** Returns the journal files that are damaged or from another version. */
 export function unknownJournals(env: Environment): readonly string[] {
-  // Without a whole line nothing was done yet.
+  // A file without a complete line records no action.
   return journalFiles(env).filter(
     (file) => readJournal(file) === undefined && textOf(file)?.includes('\n') === true,
   );
@@ -254,12 +254,12 @@ function textOf(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
   } catch {
-    // Closed in between.
+    // The run closed its journal in the meantime.
     return undefined;
   }
 }
 
-/** Reads one journal; undefined when it is gone or has no head. A last line cut by a crash is left out. */
+/** Returns undefined if the file or its header is missing. Ignores a truncated last line. */
 export function readJournal(file: string): JournalState | undefined {
   const text = textOf(file);
   if (text === undefined) return undefined;
@@ -280,12 +280,12 @@ function parseLine(text: string): readonly Line[] {
     const parsed = lineShape.safeParse(JSON.parse(text));
     return parsed.success ? [parsed.data] : [];
   } catch {
-    // The line that a crash cut, or the empty rest after the last one: its action was not done.
+    // The line is empty or was truncated by a crash, so no action was taken.
     return [];
   }
 }
 
-/** What became of the run that writes this journal. A stopped one ends no fault in its time. */
+/** Returns the state of the journal's process. A stopped run cannot end its faults on time. */
 export async function ownerOf({ owner }: JournalState): Promise<'runs' | 'stopped' | 'gone'> {
   const facts = await openProcessReader().read(owner.pid);
   if (facts?.startTime !== owner.startTime || facts.state === 'Z') return 'gone';

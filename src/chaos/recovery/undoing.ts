@@ -9,12 +9,12 @@ export class Undoing {
     this.#journal = journal;
   }
 
-  /** Remembers how to close something that needs no journal: it ends with this process. */
+  /** Registers a cleanup without a journal entry, for state that ends with this process. */
   push(what: string, undo: () => Promise<void>): void {
     this.#stack.push({ what, undo });
   }
 
-  /** Writes the action to the journal before it is done, and crosses it out once undone. */
+  /** Records an action in the journal before it runs, and marks it done after the undo. */
   announce(what: string, entry: Undo, undo: () => Promise<void>): void {
     const id = this.#journal.will(what, entry);
     this.push(what, async () => {

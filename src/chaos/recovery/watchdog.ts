@@ -1,4 +1,4 @@
-/** Starts the watchdog of a run: its standard input closes when this process ends, whatever ends it. */
+/** Starts a run's watchdog. Its stdin closes when this process exits for any reason. */
 import { spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
@@ -9,11 +9,11 @@ import type { HealSecrets } from './heal.ts';
 const watchdogMain = fileURLToPath(builtModule('cli/entry/watchdog-main.js'));
 
 export interface Watchdog {
-  /** The run has undone everything itself. */
+  /** Call this after the run has undone all its actions. */
   stop(): void;
 }
 
-/** @param secrets for what the journal leaves out; handed on by the environment, which others cannot read */
+/** @param secrets passed in the environment, which other users cannot read */
 export function startWatchdog(journalFile: string, secrets: HealSecrets): Watchdog {
   const child = spawn(process.execPath, [watchdogMain, journalFile], {
     cwd: dirname(journalFile),
@@ -26,9 +26,9 @@ export function startWatchdog(journalFile: string, secrets: HealSecrets): Watchd
     },
   });
   child.unref();
-  // The pipe must not keep us alive either.
+  // The pipe must not keep this process alive either.
   if (child.stdin instanceof Socket) child.stdin.unref();
-  // Without a watchdog the next run or `heal` does its work.
+  // If the watchdog fails, the next run or `heal` handles the journal.
   child.stdin.once('error', () => undefined);
   child.once('error', () => undefined);
   return { stop: () => void child.kill('SIGKILL') };

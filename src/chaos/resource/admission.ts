@@ -1,9 +1,9 @@
-/** The resource's rule: whose token may write, given the last one that did. Pure. */
+/** Decides whether the resource accepts a fencing token, given the last accepted one. Pure. */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { AcceptRule } from '../../domain/run/scenario.ts';
 import type { Refusal } from './resource.ts';
 
-/** Who wrote last, or asks to: owner and token. */
+/** The owner and fencing token of a write. */
 export interface Claim {
   readonly owner: string | undefined;
   readonly fence: FencingToken | undefined;
@@ -13,8 +13,7 @@ export interface Claim {
 const largestToken = 2n ** 63n - 1n;
 
 /**
- * Decides by number, never by text. `any` is the control without protection: it admits everything
- * that can be stored.
+ * Compares tokens numerically. `any` is the unprotected control: it accepts every storable token.
  */
 export function admit(
   rule: AcceptRule,
@@ -32,7 +31,7 @@ export function admit(
   if (fence === undefined) return 'no-token';
   if (last.fence === undefined || fence > last.fence) return 'admitted';
   if (fence < last.fence) return 'stale-token';
-  // Two grants with one number: the fence itself is broken, and neither may pass for the other.
+  // Two owners with the same token mean that the token source is broken.
   if (last.owner !== asks.owner) return 'fence-fault';
   return rule === 'greater' ? 'token-used' : 'admitted';
 }

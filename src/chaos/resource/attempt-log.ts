@@ -1,6 +1,6 @@
 /**
- * What a resource of the user's own wrote down of the attempts that reached it: a table or view
- * `lock_attempts` in its PostgreSQL. It is only read.
+ * Reads the write attempts that the user's resource logs in the PostgreSQL table or view
+ * `lock_attempts`. Never writes.
  */
 import pg from 'pg';
 import { Interrupted, TargetError, UsageError } from '../../domain/errors.ts';
@@ -9,7 +9,7 @@ import { checkResourceUrl } from './resource-url.ts';
 
 /** One attempt, accepted or refused. */
 export interface LoggedAttempt {
-  /** By the wall clock of the database, ms since 1970. */
+  /** Unix time in ms, by the database clock. */
   readonly atMs: number;
   readonly accepted: boolean;
   readonly fence: bigint | undefined;
@@ -22,7 +22,7 @@ export interface LoggedAttempt {
   readonly code: string | undefined;
 }
 
-/** The newest so many of one lock are read. */
+/** The maximum number of attempts read per lock, newest first. */
 const maxAttempts = 100_000;
 
 export interface ReadOptions {
@@ -31,9 +31,10 @@ export interface ReadOptions {
 }
 
 /**
- * The attempts under a lock, oldest first.
- * @param names what the rows may call it
- * @throws {UsageError} `bad-resource`, `no-attempt-log` @throws {TargetError} `resource-unreachable`
+ * Returns the attempts under a lock, oldest first.
+ * @param names the lock's possible names in the log
+ * @throws {UsageError} `bad-resource`, `no-attempt-log`
+ * @throws {TargetError} `resource-unreachable`
  */
 export async function readAttemptLog(
   url: string,
@@ -51,13 +52,13 @@ export async function readAttemptLog(
   return rows.map(attemptOf).reverse();
 }
 
-/** A row may come after later ones: it has the time at which its transaction began. */
+/** Rows can appear out of order, because each has the start time of its transaction. */
 const settledAfter = '1 minute';
 
 /**
- * Counts, at each call, the attempts refused as stale since the first one, by lock. What is long past
- * is not read again.
- * @throws as `readAttemptLog`, at each call
+ * Returns a function that counts, per lock, the attempts rejected as stale since its first call.
+ * Settled rows are not read again.
+ * @throws as `readAttemptLog`, on each call
  */
 export function countStaleRefusals(
   url: string,
@@ -107,7 +108,7 @@ async function reading<T>(
     // Values arrive as the server's own text.
     types: { getTypeParser: () => asText },
   });
-  // A connection that breaks rejects the query under way; without a listener it would end the program.
+  // The active query reports a broken connection. An unhandled event would crash the process.
   client.on('error', () => undefined);
   const stop = (): void => void client.end();
   signal.addEventListener('abort', stop);
@@ -149,7 +150,7 @@ function attemptOf(row: Row): LoggedAttempt {
   };
 }
 
-/** No such table, column, or a column of another type. */
+/** SQLSTATE codes for a missing table, a missing column and a wrong column type. */
 const missing: ReadonlySet<string | undefined> = new Set(['42P01', '42703', '42883']);
 
 function failure(url: string, error: unknown): Error {

@@ -1,4 +1,4 @@
-/** The little of SQL that the shop needs, so that one code path serves both databases. */
+/** The minimal SQL interface that lets the shop use the same code for both databases. */
 
 /** BIGINT columns are bigint, text is string, NULL is null. */
 export type SqlValue = string | bigint | null;
@@ -12,9 +12,9 @@ export interface SqlSession {
 export interface Database {
   /** Appended to a SELECT that must hold its row until the end of the transaction. */
   readonly forUpdate: '' | ' FOR UPDATE';
-  /** Column type of a key that the database counts up. */
+  /** The column type of an auto-increment key. */
   readonly countedKey: string;
-  /** Its own clock as an expression: ms since 1970. */
+  /** An SQL expression for the database's current Unix time in ms. */
   readonly nowMs: string;
   /**
    * Runs `work` in one transaction that no other writer of the same row can interleave with, and
@@ -24,12 +24,12 @@ export interface Database {
   transaction<T>(work: (session: SqlSession) => Promise<T>): Promise<T>;
   /** Runs one SELECT that cannot write. Values as text. */
   select(sql: string): Promise<readonly Readonly<Record<string, string | null>>[]>;
-  /** Removes what this run created on a server; leaves an embedded file. */
+  /** Drops this run's data on a server. An embedded database file is kept. */
   drop(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** COMMIT was sent and not answered: the transaction may count, or not. */
+/** COMMIT received no reply, so the transaction may or may not have committed. */
 export class CommitUnknown extends Error {
   override readonly name = 'CommitUnknown';
 }

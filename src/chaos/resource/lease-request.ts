@@ -1,9 +1,9 @@
-/** What lock clients ask of the lease table, and what it answers. */
+/** The requests and replies of the lease table. */
 import { z } from 'zod';
 
 /**
- * Each is one conditional statement, decided by the database and its clock. Those after `clean` are
- * for controls: what careless programs send instead.
+ * Each step is one conditional statement that uses the database clock. The steps after `clean` are
+ * deliberately unsafe variants for controls.
  */
 export const leaseSteps = [
   'take',
@@ -31,11 +31,11 @@ export const leaseRequest = z.object({
   kind: z.literal('lease'),
   requestId: z.string().regex(/^[\w./:@+-]{1,200}$/, 'letters, digits and ./:@+-_'),
   step: z.enum(leaseSteps),
-  /** Of the lock; for `clean` what its name begins with. */
+  /** The lock name, or a name prefix for `clean`. */
   name: z.string().max(500),
   owner: z.string().max(500).optional(),
   leaseMs: z.int().nonnegative().optional(),
-  /** The number that `take-numbered` was given before. */
+  /** The previously issued fencing token, for `take-numbered`. */
   fence: z
     .string()
     .regex(/^\d{1,19}$/)
@@ -43,7 +43,7 @@ export const leaseRequest = z.object({
 });
 export type LeaseRequest = z.infer<typeof leaseRequest>;
 
-/** Rows as text: none where the condition was not met. Or nothing was done, or nobody knows. */
+/** Rows as text (none if the condition was not met), a definite error, or an unknown outcome. */
 export const leaseReply = z.union([
   z.object({
     requestId: z.string(),

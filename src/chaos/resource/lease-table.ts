@@ -1,7 +1,7 @@
 /**
- * Locks as rows of the business database: a lease is taken by one conditional UPDATE that raises
- * attempt and fence, and ends by the database's clock. The row stays when it is free, so its fence
- * only grows. A second table remembers every grant and how it ended.
+ * Stores locks as rows in the business database. One conditional UPDATE acquires a lease and
+ * increments `attempt` and `fence`. Leases expire by the database clock. A free lock keeps its row,
+ * so its fence never decreases. A second table records every grant and how it ended.
  */
 import { CommitUnknown, type Database, type SqlSession, type SqlValue } from './database.ts';
 import type { LeaseReply, LeaseRequest, LeaseStep } from './lease-request.ts';
@@ -18,7 +18,7 @@ interface Statement {
   readonly params: readonly SqlValue[];
 }
 
-/** Answers one request in one transaction. Never rejects: a failing database is an answer, too. */
+/** Runs one request in one transaction. Never rejects: database errors are returned as replies. */
 export async function queryLease(database: Database, request: LeaseRequest): Promise<LeaseReply> {
   const { requestId, step, name, owner = '', leaseMs = 0, fence = '0' } = request;
   const requested = { name, owner, lease: BigInt(leaseMs), fence: BigInt(fence) };
@@ -55,12 +55,12 @@ interface Requested {
 type Build = (requested: Requested, now: string) => Statement;
 
 const free = (now: string): string => `(l.owner IS NULL OR l.lease_until <= ${now})`;
-/** Without an end it is held for ever. */
+/** A lease without `lease_until` never expires. */
 const held = (now: string): string =>
   `name = ? AND owner IS NOT NULL AND (lease_until IS NULL OR lease_until > ${now})`;
 const mine = (now: string): string => `${held(now)} AND owner = ?`;
 
-/** Takes the row if `where` holds, as one statement: the condition is met when the row is written. */
+/** Acquires the row if `where` holds. One statement makes the check and the write atomic. */
 function take(
   fence: string,
   where: string,
@@ -136,7 +136,7 @@ const statements: Readonly<Record<LeaseStep, Build>> = {
   'release-anyone': ({ name }, now) => update(ended, held(now), [name]),
 };
 
-/** Keeps the book of grants beside a statement that changed the row. */
+/** Updates `lease_grants` after a statement has changed the lease row. */
 async function remember(
   session: SqlSession,
   { step, name, owner = '' }: LeaseRequest,
@@ -155,7 +155,7 @@ async function remember(
       name,
     ]);
   } else if (word !== undefined) {
-    // Whoever sent it, a hold that ends by another's hand was removed.
+    // A grant that another owner ends is recorded as removed.
     await session.all(
       `UPDATE lease_grants SET ended = CASE WHEN owner = ? THEN ? ELSE 'removed' END
         WHERE seq = (${latestGrant}) AND ended IS NULL`,

@@ -34,7 +34,7 @@ export function openLibsql(file: string): Database {
     nowMs: "CAST(ROUND((julianday('now') - 2440587.5) * 86400000) AS INTEGER)",
     transaction<T>(work: (inner: SqlSession) => Promise<T>): Promise<T> {
       const mine = queue.then(() => runTransaction(writer, session, work));
-      // The next one starts whatever became of this one; its own caller sees the error.
+      // A failure goes to its caller and must not block the next transaction.
       queue = mine.catch(() => undefined);
       return mine;
     },

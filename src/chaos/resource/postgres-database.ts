@@ -1,6 +1,6 @@
 /**
- * PostgreSQL through `pg`, in a schema of the run's own. Requests run on a small pool, so that row
- * locks (SELECT … FOR UPDATE) decide between them as they do in production.
+ * PostgreSQL through `pg`, with one schema per run. Requests use a small pool, so that row locks
+ * (SELECT … FOR UPDATE) serialize them as in production.
  */
 import pg from 'pg';
 import {
@@ -36,7 +36,8 @@ export async function openPostgres(url: string, run: string): Promise<Database> 
     select: (sql) =>
       withClient(pool, async (client) => {
         await client.query(begin('READ ONLY'));
-        // The extended protocol takes one statement only: none can end the read-only transaction.
+        // The extended protocol allows one statement, so the SQL cannot escape the read-only
+        // transaction.
         const statement = { text: asSubquery(sql), queryMode: 'extended' };
         const { rows } = await client.query<Record<string, SqlValue>>(statement);
         await client.query('COMMIT');
@@ -92,7 +93,7 @@ async function commit(client: pg.PoolClient): Promise<void> {
   try {
     await client.query('COMMIT');
   } catch (cause) {
-    // Integrity and serialization failures roll back; after any other word it may have counted.
+    // Integrity and serialization failures roll back. After other errors, the outcome is unknown.
     if (cause instanceof pg.DatabaseError && /^(23|40)/.test(cause.code ?? '')) throw cause;
     throw new CommitUnknown('the connection ended during COMMIT', { cause });
   }

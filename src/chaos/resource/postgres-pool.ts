@@ -19,7 +19,7 @@ export async function withClient<T>(
     client.release();
     return result;
   } catch (error) {
-    // Closing the connection rolls back whatever was open, also when it is out of step.
+    // Closing the connection rolls back any open transaction, even if it is out of sync.
     client.release(true);
     throw error;
   }

@@ -1,6 +1,6 @@
 /**
- * A worker's connection to the business resource. One call is one request; a reply that does not
- * come makes the outcome unknown, and the connection, being out of step, is dropped.
+ * A worker's connection to the business resource. Each call sends one request. If no reply arrives,
+ * the outcome is unknown and the out-of-sync connection is closed.
  */
 import { connect, type Socket } from 'node:net';
 import { z } from 'zod';
@@ -95,7 +95,7 @@ export class ResourceClient {
         try {
           for (const line of lines.push(chunk)) this.#arrived(line);
         } catch {
-          // Not a reply of ours: whoever waits gets `connection-lost`, so an unknown outcome.
+          // Malformed reply. Pending calls get `connection-lost`, an unknown outcome.
           socket.destroy();
         }
       });
@@ -114,7 +114,7 @@ export class ResourceClient {
   #exchange(socket: Socket, request: { readonly requestId: string }): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { requestId } = request;
-      // A process that was stopped finds its timer overdue: one more turn reads what has arrived.
+      // After a process pause the timer is overdue. Wait one more turn to read pending replies.
       const timer = setTimeout(() => {
         setImmediate(() => {
           reject(new Lost('timeout'));

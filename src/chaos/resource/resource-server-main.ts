@@ -1,7 +1,8 @@
 /**
- * The resource process: JSON lines over TCP on loopback, one short transaction a request, requests
- * of one connection in order. Its settings come as the first line of stdin (a URL may hold a
- * password); when stdin ends it removes what it created and exits, also if its parent was killed.
+ * The resource process serves JSON lines over loopback TCP. Each request is one short transaction,
+ * and a connection's requests run in order. Settings arrive as the first line of stdin, because a
+ * URL may contain a password. When stdin closes, even because the parent was killed, the process
+ * cleans up and exits.
  */
 import { createServer, type Socket } from 'node:net';
 import { z } from 'zod';
@@ -20,7 +21,7 @@ import {
 import { createTables, guards } from './shop-schema.ts';
 import { drawFence, readSubject, write } from './shop.ts';
 
-/** One and the same, unless the stock is apart. */
+/** Both are the same database unless `stockApart` is set. */
 interface Databases {
   readonly main: Database;
   readonly stock: Database;
@@ -80,7 +81,9 @@ async function rows(database: Database, requestId: string, sql: string): Promise
 
 const withId = z.looseObject({ requestId: z.string() });
 
-/** A line that is no request is answered when it names itself, and ends the connection if not. */
+/**
+ * An invalid request gets an error reply if it has a `requestId`. Otherwise the connection closes.
+ */
 function parseRequest(line: string): ResourceRequest | { readonly refused: unknown } {
   const value: unknown = JSON.parse(line);
   const parsed = resourceRequest.safeParse(value);
@@ -110,7 +113,7 @@ function serve(socket: Socket, databases: Databases, settings: ServerSettings): 
   };
   socket.setEncoding('utf8');
   socket.setNoDelay(true);
-  // A peer that goes away has its own outcome to decide; the transaction is committed or not.
+  // A disconnected client determines its own outcome. The transaction stays atomic.
   socket.on('error', () => socket.destroy());
   socket.on('data', (chunk: string) => {
     try {
@@ -122,7 +125,7 @@ function serve(socket: Socket, databases: Databases, settings: ServerSettings): 
           });
       }
     } catch {
-      // An endless line: not a client of ours.
+      // The line is too long to be a valid request.
       socket.destroy();
     }
   });
@@ -140,7 +143,7 @@ async function main(settings: ServerSettings): Promise<void> {
     }
   });
   for (const end of ['SIGTERM', 'SIGHUP'] as const) process.on(end, () => void leave(databases));
-  // The run may have been killed while the database was opened: its end has passed then.
+  // stdin has already ended if the run was killed while the database was opening.
   if (process.stdin.readableEnded) await leave(databases);
   process.stdin.on('end', () => void leave(databases));
 }
@@ -162,7 +165,7 @@ async function leave({ main, stock }: Databases): Promise<void> {
   }
 }
 
-// Ctrl-C reaches the whole terminal group; the run still has a ledger to read before it stops us.
+// Ctrl-C signals the whole foreground group, but the run must still read the ledger.
 process.on('SIGINT', () => undefined);
 
 const settingsLines = new LineSplitter();

@@ -1,4 +1,4 @@
-/** Starts the resource process and reads its ledger over a direct connection of its own. */
+/** Starts the resource process and reads its ledger over a direct connection. */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -32,7 +32,7 @@ const stopTimeoutMs = 5000;
  * @throws {TargetError} `resource-unreachable` when its database cannot be opened
  */
 export async function startResourceServer(options: ResourceOptions): Promise<ResourceServer> {
-  // A group of its own: Ctrl-C is for the run, and who ends the resource by force means it alone.
+  // A separate process group avoids Ctrl-C and can be killed without affecting the run.
   const child = spawn(process.execPath, [serverMain], { stdio: 'pipe', detached: true });
   const exited = new Promise<void>((resolve) => {
     child.once('exit', () => {

@@ -1,10 +1,10 @@
-/** The URL of the user's own database for the business side; `redactUrl` shows it. */
+/** The URL of the user's business database. Display it with `redactUrl`. */
 import { UsageError } from '../../domain/errors.ts';
 import { redactUrl } from '../../domain/redact.ts';
 
 /**
- * Refuses what is no PostgreSQL URL.
- * @throws {UsageError} `bad-resource`; a password is never in the message
+ * Requires a PostgreSQL URL. The error message never contains the password.
+ * @throws {UsageError} `bad-resource`
  */
 export function checkResourceUrl(url: string): void {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
@@ -18,7 +18,10 @@ export function checkResourceUrl(url: string): void {
 
 const secretParameters = ['password', 'sslpassword'];
 
-/** The URL without its password, for programs: a word alone before the `@` stays. It can be connected with where PGPASSWORD or ~/.pgpass has that. */
+/**
+ * Removes the password but keeps the username. Connecting with the result requires PGPASSWORD or
+ * ~/.pgpass.
+ */
 export function withoutPassword(url: string): string {
   const parsed = new URL(url);
   parsed.password = '';

@@ -1,8 +1,8 @@
 /**
- * The business resource: a small shop that decides whose result counts. It runs as a process of
- * its own and answers JSON lines over TCP, one short transaction a request, so a stopped worker
- * can never hold a transaction or a row. Every attempt that reaches it is written to a ledger in
- * the same transaction, whether it was accepted or refused.
+ * The business resource is a small shop that accepts or rejects writes. It runs as a separate
+ * process and serves JSON lines over TCP. Each request is one short transaction, so a paused worker
+ * never holds a transaction or row lock. That transaction also records the attempt in a ledger,
+ * whether it is accepted or refused.
  */
 import { z } from 'zod';
 import type { FencingToken } from '../../domain/lock/fence.ts';
@@ -12,7 +12,7 @@ import { leaseRequest } from './lease-request.ts';
 
 const decimal = z.string().regex(/^\d{1,20}$/);
 
-/** Actions of the wire. `effect` of a worker is `begin-effect`, then `complete-effect`. */
+/** Wire protocol actions. A worker's `effect` is `begin-effect`, then `complete-effect`. */
 export const resourceActions = [
   'close-order',
   'pay-order',
@@ -31,7 +31,7 @@ const requestIdShape = z.string().regex(/^[\w./:@+-]{1,200}$/, 'letters, digits 
 
 export const writeRequest = z.object({
   kind: z.literal('write'),
-  /** Unique id of this request; a second one with it is a bug of the caller. */
+  /** The caller must never reuse a request ID. */
   requestId: requestIdShape,
   action: z.enum(resourceActions),
   subject: z.string().min(1).max(500),
@@ -50,19 +50,19 @@ export const writeReply = z.object({
   requestId: z.string(),
   accepted: z.boolean(),
   /**
-   * `accepted`; `duplicate` when `replayed`; or why not: one of `refusals`; `sql-error` and
-   * `bad-request` (nothing was written); `commit-unknown` (the database did not tell).
+   * `accepted`, `duplicate` (if `replayed`), one of `refusals`, `sql-error` or `bad-request`
+   * (nothing was written), or `commit-unknown` (no reply to COMMIT).
    */
   code: z.string(),
   detail: z.string().optional(),
-  /** Ledger sequence number of the attempt; repeated by the same grant, that of the first time. */
+  /** The attempt's ledger sequence number. A retry under the same grant gets the original one. */
   version: decimal.nullable(),
-  /** Accepted as before: the effect of this operation id was there and was not applied again. */
+  /** The operation ID was already applied, so the request was accepted without a second effect. */
   replayed: z.boolean(),
 });
 export type WriteReply = z.infer<typeof writeReply>;
 
-/** Reads one subject as a worker does before it decides; writes nothing, not even to the ledger. */
+/** Reads one subject. Writes nothing, not even to the ledger. */
 export const readRequest = z.object({
   kind: z.literal('read'),
   requestId: requestIdShape,
@@ -78,7 +78,7 @@ export const readReply = z.object({
 });
 export type ReadReply = z.infer<typeof readReply>;
 
-/** The next fencing token of one lock: greater than all before, whatever the lock service forgot. */
+/** Issues a lock's next fencing token. Tokens increase even if the lock service loses data. */
 export const drawRequest = z.object({
   kind: z.literal('draw'),
   requestId: requestIdShape,
@@ -86,7 +86,7 @@ export const drawRequest = z.object({
 });
 export type DrawRequest = z.infer<typeof drawRequest>;
 
-/** Or the database's words: no token is known then, though one may have been used up. */
+/** A token or a database error. After an error, a token may still have been consumed. */
 export const drawReply = z.union([
   z.object({ requestId: z.string(), fence: decimal }),
   z.object({ requestId: z.string(), error: z.string() }),
@@ -104,18 +104,18 @@ export const serverSettings = z.object({
 });
 export type ServerSettings = z.infer<typeof serverSettings>;
 
-/** Names the schema or file of the stock where it has a database of its own. */
+/** Returns the schema or file name of the separate stock database. */
 export function stockRun(run: string): string {
   return `${run}_stock`;
 }
 
-/** What the run itself asks, on its own direct connection. */
+/** The runner's ledger query, sent over its direct connection. */
 export const ledgerRequest = z.object({
   kind: z.literal('ledger'),
   requestId: requestIdShape,
   /** Rows above this sequence number, at most `ledgerPage` of them. */
   after: decimal,
-  /** Of the database of the stock, where it is apart. */
+  /** Reads the ledger of the separate stock database. */
   ofStock: z.boolean().optional(),
 });
 
@@ -139,20 +139,20 @@ export const ledgerPage = 500;
 
 const sqlRow = z.record(z.string(), z.string().nullable());
 
-/** `ledger` and `query`: rows as text, or the database's words about a bad statement. */
+/** The reply to `ledger` and `query`: rows as text, or the database's error message. */
 export const rowsReply = z.union([
   z.object({ requestId: z.string(), rows: z.array(sqlRow) }),
   z.object({ requestId: z.string(), error: z.string() }),
 ]);
 
 /**
- * Refusals, all definite: the business state is as before (a refusal is in the ledger, though).
- * - `stale-token`: smaller than the last accepted one
- * - `token-used`: equal to the last accepted one, same owner, and the rule is `greater`
- * - `fence-fault`: equal token of another owner; two grants carried one number
- * - `no-token`: the rule needs a fence and the request has none
+ * Refusals leave the business state unchanged, but are recorded in the ledger.
+ * - `stale-token`: smaller than the last accepted token
+ * - `token-used`: equal to the last accepted token, same owner, and the rule is `greater`
+ * - `fence-fault`: another owner used the same token
+ * - `no-token`: the rule requires a token and the request has none
  * - `token-out-of-range`: above 2^63 - 1
- * - `wrong-state`: the order was already closed or paid, …
+ * - `wrong-state`: the order was already closed or paid
  * - `effect-in-doubt`: an earlier attempt began this effect and never completed it
  */
 export const refusals = [
@@ -168,7 +168,7 @@ export type Refusal = (typeof refusals)[number];
 
 /** One attempt that reached the resource. */
 export interface LedgerRow {
-  /** The resource's own order; grows along every subject in commit order. */
+  /** The ledger sequence number. For each subject, it increases in commit order. */
   readonly seq: bigint;
   readonly requestId: string;
   readonly action: ResourceAction;
@@ -179,7 +179,7 @@ export interface LedgerRow {
   readonly owner: string;
   readonly fence: FencingToken | undefined;
   readonly accepted: boolean;
-  /** An accepted repetition: counted as no further effect. */
+  /** An accepted duplicate, which does not count as another effect. */
   readonly replayed: boolean;
   readonly code: string;
   /** Monotonic ns of this host when the transaction was decided. */
@@ -194,9 +194,9 @@ export interface ResourceOptions {
   readonly folder: string;
   /** Lower-case letters, digits and `_`: names the schema (PostgreSQL) or file of this run. */
   readonly run: string;
-  /** Keeps the stock in a second database. Default: in the same. */
+  /** Stores the stock in a second database. Default: false. */
   readonly stockApart?: boolean | undefined;
-  /** Called with the process before it serves: the undo journal records it. */
+  /** Called before the process starts serving, so that the undo journal can record it. */
   readonly onSpawn?: (pid: number) => void | Promise<void>;
 }
 
@@ -208,9 +208,9 @@ export interface ResourceServer {
   /** Every attempt so far, by sequence number. */
   ledger(): Promise<readonly LedgerRow[]>;
   /**
-   * One read-only SQL statement of a scenario's own invariant; values as text, null as null.
-   * Tables: orders, stock, stock_releases, registers, effects, tasks, ledger.
-   * @throws {UsageError} `bad-query` with the database's words
+   * Runs the read-only SQL statement of a custom invariant. Values are text or null. Tables:
+   * orders, stock, stock_releases, registers, effects, tasks, ledger.
+   * @throws {UsageError} `bad-query` with the database's error message
    */
   query(sql: string): Promise<readonly Readonly<Record<string, string | null>>[]>;
   /** Ends the process. With a URL the run's schema is dropped. Idempotent. */

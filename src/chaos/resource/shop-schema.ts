@@ -1,13 +1,13 @@
 /**
- * Tables of the shop. A subject comes into being at its first use. Every kind of subject has one
- * row that carries the last accepted token and its owner; nothing is UNIQUE that a control without
- * protection must be able to do twice.
+ * The shop's tables. A subject's row is created on first use and stores the last accepted token and
+ * its owner. There are no UNIQUE constraints on effects that an unprotected control must be able to
+ * repeat.
  */
 import type { Database } from './database.ts';
 import { leaseTables } from './lease-table.ts';
 import type { ResourceAction } from './resource.ts';
 
-/** The row that guards a subject, and what its columns are called. */
+/** The table and columns that store a subject's last token and owner. */
 export interface GuardTable {
   readonly table: 'orders' | 'stock' | 'registers' | 'effect_targets' | 'tasks' | 'outbox';
   readonly fence: 'last_fence' | 'fence';
@@ -20,7 +20,7 @@ const effects: GuardTable = { table: 'effect_targets', ...lastColumns };
 const outbox: GuardTable = { table: 'outbox', ...lastColumns };
 const tasks: GuardTable = { table: 'tasks', fence: 'fence', owner: 'owner' };
 
-/** Which row guards which action. */
+/** The guard table of each action. */
 export const guards: Readonly<Record<ResourceAction, GuardTable>> = {
   'close-order': orders,
   'pay-order': orders,

@@ -1,4 +1,4 @@
-/** The business steps themselves, as plain SQL on an admitted request. */
+/** The SQL that applies an admitted request. */
 import type { SqlSession } from './database.ts';
 import type { ResourceAction, WriteRequest } from './resource.ts';
 
@@ -14,7 +14,7 @@ export async function applyStep(
   if (action === 'mark-sent') {
     await session.all('UPDATE outbox SET sent_seq = ? WHERE id = ?', [seq, subject]);
   } else if (action === 'enqueue') {
-    // With the highest token and the operation id in one row and one transaction.
+    // The operation ID is stored in the same row and transaction as the highest token.
     await session.all('UPDATE outbox SET operation_id = ?, sent_seq = NULL WHERE id = ?', [
       operationId,
       subject,

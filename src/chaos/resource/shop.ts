@@ -1,6 +1,6 @@
 /**
- * The shop: one transaction a request. It locks the subject's row, decides by admission.ts, applies
- * the business step, and writes the attempt to the ledger, all or nothing.
+ * Handles each shop request in one transaction: locks the subject's row, checks the token
+ * (admission.ts), applies the business step and records the attempt in the ledger.
  */
 import type { AcceptRule } from '../../domain/run/scenario.ts';
 import { admit } from './admission.ts';
@@ -26,13 +26,13 @@ import { applyStep } from './shop-steps.ts';
 interface Decision {
   readonly accepted: boolean;
   readonly code: 'accepted' | 'duplicate' | Refusal;
-  /** Version to answer with instead of the new ledger row's. */
+  /** The version to return instead of the new ledger row's. */
   readonly version?: bigint;
-  /** Admitted and new: the step is applied, and the guard raised, once the row has its number. */
+  /** The request is admitted and new. Its step is applied after the ledger row is inserted. */
   readonly apply?: boolean;
 }
 
-/** Never rejects: a failing database is an answer, too. */
+/** Never rejects: database errors are returned as replies. */
 export async function write(
   database: Database,
   rule: AcceptRule,
@@ -114,7 +114,7 @@ async function decide(
   };
   const admission = admit(rule, last, { owner: request.owner, fence });
   if (admission !== 'admitted') return { accepted: false, code: admission };
-  // Without protection nothing looks at what is there already.
+  // The unprotected control ignores the existing state.
   if (rule === 'any') return { accepted: true, code: 'accepted', apply: true };
   if (first !== undefined) return repeatedByAnother(session, request);
   return rightState(request, row)
@@ -122,7 +122,7 @@ async function decide(
     : { accepted: false, code: 'wrong-state' };
 }
 
-/** The effect of this operation id is there, under an older token: it is not applied again. */
+/** Handles an operation ID that was applied under an older token. It is not applied again. */
 async function repeatedByAnother(session: SqlSession, request: WriteRequest): Promise<Decision> {
   if (request.action !== 'begin-effect') return { accepted: true, code: 'duplicate' };
   const open = await session.all(
@@ -176,7 +176,7 @@ async function appendToLedger(
   return seq;
 }
 
-/** What a worker would look at before it decides. */
+/** Returns the subject's current row. */
 export async function readSubject(database: Database, request: ReadRequest): Promise<ReadReply> {
   const { table } = guards[request.action];
   const [row = {}] = await database.transaction((session) =>
@@ -189,7 +189,7 @@ export async function readSubject(database: Database, request: ReadRequest): Pro
   return { requestId: request.requestId, row: Object.fromEntries(texts) };
 }
 
-/** Counts up in one statement: a transaction that fails has drawn nothing. */
+/** Increments the token in one statement, so a rolled-back transaction consumes no token. */
 export async function drawFence(
   database: Database,
   { requestId, subject }: DrawRequest,

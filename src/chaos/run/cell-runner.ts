@@ -40,10 +40,10 @@ import { isRunDatabase } from '../resource/run-database.ts';
 import { executionRequest } from './execution-request.ts';
 
 const executionsAtOnce = 3;
-/** For clients of a live service to recover between two faults. */
+/** The time for clients of a live service to recover between faults. */
 const restMs = 5000;
 
-/** All values, or the first failure once everything has ended: nothing goes on behind the undo. */
+/** Like `Promise.all`, but waits for every promise to settle, so that no work overlaps the undo. */
 async function allEnded<T extends readonly unknown[]>(promises: {
   readonly [Key in keyof T]: Promise<T[Key]>;
 }): Promise<T> {
@@ -53,12 +53,12 @@ async function allEnded<T extends readonly unknown[]>(promises: {
 
 export class CellRunner {
   readonly undoFailures: string[] = [];
-  /** Of cells that could not be run through a fault of their input or of this machine's files. */
+  /** Input and file errors that prevented cells from running. */
   readonly refusals: Error[] = [];
   readonly #request: RunRequest;
   readonly #context: RunContext;
   readonly #journal: UndoJournal;
-  /** Servers that every execution acts upon: one at a time, and in peace for a while after each. */
+  /** Faults affect shared live servers, so executions run one at a time, `restMs` apart. */
   readonly #shared: boolean;
   readonly #executions: LimitFunction;
   readonly #userState = pLimit(1);
@@ -119,7 +119,7 @@ export class CellRunner {
     if (isRunDatabase(kind)) return Promise.resolve(runDatabaseDeployment);
     const members = serversNeeded(scenario, this.#request.catalog, protocol.replicas);
     const open = (): Promise<Deployment> => driver.open(kind, members, signal, this.#journal);
-    // Not while a fault of another cell has them down.
+    // Wait until no other cell's fault has the servers down.
     return this.#shared ? this.#inTurn(open) : open();
   }
 
@@ -194,7 +194,7 @@ export class CellRunner {
     return !checksUserState(scenario, resourceUrl);
   }
 
-  /** Undefined: the run was ended before this could begin. What others have seen counts without it. */
+  /** Returns undefined if the run ended before the execution began. Other results remain valid. */
   async #unlessEnded(execution: Promise<ExecutionReport>): Promise<ExecutionReport | undefined> {
     try {
       return await execution;
@@ -216,7 +216,7 @@ export class CellRunner {
     try {
       return judgeControl(control, await this.#laterExecution(cell, deployment, control));
     } catch (error) {
-      // What the scenario itself has shown counts without it.
+      // The result of the main execution remains valid without this control.
       const { problems } = this.#notRun(cell, deployment, error);
       return { mutate, result: 'inconclusive', note: problems.join('; ') };
     }
@@ -303,7 +303,7 @@ export class CellRunner {
     this.#end.signal.throwIfAborted();
   }
 
-  /** Lets `work` through the gate: it calls `onReady` when it has set up, or fails before. */
+  /** Holds the setup gate until `work` calls `onReady` or fails. */
   async #afterSetUp<T>(work: (onReady: () => Promise<void>) => Promise<T>): Promise<T> {
     let inside = true;
     const leave = (): void => {
@@ -355,7 +355,7 @@ export class CellRunner {
     return resourceUrl === undefined ? 'the embedded database' : redactUrl(resourceUrl);
   }
 
-  /** @throws what is a fault of ours */
+  /** Reports a cell that could not run. Rethrows unexpected errors. */
   #notRun(cell: Cell, deployment: Deployment | undefined, error: unknown): CellReport {
     const earlyEnd = this.#end.result ?? (error instanceof Interrupted ? interrupted : undefined);
     if (earlyEnd !== undefined)

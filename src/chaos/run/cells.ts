@@ -1,4 +1,4 @@
-/** Which scenario runs on which column, decided before anything is touched. */
+/** Selects the scenario and column combinations before the run changes anything. */
 import { UsageError } from '../../domain/errors.ts';
 import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
@@ -27,7 +27,7 @@ export interface CellRequest {
   readonly columns: readonly Column[];
   readonly repeat: number;
   readonly shard?: Shard | undefined;
-  /** What may be done to servers that are not ours; undefined: each cell has its own. */
+  /** The faults allowed on live servers. Undefined in the lab. */
   readonly live?: LiveMeans | undefined;
 }
 
@@ -37,12 +37,12 @@ export interface ChosenCells {
   readonly notApplicable: readonly NotApplicable[];
 }
 
-/** What makes a scenario not applicable to a column, and is no mistake of who wrote it. */
+/** Error codes that mean a valid scenario does not apply to a column. */
 const notThere: readonly string[] = ['protocol-target', 'fault-unavailable'];
 
 /**
- * A scenario that cannot run on a column is left out there, as long as there is one that can.
- * @throws {UsageError} a protocol that does not exist; or nothing can run, with the first reason
+ * Skips the combinations of scenario and column that cannot run.
+ * @throws {UsageError} if a protocol is unknown, or with the first reason if no cell can run
  */
 export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
   const { scenarios, columns, repeat } = request;
@@ -82,8 +82,8 @@ function cellsOfShard(cells: readonly Cell[], shard: Shard | undefined): readonl
 }
 
 /**
- * The scenario as it is run there, with its protocol; or why it cannot run.
- * @throws {UsageError} any other mistake
+ * Returns the scenario and protocol for a column, or the reason why it does not apply.
+ * @throws {UsageError} for any other invalid input
  */
 export async function onColumn(
   scenario: Scenario,

@@ -1,10 +1,10 @@
 /**
- * Measures whether the clock of this machine was set during a run, as after a suspended or migrated
- * virtual machine. Redis counts leases by it, and a history by the monotonic clock, so that a lease
- * ends early or late by as much, and what follows is the doing of no protocol.
+ * Detects wall clock steps during a run, such as after a VM suspend or migration. Redis times
+ * leases by the wall clock, but histories use the monotonic clock. A step makes leases expire early
+ * or late, which is not a protocol defect.
  */
 const everyMs = 100;
-/** Below it is the rounding of both clocks. NTP slews both alike. */
+/** Smaller differences are rounding errors. NTP slews both clocks equally. */
 const minMs = 2;
 
 export class ClockMeter {
@@ -21,7 +21,7 @@ export class ClockMeter {
     }, everyMs).unref();
   }
 
-  /** By how many ms it was set in all; undefined: it ran on. */
+  /** Returns the total clock step in ms, or undefined if there was none. */
   stop(): number | undefined {
     clearInterval(this.#timer);
     this.#poll();
@@ -29,7 +29,7 @@ export class ClockMeter {
     return byMs > minMs ? Math.round(byMs) : undefined;
   }
 
-  /** A poll in which this process was held up would tell a step that was none. */
+  /** Repeats a sample that was delayed, because the delay would look like a clock step. */
   #poll(): void {
     for (;;) {
       const before = performance.now();

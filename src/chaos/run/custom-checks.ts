@@ -18,7 +18,7 @@ import { timeoutSignal } from '../../domain/waiting.ts';
 export interface CustomCheckContext {
   /** One read-only statement on the run's own database. */
   readonly query: (sql: string) => Promise<readonly Readonly<Record<string, string | null>>[]>;
-  /** What a command finds in its environment, besides that of this program. */
+  /** Added to the environment that a command inherits. */
   readonly env: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
 }
@@ -98,7 +98,7 @@ export class CustomChecks {
   }
 }
 
-/** A custom invariant: no checker knows it, and no history can be judged by it. */
+/** Custom invariants have no built-in checker and cannot be evaluated from a history. */
 export function isCustomCheck(spec: InvariantSpec): spec is CustomCheckSpec {
   return spec.probe !== undefined;
 }

@@ -1,11 +1,8 @@
-/**
- * What ends a run before its last step, and stops its steps at once: Ctrl-C, its deadline, or the end of
- * the permission to act on the servers.
- */
+/** Aborts a run on Ctrl-C, at its deadline, or when the permission for server faults ends. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { RunOutcome } from '../../domain/run/run-report.ts';
 
-/** How to report what did not finish. */
+/** How to report unfinished work. */
 export interface ReportedEnd {
   readonly outcome: RunOutcome;
   readonly problem: string;
@@ -23,7 +20,7 @@ export class EarlyEnd {
     this.#abort.abort(this.#user.reason);
   };
 
-  /** @param deadlineMs from now; undefined: none */
+  /** @param deadlineMs relative to now; undefined for no deadline */
   constructor(user: AbortSignal, deadlineMs: number | undefined) {
     this.#user = user;
     this.#deadlineMs = deadlineMs;
@@ -36,7 +33,7 @@ export class EarlyEnd {
     }
   }
 
-  /** What is left of the permission, asked anew: it may have been taken back. */
+  /** Updates the remaining permission time, which is 0 after a revocation. */
   permitFor(ms: number): void {
     clearTimeout(this.#permission);
     const end = (): void => {
@@ -50,7 +47,7 @@ export class EarlyEnd {
     return this.#abort.signal;
   }
 
-  /** Undefined while nothing has ended the run. */
+  /** Undefined unless the run was aborted. */
   get result(): ReportedEnd | undefined {
     if (!this.signal.aborted) return undefined;
     if (this.signal.reason === 'permission') {

@@ -1,4 +1,4 @@
-/** Sets up what an execution needs: observer, resource, workers behind their proxies; each with its undo. */
+/** Sets up an execution's observer, resource, proxies and workers, and registers their cleanup. */
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { TargetError, UndoFailed } from '../../domain/errors.ts';
@@ -42,13 +42,13 @@ export interface Environment {
   readonly recorder: Recorder;
   readonly actors: ReadonlyMap<string, Actor>;
   readonly watch: LockWatch;
-  /** Of the other locks that steps name, by these names. */
+  /** Watches of the other locks that steps use, by name. */
   readonly others: ReadonlyMap<string, LockWatch>;
   readonly faults: FaultLog;
   /** Whether workers go through their proxies, as the servers see it. */
   readonly routes: RouteCheck;
   readonly bypass: BypassCheck;
-  /** What went wrong in the set-up without stopping it. */
+  /** Nonfatal setup problems. */
   readonly notes: readonly Problem[];
   endWorkers(): Promise<void>;
   /** Reads every attempt that reached the resource into the history. */
@@ -63,8 +63,8 @@ const minSteadyStateLeaseMs = 10_000;
 const watchEvery = { share: 80, minMs: 10, maxMs: 100 } as const;
 
 /**
- * @throws {TargetError} when service or resource cannot be reached, or a worker does not start
- * @throws {UsageError} the user's worker cannot do what a step needs
+ * @throws {TargetError} if the service or resource is unreachable, or a worker does not start
+ * @throws {UsageError} if the custom worker lacks a required capability
  */
 export async function prepareEnvironment(
   original: ExecutionRequest,
@@ -77,7 +77,7 @@ export async function prepareEnvironment(
   const request =
     database === undefined ? original : { ...original, target: runDatabaseAt(database.endpoint) };
   const { scenario } = request;
-  // Random: runs never share a key, also with what an earlier one left.
+  // A random prefix avoids collisions with other runs and their leftover keys.
   const prefix = `fencepost-run-${randomBytes(5).toString('hex')}`;
   const lock = `${prefix}/${scenario.lock.name}`;
   const route = await findRoute(request, prefix);
@@ -90,7 +90,7 @@ export async function prepareEnvironment(
   const recorder = new Recorder(headerOf(request), originNs);
   const watch = watchOf(request, { observer, lock, recorder });
   const others = watchOthers(request, { observer, prefix, recorder });
-  // Workers take longest to start: nobody waits for them after Ctrl-C.
+  // Workers are slow to start, so check for Ctrl-C first.
   context.signal.throwIfAborted();
   const pool = createWorkerPool();
   undoing.push('worker pool', () => pool.close());
@@ -107,7 +107,7 @@ export async function prepareEnvironment(
     { ...context, findFault: context.catalog.findFault, recorder, context: logContext, bypass },
     undoing,
   );
-  // Before the rest: without its servers nothing else can be undone.
+  // Pushed last so that it runs first: the other undo actions require the servers.
   undoing.push('servers', () => restoreServers(request.servers, observer, lock));
   return {
     recorder,
@@ -145,7 +145,7 @@ function faultContext(
   };
 }
 
-/** Started is not yet ready: an ensemble elects a leader first. */
+/** Restarts the servers and waits for a reply, because an ensemble must elect a leader first. */
 async function restoreServers(
   servers: DeploymentServers | undefined,
   observer: LockObserver,
@@ -170,7 +170,7 @@ function routesOf(
   return new RouteCheck({ observer, actors, customProgram: scenario.worker !== undefined });
 }
 
-/** One for each other lock that a step names, by that name. */
+/** Creates a watch for each other lock that steps use, by name. */
 function watchOthers(
   request: ExecutionRequest,
   {
@@ -218,7 +218,7 @@ function customInvariants(
   });
 }
 
-/** Whatever becomes of the script, its faults end before what they act upon. */
+/** Faults end before their workers and proxies close, even if the script fails. */
 function openFaults(options: FaultLogOptions, undoing: Undoing): FaultLog {
   const faults = new FaultLog(options);
   undoing.push('faults', async () => {
@@ -271,7 +271,7 @@ async function openObserver(
       try {
         await observer.cleanUp(prefix);
       } catch (error) {
-        // Its keys went with it.
+        // An unreachable lab server needs no cleanup.
         if (!throwaway || !(error instanceof TargetError)) throw error;
       }
     },
@@ -279,7 +279,7 @@ async function openObserver(
   return observer;
 }
 
-/** The target must work before we blame anything on a fault: one grant, seen and given back. */
+/** Verifies that the target works without faults: acquires, observes and releases one lock. */
 async function steadyState(
   request: ExecutionRequest,
   observer: LockObserver,

@@ -1,6 +1,6 @@
 /**
- * What must be there before a green verdict means anything: faults proven, operations that really
- * happened, dangerous ones that really arrived, readers that really read. Pure.
+ * Checks the evidence that a pass requires: faults took effect, operations ran, unsafe requests
+ * arrived and the final state was read. Pure.
  */
 import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
@@ -15,9 +15,9 @@ export interface ExecutionFacts {
   readonly performed: readonly Performed[];
   /** Undefined when the ledger could not be read after quiescence. */
   readonly ledger: readonly LedgerRow[] | undefined;
-  /** Grants by the service's own record; undefined when they could not be read. */
+  /** The owners of the grants that the service recorded. Undefined if they could not be read. */
   readonly grantOwners: readonly string[] | undefined;
-  /** Owners whose lease ran out by the service's own clock. */
+  /** Owners whose lease expired by the service's clock. */
   readonly expiredOwners: readonly string[];
   readonly schedulerLagMs: number;
   /** The largest sum of the runner's delays within one lease. */
@@ -25,11 +25,11 @@ export interface ExecutionFacts {
   readonly clockStepMs: number | undefined;
   readonly leaseMs: number;
   readonly machine: string;
-  /** Other things that went wrong on the way. */
+  /** Other problems during the execution. */
   readonly notes: readonly Problem[];
 }
 
-/** Why a run proves less than it should; empty when nothing is missing. */
+/** Returns the gaps in an execution's evidence. */
 export function missingEvidence(facts: ExecutionFacts): readonly Problem[] {
   return [
     ...facts.notes,
@@ -61,10 +61,13 @@ function faultProblems({ faults }: ExecutionFacts): readonly string[] {
   });
 }
 
-/** Codes of a worker that sent nothing, and says so. */
+/** Result codes that mean the worker sent no request. */
 const keptBack: readonly string[] = ['self-check', 'no-grant', 'nothing-to-send'];
 
-/** Each kind of operation answered ok once; each refusal that the script names, seen. */
+/**
+ * Each type of operation must succeed once, unless a refusal is expected. Business requests must
+ * reach the resource.
+ */
 function operationProblems({
   scenario,
   performed,
@@ -106,7 +109,7 @@ function ownerProblems({ scenario, grantOwners, steps }: ExecutionFacts): readon
   return [`the service granted the lock to ${seen} owners only`];
 }
 
-/** On a slow machine a healthy holder's lease runs out, and everything after it means nothing. */
+/** A slow machine can let a healthy holder's lease expire, which invalidates the later steps. */
 function expiryProblems(facts: ExecutionFacts): readonly string[] {
   const { leaseMs, performed, faults, expiredOwners } = facts;
   const struck = new Set(faults.map(({ target }) => target));

@@ -1,4 +1,4 @@
-/** What one execution of a scenario is asked to do, and what the run lends to it. */
+/** The parameters and context of one execution of a scenario. */
 import type { StepReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { Target } from '../../domain/target.ts';
@@ -21,22 +21,22 @@ export interface ExecutionRequest {
   readonly throwaway: boolean;
   /** Whether the run has controls. */
   readonly controls: boolean;
-  /** Those that faults may end; undefined: none. */
+  /** The servers that faults may stop, if any. */
   readonly servers: DeploymentServers | undefined;
   readonly resourceUrl: string | undefined;
   readonly seed: string;
   readonly runId: string;
   readonly tool: string;
-  /** Where its files go, and how the report names it. */
+  /** The output folder. `folderName` is its name in the report. */
   readonly folder: string;
   readonly folderName: string;
 }
 
-/** What a run lends to its executions. */
+/** The services that a run provides to its executions. */
 export interface ExecutionContext {
   readonly journal: UndoJournal;
   readonly signal: AbortSignal;
-  /** Why the signal was aborted, in words; undefined: it was not. */
+  /** Returns the reason why the signal was aborted, if it was. */
   readonly whyEnded: () => string | undefined;
   readonly catalog: ChaosCatalog;
   /** Binds a worker's process group to the throwaway servers. */

@@ -1,4 +1,6 @@
-/** The faults of one execution: begun, ended in reverse order, each with its journal entries and evidence. */
+/**
+ * Tracks an execution's faults with their journal entries and evidence. Ends them in reverse order.
+ */
 import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts';
@@ -41,24 +43,24 @@ export class FaultLog {
     this.#options = options;
   }
 
-  /** Every fault so far, in the order of their begin. */
+  /** All faults so far, by start time. */
   reports(): readonly FaultReport[] {
     return [...this.#finished, ...[...this.#entries.values()].map(({ report }) => report)].sort(
       (a, b) => a.beganAtMs - b.beganAtMs,
     );
   }
 
-  /** Faults that could not be ended, each with the reason, once. */
+  /** Distinct error messages of the faults that could not be ended. */
   get failures(): readonly string[] {
     return [...this.#failures];
   }
 
-  /** Steps of the faults that are on. A fault that could not be ended still is. */
+  /** The steps of the active faults, including faults that could not be ended. */
   get active(): ReadonlyMap<string, FaultStep> {
     return new Map([...this.#entries].map(([id, { step }]) => [id, step]));
   }
 
-  /** Begins the fault of a step. Its end comes by `end`, `endAll`, or after `lifetimeMs`. */
+  /** Injects a step's fault. It lasts until `end` or `endAll`, or for `lifetimeMs`. */
   async begin(step: FaultStep, actor: Actor, lifetimeMs: number): Promise<FaultReport> {
     const { recorder, journal, findFault, context: logContext, signal, bypass } = this.#options;
     const fault = findFault(step.fault);
@@ -100,7 +102,10 @@ export class FaultLog {
     return fault.kind === 'instant' ? this.end(step.id) : report;
   }
 
-  /** Ends one fault and proves that it lasted. @throws {FencepostError} when it is not on */
+  /**
+   * Ends one fault and proves that it lasted.
+   * @throws {FencepostError} if it is not active
+   */
   async end(id: string, extra: readonly Evidence[] = []): Promise<FaultReport> {
     const entry = this.#entries.get(id);
     if (entry === undefined) {
@@ -109,7 +114,7 @@ export class FaultLog {
     clearTimeout(entry.timer);
     const evidence = [...extra, ...(await entry.active.end()), ...entry.proxyEvidence()];
     const { recorder, journal } = this.#options;
-    // Somebody else may have waited for the same end.
+    // A concurrent call may have ended the same fault.
     if (!this.#entries.delete(id)) {
       throw new FencepostError(`fault ${id} has ended already`, { code: 'fault-ended' });
     }
@@ -125,8 +130,9 @@ export class FaultLog {
   }
 
   /**
-   * Ends what is on, latest first; one that cannot be ended stays in the journal and stops no other.
-   * @returns what failed, with the reason
+   * Ends all active faults, latest first. A fault that cannot be ended stays in the journal and
+   * does not block the others.
+   * @returns the error messages
    */
   async endAll(): Promise<readonly string[]> {
     const failed: string[] = [];
@@ -134,7 +140,7 @@ export class FaultLog {
       try {
         await this.end(id);
       } catch (error) {
-        // Its lifetime ended it while we waited: that is what was wanted.
+        // It is not an error if the lifetime timer ended the fault first.
         if (this.#entries.has(id)) failed.push(this.#fail(id, error));
       }
     }
@@ -160,7 +166,7 @@ export class FaultLog {
     return failure;
   }
 
-  /** A fault that time brought about: begun and ended when it was seen. */
+  /** Records a fault that was observed instead of injected, such as an expiry. */
   observed(id: string, fault: string, target: string, evidence: readonly Evidence[]): FaultReport {
     const { recorder } = this.#options;
     const event = { kind: 'fault', process: 'observer', source: 'service', faultId: id } as const;
@@ -196,7 +202,7 @@ export class FaultLog {
     };
   }
 
-  /** Nobody ended it in time: it must not outlive the script's own idea of it. */
+  /** Ends a fault that exceeded its lifetime, and marks it as unproven. */
   async #outlived(id: string, lifetimeMs: number): Promise<void> {
     if (!this.#entries.has(id)) return;
     await this.end(id, [
@@ -211,7 +217,7 @@ export class FaultLog {
   }
 }
 
-/** Passes an abort on until the fault has begun: its end must not be cut short. */
+/** Forwards an abort only until the fault has begun, so that its undo is never interrupted. */
 class Beginning {
   readonly #controller = new AbortController();
   readonly #run: AbortSignal;

@@ -1,8 +1,8 @@
-/** Bounds as a protocol can keep them: a lease may end later than asked, by the server's granularity. */
+/** Adjusts time bounds for servers that can expire a lease late. */
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
 
-/** The invariants, each bound longer by the granularity for every lease in it. */
+/** Extends each bound by the expiry granularity, once per lease in the bound. */
 export function withGranularity(
   specs: readonly InvariantSpec[],
   { expiryGranularityMs }: Pick<LockProtocol, 'expiryGranularityMs'>,

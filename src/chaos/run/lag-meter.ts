@@ -1,7 +1,6 @@
 /**
- * Measures how late this machine runs things: our own event loop, and the heartbeats of workers
- * that no fault silences. A verdict about leases means nothing on a machine that stands still
- * for a good part of one.
+ * Measures scheduler lag from this process's event loop and from the heartbeats of workers that no
+ * fault silences. A verdict is unreliable if the machine stalls for much of a lease.
  */
 import type { Actor } from '../workers/actor.ts';
 
@@ -50,7 +49,9 @@ export class LagMeter {
     return Math.round(Math.max(this.#maxMs, ...late));
   }
 
-  /** The largest sum of our own delays in any period of `windowMs`, without ordinary timer jitter. */
+  /**
+   * The largest sum of event loop delays in any `windowMs` period, excluding normal timer jitter.
+   */
   totalWithin(windowMs: number): number {
     const window: Stall[] = [];
     let [sumMs, maxMs] = [0, 0];

@@ -1,6 +1,6 @@
 /**
- * What a target itself must say before a run does anything to its servers: the key by which one of its
- * operators allows it, and until when; and what looks like a service that others rely on. Only reads.
+ * Read-only safety checks before server faults on a live target: the operator's permission key, and
+ * signs that the service is in real use.
  */
 import { FencepostError } from '../../domain/errors.ts';
 import { displayEndpoint, type Target } from '../../domain/target.ts';
@@ -12,23 +12,23 @@ import type { ChaosSystems } from '../systems.ts';
 /** Its value is the time until which faults may act on the servers. */
 const permissionKey = 'fencepost-chaos-until';
 
-/** What stands in the way and may be overridden, with a reason that is kept. */
+/** Guards that the user can override with a recorded reason. */
 export const liveGuards = ['other-clients', 'many-records', 'production-name'] as const;
 type LiveGuard = (typeof liveGuards)[number];
 
 export interface LiveFinding {
   readonly guard: LiveGuard | 'permission-key';
   readonly state: 'ok' | 'refused' | 'unknown' | 'overridden';
-  /** What was seen. */
+  /** The observation. */
   readonly text: string;
-  /** Why it does not count, in the user's words. */
+  /** The user's reason for the override. */
   readonly reason?: string;
   readonly remedy?: string;
 }
 
 interface LivePermission {
   readonly findings: readonly LiveFinding[];
-  /** When the permission ends; undefined: there is none. */
+  /** When the permission expires. Undefined if there is no permission. */
   readonly until: Date | undefined;
 }
 
@@ -37,9 +37,9 @@ const longestMs = 24 * 3_600_000;
 const manyRecords = 1000;
 
 /**
- * Asks the target.
- * @param context name of the context that allows chaos
- * @throws {TargetError | PermissionError} it cannot be read
+ * Evaluates the permission key and the guards.
+ * @param context the name of the context that allows chaos
+ * @throws {TargetError | PermissionError} if the target cannot be read
  */
 export async function queryPermission(
   systems: ChaosSystems,
@@ -62,7 +62,10 @@ export async function queryPermission(
   });
 }
 
-/** For how long the key still allows it; 0: no more. @throws {TargetError | PermissionError} */
+/**
+ * Returns the remaining permission time, or 0 if there is none.
+ * @throws {TargetError | PermissionError}
+ */
 export function permittedMs(systems: ChaosSystems, target: Target): Promise<number> {
   return observed(systems, target, async (observer, support) => {
     const key = await readKey(observer);
@@ -88,7 +91,7 @@ async function observed<T>(
 interface PermissionKey {
   readonly value: string | undefined;
   readonly until: Date | undefined;
-  /** By the clock of the service, if it tells it: ours may be wrong. */
+  /** The server's time, if available, because the local clock may be wrong. */
   readonly nowMs: number;
 }
 
@@ -103,7 +106,7 @@ function leftMsOf({ until, nowMs }: PermissionKey): number {
   return (until?.getTime() ?? 0) - nowMs;
 }
 
-/** What a service does not report counts as a refusal that may be overridden. */
+/** Unavailable data counts as a refusal that the user can override. */
 function nothingReported(error: unknown): Surroundings {
   if (error instanceof FencepostError) return { clients: undefined, records: undefined };
   throw error;

@@ -1,6 +1,6 @@
 /**
- * Watches the lock from the outside while a run goes on, and records what the service itself shows:
- * who holds it, each grant in the service's order, and how each grant ended.
+ * Polls the lock during a run, independently of the workers. Records its holder, each grant in the
+ * service's order, and how each grant ended.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
@@ -21,7 +21,7 @@ export interface WatchedLock {
   readonly everyMs: number;
 }
 
-/** The hold that a poll saw last. */
+/** A lock state that has a holder. */
 export type SeenHold = Extract<ObservedState, { kind: 'held' }>;
 
 export class LockWatch {
@@ -60,12 +60,12 @@ export class LockWatch {
     return this.#ends.get(owner);
   }
 
-  /** The hold that a poll saw last, also when it has ended since. */
+  /** The most recently observed hold, even if it has ended. */
   get lastHold(): SeenHold | undefined {
     return this.#lastHold;
   }
 
-  /** The last poll at a hold of `owner`. */
+  /** The last observation in which `owner` held the lock. */
   holdOf(owner: OwnerToken | undefined): SeenHold | undefined {
     return owner === undefined ? undefined : this.#holds.get(owner);
   }
@@ -75,12 +75,12 @@ export class LockWatch {
   }
 
   /**
-   * One poll now, recorded even if nothing changed when `always` is set.
+   * Polls once. With `always`, records the state even if it is unchanged.
    * @throws {TargetError} `observation-failed`
    */
   look(always = false): Promise<ObservedState> {
     const mine = this.#polls.then(() => this.#pollOnce(always));
-    // The next poll begins whatever became of this one; its own caller sees the error.
+    // A failure goes to its caller and must not block the next poll.
     this.#polls = mine.catch(() => undefined);
     return mine;
   }
@@ -92,7 +92,7 @@ export class LockWatch {
     return mine;
   }
 
-  /** Polls until `wanted` is true; undefined when `withinMs` is over first. */
+  /** Polls until `wanted` is true. Returns undefined after `withinMs`. */
   async until(
     wanted: (state: ObservedState) => boolean,
     withinMs: number,
@@ -107,7 +107,7 @@ export class LockWatch {
     }
   }
 
-  /** Reads the list of grants to its end and says so in the history. Call it after quiescence. */
+  /** Reads the remaining grants and records `read-to-end`. Call it after quiescence. */
   async settle(): Promise<void> {
     const state = await this.look(true);
     await this.#readGrants(state);
@@ -198,7 +198,7 @@ function ownerOf(state: ObservedState): OwnerToken | undefined {
   return state.kind === 'held' ? state.owner : undefined;
 }
 
-/** Its time left grew: somebody renewed it. */
+/** Whether the TTL increased, which indicates a renewal. */
 function wasLengthened(before: ObservedState | undefined, now: ObservedState): boolean {
   if (before?.kind !== 'held' || now.kind !== 'held') return false;
   return (now.ttlMs ?? 0) > (before.ttlMs ?? 0);

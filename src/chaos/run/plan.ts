@@ -1,6 +1,6 @@
 /**
- * What a run will do, decided before anything is touched: protocol per column, spans in words, the
- * undo of each fault, how each control is made. Pure: equal input gives an equal plan and hash.
+ * Plans a run without side effects: each column's protocol, time spans, undo actions and controls.
+ * The same input gives the same plan and hash.
  */
 import { createHash } from 'node:crypto';
 import { UsageError } from '../../domain/errors.ts';
@@ -16,11 +16,11 @@ import { workerMutationOf } from '../workers/worker-mutations.ts';
 import type { FindFault } from '../catalog.ts';
 import type { Shard } from '../../domain/run/shard.ts';
 
-/** One column of the matrix: a kind of target, and what `protocol` means there. */
+/** One column of the matrix: a kind of target and a protocol. */
 export interface Column {
   readonly name: string;
   readonly kind: TargetKind;
-  /** `fenced`, `unfenced` or an id; undefined takes the scenario's word. */
+  /** `fenced`, `unfenced` or a protocol ID. Defaults to the scenario's protocol. */
   readonly protocol: string | undefined;
 }
 
@@ -28,7 +28,7 @@ export interface PlannedStep {
   readonly id: string;
   readonly line: number;
   readonly text: string;
-  /** `within 2x lease = 4.00 s`, for the lease that was asked for. */
+  /** `within 2x lease = 4.00 s`, based on the requested lease. */
   readonly span: string | undefined;
   readonly undo: string | undefined;
 }
@@ -36,7 +36,7 @@ export interface PlannedStep {
 export interface PlannedControl {
   readonly mutate: string;
   readonly how: 'resource' | 'worker' | 'protocol' | 'prevented';
-  /** Why it cannot go wrong here, for `prevented`. */
+  /** For `prevented`: why the protocol cannot have this defect. */
   readonly reason: string | undefined;
 }
 
@@ -48,11 +48,11 @@ export interface CellPlan {
   readonly protocolTitle: string;
   readonly accept: string;
   readonly leaseMs: number;
-  /** Where the tokens come from; left out: from the protocol, if at all. */
+  /** The source of fencing tokens. Defaults to the protocol's, if any. */
   readonly fence?: 'resource';
   readonly granularityMs: number;
   readonly workers: readonly string[];
-  /** The custom worker program, as the scenario says it. */
+  /** The scenario's custom worker command. */
   readonly workerCommand?: readonly string[];
   readonly steps: readonly PlannedStep[];
   readonly invariants: readonly string[];
@@ -62,10 +62,10 @@ export interface CellPlan {
 export interface RunPlan {
   readonly schemaVersion: 1;
   readonly seed: string;
-  /** SHA-256 over all that is run: everything else but `notApplicable`. */
+  /** The SHA-256 of the plan, excluding `notApplicable`. */
   readonly hash: string;
   readonly repeat: number;
-  /** Each round draws from a seed of its own. */
+  /** Each round uses a different seed. */
   readonly varySeed?: boolean;
   /** If set, `cells` holds only this shard's cells. */
   readonly shard?: Shard | undefined;
@@ -132,7 +132,7 @@ function resolved(span: Parameters<typeof formatSpan>[0], leaseMs: number): stri
   return `${formatSpan(span)} = ${(spanMs(span, leaseMs) / 1000).toFixed(2)} s`;
 }
 
-/** How a control's mutation is made on this protocol. */
+/** Determines how a control's mutation is applied with this protocol. */
 export function planControl({ mutate }: ControlSpec, protocol: LockProtocol): PlannedControl {
   if (brokenRule(mutate) !== undefined) return { mutate, how: 'resource', reason: undefined };
   if (workerMutationOf(mutate) !== undefined) return { mutate, how: 'worker', reason: undefined };
@@ -142,7 +142,7 @@ export function planControl({ mutate }: ControlSpec, protocol: LockProtocol): Pl
   return { mutate, how: 'prevented', reason: mutation?.prevented ?? 'no such variant' };
 }
 
-/** Joins the cells to the plan of a run. */
+/** Combines cell plans into a run plan. */
 export function planRun(
   { seed, repeat, varySeed, shard }: Pick<RunPlan, 'shard' | 'seed' | 'repeat' | 'varySeed'>,
   cells: readonly CellPlan[],
@@ -159,7 +159,7 @@ export function planRun(
   return { schemaVersion: 1, hash, ...what, notApplicable };
 }
 
-/** The seed of one round: that of the run, or its own, by which a single run plays it again. */
+/** Returns the seed of a round. A single run with this seed reproduces the round. */
 export function seedOfRound(
   { seed, varySeed }: Pick<RunPlan, 'seed' | 'varySeed'>,
   round: number,

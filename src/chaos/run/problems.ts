@@ -19,7 +19,7 @@ export function withProblems(report: ExecutionReport, added: readonly Problem[])
   };
 }
 
-/** A fault of one scenario's input, or of a file: it says nothing of the other scenarios. */
+/** Whether this is an input or file error, which does not affect other scenarios. */
 export function isRefusal(error: unknown): error is Error {
   return error instanceof UsageError || failedPath(error) !== undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * What a dry run asks before anybody relies on its plan: does the target answer our reads, and can
- * the custom worker do what the scenario needs. Reads one lock that does not exist; only the worker may write.
+ * Dry-run checks: the target is readable, and the custom worker supports the scenario. Reads one
+ * nonexistent lock. Only the worker may write.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -16,9 +16,10 @@ import { UndoJournal, type Environment } from '../recovery/undo-journal.ts';
 import { Undoing } from '../recovery/undoing.ts';
 
 /**
- * @returns what was found, a sentence for each scenario and column
- * @throws {TargetError} the target cannot be read @throws {PermissionError} it refuses us
- * @throws {UsageError} `worker-lacks` when the worker cannot do what a step needs
+ * @returns one message for each scenario and column
+ * @throws {TargetError} if the target cannot be read
+ * @throws {PermissionError} if access is denied
+ * @throws {UsageError} `worker-lacks` if the worker lacks a required capability
  */
 export async function rehearse(
   request: RunRequest,

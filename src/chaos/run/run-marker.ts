@@ -1,7 +1,6 @@
 /**
- * The mark of a run on a live target: a lock of its own, which a second run there finds taken. Two
- * runs at once would meet each other's faults and blame them on the lock. It is a lease: a run that
- * was killed lets go by itself.
+ * The run marker is a lock that prevents concurrent runs on a live target. Such runs would mistake
+ * each other's faults for lock defects. The marker has a lease, so it expires if the run is killed.
  */
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
@@ -23,15 +22,16 @@ const renewEveryMs = 5000;
 const clientName = 'fencepost-run-marker';
 
 export interface RunMarker {
-  /** Why a second run would not be noticed, or was not kept out; undefined: it would be. */
+  /** A warning if the marker could not be acquired or was lost. */
   readonly doubt: string | undefined;
-  /** Lets the next run in. Idempotent; never throws: the lease ends by itself. */
+  /** Idempotent. Never throws, because the lease expires anyway. */
   release(): Promise<void>;
 }
 
 /**
- * Marks the target for one run, after noting it in the journal. A target that cannot be asked is not marked: the run will say so.
- * @throws {TargetError} `target-in-use` another run is on it: nothing was touched
+ * Records the marker in the journal, then acquires it. An unreachable target is left unmarked, with
+ * a warning.
+ * @throws {TargetError} `target-in-use` if another run holds the marker; nothing was changed
  */
 export async function markTarget(
   systems: ChaosSystems,
@@ -70,7 +70,7 @@ export async function markTarget(
   return unmarked(`its marker "${markerName}" could not be written: ${taken.code}`);
 }
 
-/** Takes the marker of a run that is over from the target, if it is still there. */
+/** Removes the marker of a finished run, if it still exists. */
 export async function removeMarker(
   systems: ChaosSystems,
   target: Target,
@@ -78,7 +78,7 @@ export async function removeMarker(
 ): Promise<void> {
   const protocol = await systems.openProtocol('unfenced', target.kind);
   const [remove] = Object.values(protocol.interventions ?? {});
-  // Without one, its lease ends it.
+  // If the protocol has no intervention, the marker expires with its lease.
   await remove?.({ target, requestTimeoutMs, clientName }, markerName, owner);
 }
 
@@ -89,7 +89,7 @@ async function forgetRelease(protocol: LockProtocol, target: Target): Promise<vo
     await observer.cleanUp(`${markerName}.`);
     await observer.close();
   } catch (error) {
-    // A note without a meaning may stay; a run must not fail of it.
+    // A leftover record is harmless and must not fail the run.
     if (!(error instanceof FencepostError)) throw error;
   }
 }
@@ -142,7 +142,7 @@ class HeldMarker implements RunMarker {
     return this.#releasing;
   }
 
-  /** A fault of the run itself may take it away: the run goes on, and says so. */
+  /** The run's own faults can remove the marker. The run then continues with a warning. */
   async #renew(): Promise<void> {
     const reply = await this.#client.renew(markerName, this.#grant, leaseMs);
     if (reply.outcome !== 'fail') return;

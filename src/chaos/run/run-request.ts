@@ -1,4 +1,4 @@
-/** What a run is asked to do, and what it is given for it. */
+/** The parameters and context of a run. */
 import type { StepReport } from '../../domain/run/run-report.ts';
 import type { Target } from '../../domain/target.ts';
 import type { CellRequest } from './cells.ts';
@@ -8,7 +8,7 @@ import type { Environment } from '../recovery/undo-journal.ts';
 
 export interface RunRequest extends CellRequest {
   readonly seed: string;
-  /** Give each round of a repeated scenario a seed of its own. Default: all have the same. */
+  /** Use a different seed for each round. Default: false. */
   readonly varySeed?: boolean;
   readonly controls: boolean;
   /** Begin no further cell once one has failed. */
@@ -20,26 +20,29 @@ export interface RunRequest extends CellRequest {
 
 export interface RunContext {
   readonly driver: Driver;
-  /** The one target of a live run, which it marks as its own; undefined: each cell has servers. */
+  /** The live target, on which the run holds its marker. Undefined in the lab. */
   readonly target?: Target | undefined;
   readonly runId: string;
-  /** Made before; every file of the run goes there. */
+  /** An existing folder for all files of the run. */
   readonly folder: string;
   readonly env: Environment;
-  /** For the watchdog, should this process be killed. */
+  /** For the watchdog, in case this process is killed. */
   readonly secrets: HealSecrets;
   /** Ctrl-C. */
   readonly signal: AbortSignal;
-  /** When everything is undone and the rest left out; undefined: never. */
+  /** The time limit, after which the run undoes its changes and skips the remaining work. */
   readonly deadlineMs?: number | undefined;
-  /** Asks for how long faults may still act on servers that are not ours, 0: no more; before each execution. */
+  /**
+   * Returns the remaining permission time for live server faults, or 0. Called before each
+   * execution.
+   */
   readonly permittedMs?: () => Promise<number>;
   readonly onProgress: (progress: Progress) => void;
-  /** What the user should know of the run besides its report. */
+  /** Receives notices that are not part of the report. */
   readonly onNote?: (note: string) => void;
 }
 
-/** One step of one execution came to its end. */
+/** Reported when a step finishes. */
 export interface Progress {
   readonly scenario: string;
   readonly column: string;

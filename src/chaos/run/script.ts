@@ -1,7 +1,6 @@
 /**
- * Carries out the steps of a scenario, one after the other, each driven by what workers and server
- * say. A reply that differs from the expected one is noted and the script goes on; a step that could
- * not be carried out ends it, and the rest is not reached.
+ * Runs a scenario's steps in order. An unexpected reply is recorded and the script continues. If a
+ * step cannot be performed, the remaining steps are reported as not reached.
  */
 import { FencepostError } from '../../domain/errors.ts';
 import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
@@ -28,21 +27,21 @@ export interface ScriptContext {
   readonly scenario: Scenario;
   readonly actors: ReadonlyMap<string, Actor>;
   readonly watch: LockWatch;
-  /** Of the other locks that steps name. */
+  /** Watches of the other locks that steps use. */
   readonly others: ReadonlyMap<string, LockWatch>;
   readonly recorder: Recorder;
   readonly faults: FaultLog;
   readonly routes: Pick<RouteCheck, 'beforeFault'>;
   /** Expiry granularity of the server, added to every lease. */
   readonly granularityMs: number;
-  /** Aborted by Ctrl-C and by the limit of the run. */
+  /** Aborted by Ctrl-C and by the run's time limit. */
   readonly signal: AbortSignal;
   readonly onStep: (report: StepReport) => void;
-  /** Asks the custom invariants once `step` is over. */
+  /** Runs the custom checks after `step`. */
   readonly afterStep: (step: Step) => Promise<void>;
 }
 
-/** One operation that the script asked for, and its reply, if there was one. */
+/** An operation that the script sent, with its result. */
 export interface Performed {
   readonly step: Step;
   readonly op: OpMessage;
@@ -67,7 +66,7 @@ interface Parked {
   readonly step: WorkerStep;
 }
 
-/** Runs the whole script. @throws only for what is not the script's doing (Ctrl-C, our own bugs) */
+/** Runs the script. Step failures are part of the result. Only unexpected errors are thrown. */
 export async function runScript(context: ScriptContext): Promise<ScriptResult> {
   const script = new Script(context);
   const steps: StepReport[] = [];
@@ -82,7 +81,7 @@ export async function runScript(context: ScriptContext): Promise<ScriptResult> {
   return { steps, performed: script.performed, leaseMs: script.leaseMs };
 }
 
-/** What a script gives that was not begun. */
+/** The result of a script that never started. */
 export function scriptNotRun({ steps, lock }: Scenario): ScriptResult {
   return { steps: steps.map(notReached), performed: [], leaseMs: lock.leaseMs };
 }
@@ -173,7 +172,7 @@ class Script {
     if (business === undefined) {
       throw new FencepostError(`workers cannot "${step.action}"`, { code: 'unknown-action' });
     }
-    // One effect is one operation, whoever tries it; plain writes are each their own.
+    // All attempts at an effect share one operation ID. Each plain write has its own.
     const shared = business === 'write' || business === 'checkpoint' ? step.id : step.subject;
     return {
       action: 'business',
@@ -213,7 +212,7 @@ class Script {
     }
     const note = resultText(step, result);
     if (meets(result, expect ?? { outcome: 'ok' })) return { status: 'done', note };
-    // Without the lock nothing that follows means what it says.
+    // The later steps are meaningless without the lock.
     const status = step.kind === 'acquire' && expect === undefined ? 'failed' : 'mismatch';
     return { status, note: `${note}; expected ${expectationText(expect)}` };
   }
@@ -235,7 +234,7 @@ class Script {
     return faultOutcome(report, end?.witness ?? '');
   }
 
-  /** Whose hold is waited out: the named worker's, or of who was seen last. */
+  /** Returns the step's worker, or by default the last observed holder. */
   #holder(step: Step & { kind: 'wait' }): Actor | undefined {
     if (step.worker !== undefined) return this.#actor(step.worker);
     const owner = this.#context.watch.lastHold?.owner;
@@ -268,7 +267,7 @@ class Script {
     return faultOutcome(report, `after ${(lastedMs / 1000).toFixed(2)} s`);
   }
 
-  /** The observer reads the record right before and after whatever could take it away. */
+  /** Polls the lock. Called just before and after each operation that could remove its record. */
   async #pollLocks(step: WorkerStep): Promise<void> {
     if (step.kind === 'business') return;
     const { watch, others } = this.#context;

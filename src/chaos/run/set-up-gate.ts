@@ -1,13 +1,13 @@
 /**
- * Keeps the start of processes out of the scripts: starting a dozen of them loads a small machine
- * so much that leases of scripts already under way run out.
+ * Delays scripts until other executions have finished their setup. On a small machine, starting a
+ * dozen processes causes enough load for the leases of running scripts to expire.
  */
 
 export class SetUpGate {
   #settingUp = 0;
   #waiting: (() => void)[] = [];
 
-  /** One more execution sets up. Call `leave` once, whatever becomes of it. */
+  /** Registers a setup. Call `leave` exactly once, even if the setup fails. */
   enter(): void {
     this.#settingUp += 1;
   }
@@ -20,7 +20,7 @@ export class SetUpGate {
     for (const resolve of waiting) resolve();
   }
 
-  /** Resolves when nobody sets up. */
+  /** Resolves when no setup is in progress. */
   async quiet(): Promise<void> {
     if (this.#settingUp === 0) return;
     await new Promise<void>((resolve) => {

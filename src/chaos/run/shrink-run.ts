@@ -1,4 +1,4 @@
-/** Runs a failing scenario with ever fewer steps, to find those that its failure needs. */
+/** Reruns a failing scenario with fewer steps, to find the steps that cause the failure. */
 import { join } from 'node:path';
 import { FencepostError } from '../../domain/errors.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
@@ -15,7 +15,7 @@ export interface Shrinking {
   readonly context: RunContext;
   readonly sources: readonly ScenarioSource[];
   readonly parse: (text: string, file: string) => Scenario;
-  /** After each try. */
+  /** Called after each attempt. */
   readonly onTry: (steps: number, fails: boolean) => void;
 }
 
@@ -23,15 +23,15 @@ export interface Shrunk {
   readonly scenario: string;
   readonly column: string;
   readonly seed: string;
-  /** What is violated with these steps as with all. */
+  /** The invariants that the original scenario violated. */
   readonly violated: readonly string[];
   readonly stepsBefore: number;
   readonly steps: number;
-  /** The scenario file that is left. */
+  /** The reduced scenario file. */
   readonly text: string;
 }
 
-/** @returns undefined when no invariant was violated against expectation */
+/** @returns undefined if there was no unexpected violation */
 export async function shrinkFailing(
   report: RunReport,
   shrinking: Shrinking,
@@ -83,7 +83,7 @@ function violatedIn({ main }: CellReport): readonly string[] {
     .map(({ invariant }) => invariant);
 }
 
-/** What is left may be no scenario: it ends what nothing has begun. */
+/** Removing steps can make a scenario invalid, for example if it ends a fault that never began. */
 function parsedOrNone(parse: () => Scenario): Scenario | undefined {
   try {
     return parse();
@@ -93,7 +93,7 @@ function parsedOrNone(parse: () => Scenario): Scenario | undefined {
   }
 }
 
-/** What one run without controls violates. */
+/** Runs the scenario once without controls and returns the violated invariants. */
 async function runOnce(
   { request, context }: Pick<Shrinking, 'request' | 'context'>,
   scenario: Scenario,

@@ -1,14 +1,14 @@
 /**
- * Shrinks a scenario that fails to the fewest steps that still fail: steps are left out and the rest
- * is run again, until none can be left out any more. Pure but for the question that it asks.
+ * Removes steps from a failing scenario until every remaining step is required for the failure.
+ * Pure, except for the `fails` callback.
  */
 import { isSeq, parseDocument } from 'yaml';
 
 /**
- * Delta debugging: halves, then ever smaller parts, are left out as long as that fails.
- * @param count of the steps, which fail together
- * @param fails whether these steps, by index, still fail; asked one after the other
- * @returns indexes that fail, of which no single one can be left out
+ * Delta debugging: removes progressively smaller chunks while the failure persists.
+ * @param count the number of steps in the failing scenario
+ * @param fails whether the steps at these indexes still fail; called sequentially
+ * @returns failing indexes from which no single one can be removed
  * @see Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input" (ddmin)
  */
 export async function fewestSteps(
@@ -29,13 +29,15 @@ export async function fewestSteps(
   return kept;
 }
 
-/** Without which part it still fails; undefined: it needs every one. */
+/**
+ * Returns `kept` without one chunk if that still fails, or undefined if every chunk is required.
+ */
 async function firstFailing(
   kept: readonly number[],
   size: number,
   fails: (kept: readonly number[]) => Promise<boolean>,
 ): Promise<readonly number[] | undefined> {
-  // From the end: late steps are the ones that less depends on.
+  // Start at the end, because later steps have fewer dependents.
   for (let end = kept.length; end > 0; end -= size) {
     const rest = kept.filter((_, index) => index < end - size || index >= end);
     if (rest.length > 0 && (await fails(rest))) return rest;
@@ -43,7 +45,7 @@ async function firstFailing(
   return undefined;
 }
 
-/** The scenario file with these of its steps, comments and all. */
+/** Returns the scenario file with only the `kept` steps. Preserves comments. */
 export function withSteps(text: string, kept: readonly number[]): string {
   const document = parseDocument(text);
   const steps = document.get('steps');

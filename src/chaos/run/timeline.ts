@@ -1,4 +1,4 @@
-/** The run in order, one line a step, for people. Pure. */
+/** Builds a human-readable timeline with one line per step. Pure. */
 import type { FaultReport, StepReport, TimelineEntry } from '../../domain/run/run-report.ts';
 
 export function timelineOf(
@@ -24,7 +24,7 @@ function entryOf(step: StepReport, fault: FaultReport | undefined): TimelineEntr
   }
   const lastedMs = (fault.endedAtMs ?? fault.beganAtMs) - fault.beganAtMs;
   const lasted = lastedMs > 0 ? `, ${(lastedMs / 1000).toFixed(1)} s` : '';
-  // A fault that waits for its moment has nothing to show at its begin.
+  // A fault that waits for a trigger has no evidence when it begins.
   const shown = step.note === '' ? fault.evidence.map(({ fact }) => fact).join(', ') : step.note;
   return { atMs, text: step.text, result: shown + lasted, tone: 'fault' };
 }

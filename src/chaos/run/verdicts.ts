@@ -1,4 +1,4 @@
-/** Verdicts of one execution against what the scenario expects, and how executions join to a cell's outcome. Pure. */
+/** Compares verdicts with the scenario's expectations and computes each cell's outcome. Pure. */
 import type {
   ExecutionReport,
   CellReport,
@@ -45,13 +45,13 @@ export function invariantReports(
   ];
 }
 
-/** Where a scenario has several locks, those that an invariant has nothing to do with are left out. */
+/** Ignores the locks that did not exercise the invariant, unless none did. */
 function concerned(results: readonly CheckResult[]): readonly CheckResult[] {
   const exercised = results.filter(({ verdict }) => verdict !== 'not-exercised');
   return exercised.length === 0 ? results : exercised;
 }
 
-/** Whether a control showed what it was declared to show. */
+/** Checks whether a control produced its expected verdicts. */
 export function judgeControl(control: ControlSpec, execution: ExecutionReport): ControlReport {
   const { mutate } = control;
   if (execution.clockStepMs !== undefined || execution.cutShort !== undefined) {
@@ -75,7 +75,7 @@ export function judgeControl(control: ControlSpec, execution: ExecutionReport): 
   return { mutate, result, note: `${name} is ${verdict}, not ${expected}: ${why}`, arm: execution };
 }
 
-/** Why the controls do not show that the judge can see a violation; empty when they do. */
+/** Returns the reasons why the controls do not prove that a violation would be detected. */
 export function controlProblems(
   main: ExecutionReport | undefined,
   controls: readonly ControlReport[],
@@ -84,7 +84,7 @@ export function controlProblems(
     .filter(({ result }) => result !== 'went-red' && result !== 'prevented')
     .map(({ mutate, result, note }) => `control ${mutate} ${controlWords[result]}: ${note}`);
   const red = controls.some(({ result }) => result === 'went-red');
-  // A violation in the main run shows the same.
+  // A violation in the main execution also proves detection.
   const seen = main?.invariants.some(
     ({ verdict, expected, reportOnly }) =>
       verdict === 'violated' && (expected === 'violated' || !reportOnly),
@@ -95,7 +95,7 @@ export function controlProblems(
   ];
 }
 
-/** How a control's result is said. */
+/** The display text of each control result. */
 export const controlWords: Readonly<Record<ControlReport['result'], string>> = {
   'went-red': 'failed as expected',
   'stayed-green': 'did not fail',
@@ -105,8 +105,8 @@ export const controlWords: Readonly<Record<ControlReport['result'], string>> = {
 };
 
 /**
- * Joins the executions of one cell. @param ended what ended the run before all of them were over: then a
- * violation that was proven before still counts, and Ctrl-C more than everything
+ * Combines the executions of one cell.
+ * @param ended set if the run ended early; a proven violation still counts, except after Ctrl-C
  */
 export function judgeCell(
   main: ExecutionReport | undefined,
@@ -152,9 +152,9 @@ function invariantReasons({
 }
 
 /**
- * Outcome of one cell: a proven violation counts more than missing evidence. What held against
- * expectation tells nothing while something of its own run is missing, such as a fault that did not come.
- * No violation is proven while the clock was set by which leases end.
+ * Returns a cell's outcome. A proven violation takes precedence over missing evidence. An invariant
+ * that unexpectedly held fails the cell only if the evidence is complete. A clock step invalidates
+ * violations, because it changes when leases expire.
  */
 export function cellOutcome(main: ExecutionReport, problems: readonly string[]): RunOutcome {
   const named = main.invariants.filter(({ reportOnly }) => !reportOnly);
@@ -188,7 +188,7 @@ export function joinOutcomes(cells: readonly Pick<CellReport, 'outcome'>[]): Run
   );
 }
 
-/** Exit code by design: 1 beats 7, 7 beats 4, 4 beats 3; an interrupted run that left something is 7. */
+/** Exit code precedence: 1, 7, 4, 3. An interrupted run with a failed undo exits with 7. */
 export function runExitCode(outcome: RunOutcome, undoFailed: boolean): ExitCode {
   if (outcome === 'failed') return exitCodes.violated;
   if (undoFailed) return exitCodes.undo;

@@ -42,7 +42,7 @@ export function isCustomCheckKind(word: string): word is CustomCheckKind {
   return Object.hasOwn(shapes, word);
 }
 
-/** One invariant of the user's own, and its name; what is wrong goes to `problems`. */
+/** Parses one custom invariant. Appends errors to `problems`. */
 export function parseCustomCheck(
   kind: CustomCheckKind,
   value: unknown,

@@ -19,7 +19,7 @@ import {
   type CustomCheckKind,
 } from './custom-check-schema.ts';
 
-/** What a scenario may ask to be checked: names, and the levels of each where it has any. */
+/** The available invariant names, each with its levels, if any. */
 export type InvariantNames = Readonly<Record<string, readonly string[]>>;
 
 const word = z.string().min(1).max(200);
@@ -31,7 +31,7 @@ const invariantOptions = z.strictObject({
   margin: durationShape.optional(),
 });
 
-/** Parses a list of invariants; what is wrong goes to `problems`. */
+/** Parses a list of invariants. Appends errors to `problems`. */
 export function parseInvariants(
   raw: readonly unknown[],
   { list, folder }: { readonly list: string; readonly folder: string },
@@ -137,7 +137,7 @@ function checkLevel(
   }
 }
 
-/** The name by which verdicts and expectations mean an invariant: `mutual-exclusion:service`. */
+/** The ID used in verdicts and expectations, such as `mutual-exclusion:service`. */
 export function invariantId(spec: Pick<InvariantSpec, 'name' | 'level'>): string {
   return spec.level === undefined ? spec.name : `${spec.name}:${spec.level}`;
 }

@@ -1,4 +1,4 @@
-/** What each scenario is about and what it needs, told without running it: `run --list`. */
+/** Describes scenarios and their requirements for `run --list`. */
 import type { Scenario, Step } from '../../domain/run/scenario.ts';
 import { spanMs } from '../../domain/run/span.ts';
 import type { TargetKind } from '../../domain/target.ts';
@@ -13,27 +13,32 @@ import type { ChaosCatalog } from '../catalog.ts';
 export interface ListedScenario {
   readonly name: string;
   readonly title: string;
-  /** `fenced`, `unfenced` or an id, as the file says. */
+  /** `fenced`, `unfenced` or a protocol ID. */
   readonly protocol: string;
-  /** Each once, in the order of the steps; empty: an accident that needs none. */
+  /** Distinct fault names in step order. May be empty. */
   readonly faults: readonly string[];
   readonly invariants: readonly string[];
   readonly controls: readonly string[];
-  /** Kinds of target that it runs on in a lab. */
+  /** The supported target kinds in the lab. */
   readonly lab: readonly TargetKind[];
-  /** Kinds of target that it runs on with servers of your own. */
+  /** The supported kinds of live target. */
   readonly target: readonly TargetKind[];
-  /** Faults that must be allowed there, since they act on the servers. */
+  /** Server faults, which require permission on a live target. */
   readonly allow: readonly string[];
-  /** Fewest servers that a fault or the protocol needs there; 1: whatever the target has. */
+  /** The minimum number of servers that the faults and protocol require. */
   readonly servers: number;
   /** The custom worker program. */
   readonly worker?: readonly string[];
-  /** Of one run on throwaway Redis servers or the first kind it runs on, controls beside it. */
+  /**
+   * The estimated duration on lab Redis (or the first supported kind), with concurrent controls.
+   */
   readonly typicalMs: number;
 }
 
-/** Touches nothing. @throws {UsageError} when a scenario names a protocol that does not exist */
+/**
+ * Has no side effects.
+ * @throws {UsageError} if a scenario names an unknown protocol
+ */
 export function listScenarios(
   scenarios: readonly Scenario[],
   catalog: ChaosCatalog,
@@ -65,7 +70,7 @@ async function listed(scenario: Scenario, catalog: ChaosCatalog): Promise<Listed
   };
 }
 
-/** What its protocol is on each kind of target that it can run on. */
+/** Returns the scenario's protocol for each supported target kind. */
 async function protocolsOf(
   scenario: Scenario,
   catalog: ChaosCatalog,
@@ -80,12 +85,12 @@ async function protocolsOf(
   return found;
 }
 
-/** Measured on two cores: servers and workers up and down, one step, a fault that restarts servers. */
+/** Measured on two cores: setup and teardown, one step, and a fault that restarts servers. */
 const cost = { setUpMs: 3000, stepMs: 60, serverFaultMs: 5000 } as const;
 
 function typicalMs({ steps, lock: { leaseMs } }: Scenario, { findFault }: ChaosCatalog): number {
   const timeOf = (step: Step): number => {
-    // A hold that is waited for ends about a lease after it began, whatever the limit is.
+    // Waiting for an expiry takes about one lease, even with a longer limit.
     if (step.kind === 'wait') return Math.min(leaseMs, spanMs(step.within, leaseMs));
     if (step.kind !== 'fault') return cost.stepMs;
     return findFault(step.fault)?.needsServers === undefined ? cost.stepMs : cost.serverFaultMs;

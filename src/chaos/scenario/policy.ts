@@ -1,6 +1,6 @@
 /**
- * `policy` in a scenario file: what a team declares about its use of the lock. Each word becomes an
- * invariant of its own, which the judge holds against what the workers did.
+ * The `policy` section declares how a team uses the lock. Each key becomes an invariant on the
+ * workers' behavior.
  */
 import { z } from 'zod';
 import type { InvariantSpec, Scenario } from '../../domain/run/scenario.ts';
@@ -9,25 +9,27 @@ import { spanShape, waitShape } from '../../platform/files/shapes.ts';
 import type { InitMessage } from '../workers/worker-protocol.ts';
 
 export const policyShape = z.strictObject({
-  /** While the lock service cannot be reached: do nothing, or go on guarded by the resource alone. */
+  /**
+   * If the lock service is unreachable: refuse the work, or rely on the resource's checks alone.
+   */
   onServiceDown: z.enum(['refuse', 'degrade']).optional(),
-  /** While somebody else holds it. */
+  /** The behavior when another client holds the lock. */
   onBusy: z.enum(['skip', 'queue', 'retry']).optional(),
   /** Longest wait of one acquire. */
   wait: spanShape.optional(),
   /**
-   * From the first try (with `skip` each is one) to the last step; with `workP99` nobody begins with
-   * less than that left.
+   * The time limit from the first attempt (each attempt, with `skip`) to the last step. Work must
+   * not start with less than `workP99` remaining.
    */
   callerDeadline: spanShape.optional(),
   maxWaiters: z.int().nonnegative().optional(),
-  /** Most acquires that are begun within 100 ms after a release. */
+  /** The maximum number of acquires that start within 100 ms after a release. */
   maxHerd: z.int().positive().optional(),
-  /** How long 99 of 100 holds take at most. */
+  /** The limit on the 99th percentile of hold times. */
   workP99: waitShape.optional(),
 });
 
-/** Name of the invariant; its levels are the words of a policy. */
+/** The invariant's name. Its levels are the policy keys. */
 export const policyInvariant = 'policy';
 
 export function policySpecs(policy: z.output<typeof policyShape> = {}): readonly InvariantSpec[] {
@@ -50,7 +52,7 @@ export function policySpecs(policy: z.output<typeof policyShape> = {}): readonly
   return specs.flatMap((spec) => (spec === undefined ? [] : [{ name: policyInvariant, ...spec }]));
 }
 
-/** The declared deadline as workers are told it, so that they can keep it. */
+/** Returns the declared deadline for the workers' init message. */
 export function callerOf({ invariants, lock }: Scenario): Pick<InitMessage, 'caller'> {
   const declared = invariants.find(
     ({ name, level }) => name === policyInvariant && level === 'callerDeadline',

@@ -1,6 +1,6 @@
 /**
- * Scenario files: text in, a validated `Scenario` out, or one error that tells everything wrong
- * with its line and column. Strict: what is not known is refused, with the nearest known name.
+ * Parses and validates scenario files. One error lists all problems with their line and column.
+ * Unknown names are rejected, with the nearest known name as a hint.
  */
 import { dirname } from 'node:path';
 import { z } from 'zod';
@@ -28,7 +28,7 @@ const scenarioFile: FileKind = {
 };
 const maxSteps = 200;
 
-/** Mutation roles that are not the protocol's but the resource's, with the rule that each puts there. */
+/** Mutations of the resource, each with the accept rule that it sets. */
 const resourceMutations = {
   'resource-accepts-any': 'any',
   'resource-wants-greater': 'greater',
@@ -40,14 +40,14 @@ const controlRoles = [
   ...mutationRoles,
 ] as const;
 
-/** The rule of a resource that is broken by this role; undefined: the role breaks something else. */
+/** Returns the accept rule of a resource mutation, or undefined for other mutations. */
 export function brokenRule(mutation: string | undefined): AcceptRule | undefined {
   return new Map<string, AcceptRule>(Object.entries(resourceMutations)).get(mutation ?? '');
 }
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
 const word = z.string().min(1).max(200);
-/** What is known to break is declared with the reason. */
+/** An expected violation requires a reason. */
 const reasoned = z.strictObject({ verdict, because: word });
 const workerName = z
   .string()
@@ -93,7 +93,7 @@ type File = z.output<typeof fileShape>;
 
 /**
  * Parses and validates the text of a scenario file.
- * @param file its path, as errors shall name it; a worker of its own runs in its folder
+ * @param file the path shown in errors; a custom worker runs in its folder
  * @throws {InputFileError} with every error found, each with line and column
  */
 export function parseScenario(
@@ -123,7 +123,7 @@ export function parseScenario(
   const steps = parseSteps(parsed.steps, { workers: parsed.workers, lineOf, catalog }, problems);
   if (problems.length === 0) checkScript(steps, catalog.findFault, problems);
   const folder = dirname(file);
-  // A policy is declared with its values, in a place of its own.
+  // Policies are declared under `policy`, not in the invariant lists.
   const listed = Object.fromEntries(
     Object.entries(known).filter(([name]) => name !== policyInvariant),
   );

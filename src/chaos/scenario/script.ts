@@ -1,6 +1,6 @@
 /**
- * Reads a script as the workers would live it, before anything runs: no step for a worker that is
- * parked, paused or dead; nothing resumed that never stopped.
+ * Validates the step order before a run. No step may address a parked, paused or dead worker, or
+ * resume one that is running.
  */
 import type { Step } from '../../domain/run/scenario.ts';
 import type { Problem } from '../../platform/files/yaml-source.ts';
@@ -15,7 +15,7 @@ interface Life {
     { readonly id: string; readonly fault: string; readonly forGood: boolean } | undefined;
 }
 
-/** Adds what cannot work to `problems`. `steps` must be complete: index is position in the file. */
+/** Appends errors to `problems`. `steps` must be complete, because indexes are file positions. */
 export function checkScript(
   steps: readonly Step[],
   findFault: FindFault,

@@ -1,4 +1,4 @@
-/** Steps in words, for plans, progress and timelines. */
+/** Describes steps for plans, progress and timelines. */
 import type { Step } from '../../domain/run/scenario.ts';
 
 const verbs: Readonly<Record<string, string>> = {

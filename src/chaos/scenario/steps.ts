@@ -10,7 +10,7 @@ import { checkShape, entriesOf, spanShape, unknownWord } from '../../platform/fi
 import type { Path, Problem } from '../../platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../catalog.ts';
 
-/** First words of steps that are not a worker's name. */
+/** Step keywords, which cannot be worker names. */
 export function stepWords({ faultNames }: ChaosCatalog): readonly string[] {
   return ['wait', 'resume', 'end', 'id', 'expect', ...faultNames];
 }
@@ -26,7 +26,6 @@ const expectation = z.strictObject({
 
 const workerName = z.string();
 const name = z.string().min(1).max(200);
-/** Of a lock, as scenarios write it. */
 export const lockName = z.string().regex(/^[\w./:-]{1,120}$/, 'letters, digits and ._/:-');
 const waitShape = z.strictObject({
   lock: z.enum(['absent', 'held-by', 'free-or-other']),
@@ -69,7 +68,7 @@ export interface StepNames {
   readonly lineOf: (path: Path) => number;
 }
 
-/** Parses every step; what is wrong goes to `problems`, and such a step is left out. */
+/** Parses the steps. Omits invalid ones and appends their errors to `problems`. */
 export function parseSteps(
   raw: readonly unknown[],
   names: StepNames,
@@ -114,7 +113,7 @@ function parseStep(
   return undefined;
 }
 
-/** The one entry that says what the step does. */
+/** Returns the entry that names the step's action. */
 function headOf(
   entries: readonly (readonly [string, unknown])[],
   path: Path,
@@ -178,7 +177,7 @@ function workerStep(worker: string, value: unknown, at: At): Draft | undefined {
   return { kind: 'business', worker, action, subject: String(parsed[action]), ...details(parsed) };
 }
 
-/** What a business step may have beside its action; left out where the file leaves it out. */
+/** Returns the optional fields that a business step sets. */
 function details(
   parsed: z.output<typeof actionShape>,
 ): Omit<Step & { kind: 'business' }, 'id' | 'line' | 'kind' | 'worker' | 'action' | 'subject'> {
@@ -198,7 +197,7 @@ interface LockDetails {
   readonly park?: string | undefined;
 }
 
-/** Keys of lock operations that this step cannot have. */
+/** Reports the lock operation keys that are not in `allowed`. */
 function refuseLockKeys(
   { wait, later, lock }: LockDetails,
   allowed: readonly string[],

@@ -1,16 +1,16 @@
 /**
- * A scenario as it can be asked of a protocol that lets several hold the lock at once: who is alone
- * is only reported, and what counts is whether the business was kept.
+ * Adapts a scenario to a protocol that allows several holders. Exclusion invariants become
+ * report-only, and the business invariants determine the outcome.
  */
 import { UsageError } from '../../domain/errors.ts';
 import type { InvariantSpec, Scenario, Step } from '../../domain/run/scenario.ts';
 import { policyInvariant } from './policy.ts';
 
-/** Who is alone, and how the others wait. */
+/** Matches the invariants about mutual exclusion and waiting. */
 const exclusion = ({ name, level }: InvariantSpec): boolean =>
   name === 'mutual-exclusion' || (name === policyInvariant && level !== 'onServiceDown');
 
-/** @throws {UsageError} `protocol-target` when its steps need somebody to be kept out */
+/** @throws {UsageError} `protocol-target` if the scenario requires mutual exclusion */
 export function withoutExclusion(scenario: Scenario): Scenario {
   const why = needsLock(scenario);
   if (why !== undefined) {

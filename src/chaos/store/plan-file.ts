@@ -1,7 +1,6 @@
 /**
- * `plan.json`: the plan of a run together with the scenarios that it came from, so that one file
- * plays the run again. Equal input gives an equal file on every machine; only a custom worker
- * brings the folder along in which it runs.
+ * `plan.json` stores a run's plan and its scenarios, so that one file can replay the run. The same
+ * input gives the same file on every machine, except for a custom worker's folder.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +13,7 @@ import type { TargetKind } from '../../domain/target.ts';
 import type { Shard } from '../../domain/run/shard.ts';
 import { shardShape } from './run-report-schema.ts';
 
-/** A scenario with the file that it was read from. */
+/** A scenario with its source text. */
 export interface ScenarioSource {
   readonly scenario: Scenario;
   readonly text: string;
@@ -42,7 +41,7 @@ const fileShape = z.object({
   sources: z.array(z.object({ name: z.string(), text: z.string(), folder: z.string().optional() })),
 });
 
-/** What a plan file says of the run to play again. */
+/** The contents of a plan file, for a replay. */
 export interface PlayedPlan {
   readonly hash: string;
   readonly seed: string;
@@ -69,9 +68,9 @@ export function planFileText(
 }
 
 /**
- * Reads a plan file. That it still gives the same plan is for the caller to check, by the hash.
- * @param parse makes a scenario of its text, named as errors shall name it
- * @throws {UsageError} `bad-plan`, or as the scenario's own mistakes
+ * Reads a plan file. The caller must verify the hash.
+ * @param parse parses a scenario; `file` is the name shown in errors
+ * @throws {UsageError} `bad-plan`, or a scenario's validation errors
  */
 export function readPlanFile(
   file: string,
@@ -144,7 +143,7 @@ function readJson(file: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // Said by the caller: it is no plan.
+    // The caller reports the invalid plan.
     return undefined;
   }
 }

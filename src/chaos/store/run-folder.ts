@@ -1,4 +1,4 @@
-/** The folder of a run: what was planned, seen and judged, as files; and `latest` beside it. */
+/** Reads and writes run folders (plan, histories and report) and the `latest` link. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -14,7 +14,7 @@ import { checkSeal } from './run-seal.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
 
-/** Id of a new run: sorts by time. */
+/** Returns a new run ID. IDs sort by time. */
 export function newRunId(now: Date): string {
   const stamp = now.toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, 15);
   return `${stamp}-${randomBytes(2).toString('hex')}`;
@@ -37,9 +37,9 @@ export function makeRunFolder(out: string, runId: string): string {
 }
 
 /**
- * Points `OUT/latest` to the folder of a finished run. Replaced in one step: two runs at once leave one
- * of their links, never none.
- * @throws {Error} of the file system, as where a folder is called so
+ * Points `OUT/latest` to a finished run. The replacement is atomic, so concurrent runs always leave
+ * a link.
+ * @throws {Error} a file system error, for example if `latest` is a folder
  */
 export function pointLatest(folder: string): void {
   const [out, runId] = [dirname(folder), basename(folder)];
@@ -48,7 +48,7 @@ export function pointLatest(folder: string): void {
   renameSync(draft, join(out, 'latest'));
 }
 
-/** Writes a file of the run; a name with folders makes them. */
+/** Writes a file of the run, creating parent folders as needed. */
 export function writeRunFile(folder: string, name: string, text: string): void {
   const file = join(folder, name);
   makeFolder(dirname(file));
@@ -58,8 +58,8 @@ export function writeRunFile(folder: string, name: string, text: string): void {
 const logBytes = 1024 ** 2;
 
 /**
- * Copies the last megabyte of each server's log to `name/logs`. A log that is gone is left out, and so are
- * those that cannot be written: no verdict rests on them.
+ * Copies the last megabyte of each server's log to `name/logs`. Skips logs that are missing or
+ * cannot be written, because no verdict depends on them.
  */
 export function keepLogs(folder: string, name: string, logs: readonly ServerLog[]): void {
   for (const { name: server, file } of logs) {
@@ -79,7 +79,7 @@ function readTail(file: string, bytes: number): string | undefined {
   return `… ${whole.length - bytes} characters omitted\n${whole.slice(-bytes)}`;
 }
 
-/** The faults alone, one event a line. */
+/** Returns the fault events, one per line. */
 export function faultLines({ events }: History): string {
   return events
     .filter(({ kind }) => kind === 'fault')
@@ -102,10 +102,10 @@ export function findRunFolder(run: string, out: string): string | undefined {
 }
 
 /**
- * Reads the report of a finished run, and sees that it and what it was made from are as they were.
- * @param run a run's folder or a file in it, its id under `out`, or `latest`
+ * Reads the report of a finished run and verifies its digests.
+ * @param run a run's folder or a file in it, its ID under `out`, or `latest`
  * @throws {UsageError} `no-run`
- * @throws {EvidenceLost} `run-changed` when a file of it is missing or was changed
+ * @throws {EvidenceLost} `run-changed` if a file is missing or modified
  */
 export function readRun(run: string, out: string): StoredRun {
   const folder = findRunFolder(run, out);
@@ -137,7 +137,10 @@ export function readRun(run: string, out: string): StoredRun {
   });
 }
 
-/** Every finished run in a folder of runs; none where there is no such folder. @throws as `readRun` */
+/**
+ * Returns the finished runs in `out`, or none if it does not exist.
+ * @throws as `readRun`
+ */
 export function readRuns(out: string): readonly StoredRun[] {
   return subfolders(out)
     .filter((name) => existsSync(join(out, name, 'run.json')))
@@ -168,7 +171,7 @@ function readText(file: string): string | undefined {
   try {
     return readTextSync(file, writtenByPrograms);
   } catch {
-    // Not there: the next place is tried.
+    // The caller skips this file.
     return undefined;
   }
 }
@@ -177,7 +180,7 @@ function readReportJson(folder: string): unknown {
   try {
     return JSON.parse(readText(join(folder, 'run.json')) ?? '');
   } catch {
-    // Said by the caller, with the file's name.
+    // The caller reports the error with the file name.
     return undefined;
   }
 }

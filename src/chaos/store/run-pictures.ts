@@ -8,7 +8,7 @@ import { FencepostError } from '../../domain/errors.ts';
 import type { RunPicture } from '../../domain/run/run-picture.ts';
 import type { ExecutionReport } from '../../domain/run/run-report.ts';
 
-/** The picture of one execution, its violations pointed at; undefined when its history is gone or broken. */
+/** Draws an execution and marks its violations. Undefined if its history is missing or invalid. */
 export function pictureOfExecution(
   runFolder: string,
   execution: ExecutionReport,

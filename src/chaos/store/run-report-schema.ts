@@ -110,7 +110,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       ),
     }),
   ),
-  // Reports of before have none.
+  // Older reports lack this field.
   notApplicable: z
     .array(
       z.object({ scenario: z.string(), title: z.string(), column: z.string(), reason: z.string() }),

@@ -1,7 +1,6 @@
 /**
- * What ties a stored run together: digests of the plan and of every history and fault log, and one of
- * the report itself. It shows that nothing was lost, cut or mixed up since; who wants to deceive can
- * make digests, too.
+ * The seal of a saved run contains digests of its plan, histories, fault logs and report. It
+ * detects lost, truncated or swapped files, but not deliberate forgery.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
@@ -25,7 +24,7 @@ function filesOf({ cells }: RunReport): readonly string[] {
   ];
 }
 
-/** The report with the digests of its files as they are in `folder`, and its own. */
+/** Adds the digests of the report and of its files in `folder`. */
 export function sealRun(folder: string, report: RunReport): RunReport {
   const files = filesOf(report).map((path): RunFile => {
     const bytes = readFileSync(join(folder, path));
@@ -35,8 +34,8 @@ export function sealRun(folder: string, report: RunReport): RunReport {
 }
 
 /**
- * Whether the files in `folder` and the report are as they were when the run ended.
- * @throws {EvidenceLost} on the first that is not, or when the run was stored without digests
+ * Verifies that the report and its files have not changed since the run ended.
+ * @throws {EvidenceLost} at the first mismatch, or if the run has no digests
  */
 export function checkSeal(folder: string, report: RunReport): void {
   const { seal } = report;
@@ -67,7 +66,7 @@ function lost(what: string): EvidenceLost {
   });
 }
 
-/** Of all but the seal, in the order of the schema. */
+/** Hashes all fields except the seal, in schema order. */
 function digestOf(report: RunReport): string {
   return sha256(JSON.stringify(runReportShape.parse({ ...report, seal: undefined })));
 }
@@ -76,7 +75,7 @@ export function sha256(bytes: Uint8Array | string): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** Undefined where there is no regular file: a device may have no end. */
+/** Undefined unless it is a regular file, because reading a device may never end. */
 function sizeOf(file: string): number | undefined {
   const found = statSync(file, { throwIfNoEntry: false });
   return found?.isFile() === true ? found.size : undefined;
@@ -86,7 +85,7 @@ function readOrUndefined(file: string): Buffer | undefined {
   try {
     return readFileSync(file);
   } catch {
-    // Whatever the reason: it cannot be shown.
+    // An unreadable file cannot be verified.
     return undefined;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Writes what one execution left to the run's folder: its history, and the faults alone. The history of
- * one that was cut short says so in its last event, so that nobody takes it for a whole one.
+ * Saves an execution's history and fault log. An interrupted history gets a final event that marks
+ * it as incomplete.
  */
 import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { makeFolder } from '../../platform/files/make-folder.ts';
 import { coded, withProblems } from '../run/problems.ts';
 import { faultLines, writeRunFile } from './run-folder.ts';
 
-/** The report, with a problem more where a file could not be written: the verdict must not go with it. */
+/** Returns the report. A write failure is added as a problem, so that the verdict is not lost. */
 export function saveExecution(
   runFolder: string,
   report: ExecutionReport,

@@ -1,6 +1,6 @@
 /**
- * A worker as the script drives it: sends operations, keeps the one that is parked, and writes
- * every operation and loss notice to the history. Each acquire is an attempt with a new owner token.
+ * An actor sends the script's operations to one worker, and records each operation and loss notice
+ * in the history. Each acquire uses a new owner token.
  */
 import { randomBytes } from 'node:crypto';
 import type { Action } from '../../domain/run/event.ts';
@@ -20,20 +20,20 @@ import type { WorkerProxies } from './worker-proxies.ts';
 export interface ActorOptions {
   readonly handle: WorkerHandle;
   readonly proxies: WorkerProxies;
-  /** What its connections call themselves. */
+  /** The client name of the worker's connections. */
   readonly clientName: string;
   readonly recorder: Recorder;
   readonly lock: string;
-  /** What the names of all its locks begin with. */
+  /** The prefix of all its lock names. */
   readonly prefix: string;
   readonly leaseMs: number;
   /** Kind of the business resource, as the history names it. */
   readonly resource: string;
-  /** Number of the next grant in the execution: later attempts have larger ones, whoever's they are. */
+  /** Returns the next attempt number. Numbers increase across all workers of the execution. */
   readonly nextAttempt: () => number;
 }
 
-/** What the script asks for; ids, tokens and attempts are the actor's business. */
+/** An operation from the script. The actor adds IDs, tokens and attempt numbers. */
 export type Order =
   | { readonly action: 'acquire'; readonly waitMs: number; readonly lock?: string | undefined }
   | { readonly action: 'confirm' | 'renew' | 'release'; readonly lock?: string | undefined }
@@ -61,14 +61,14 @@ export class Actor {
   readonly #sent = new Map<string, OpMessage>();
   readonly #invoked = new Set<string>();
   readonly #completed = new Set<string>();
-  /** Acquires asked for so far. */
+  /** The number of acquires sent. */
   #tries = 0;
   #attempt = 0;
   /** Owner token of the grant that `#attempt` numbers. */
   #granted: string | undefined;
   #owner: OwnerToken | undefined;
   #fence: string | undefined;
-  /** The worker continues under a new id after an outcome that nobody knows. */
+  /** Incremented after an unknown outcome, so that the history uses a new process ID. */
   #incarnation = 1;
 
   constructor(options: ActorOptions) {
@@ -98,7 +98,7 @@ export class Actor {
     const op = this.#toMessage(id, order, park);
     this.#sent.set(id, op);
     const result = this.handle.send(op).then((message) => {
-      // Of a worker that ended without a result nothing was received.
+      // If the worker exited without a result, the completion is not recorded yet.
       if (!this.#completed.has(id)) this.#complete(message);
       return message;
     });
@@ -142,7 +142,10 @@ export class Actor {
     else if (message.type === 'result' && this.#isDue(message)) this.#complete(message);
   }
 
-  /** At once, in the worker's own order: its next operation may be in the same packet. */
+  /**
+   * Results are recorded on arrival to keep their order: the next operation may be in the same
+   * chunk.
+   */
   #isDue({ id, automatic }: ResultMessage): boolean {
     return automatic || (this.#sent.has(id) && !this.#completed.has(id));
   }
@@ -180,7 +183,7 @@ export class Actor {
   #complete(message: ResultMessage): void {
     const { recorder } = this.#options;
     this.#completed.add(message.id);
-    // Refused by the worker itself, or ended before it said that it sent anything.
+    // The worker refused the operation, or exited before it sent `invoked`.
     if (!this.#invoked.has(message.id)) this.#invoke(message);
     const { accepted, replayed, code, fence, grantedTtlMs, validUntilNs, version } = message;
     recorder.record({
@@ -202,7 +205,7 @@ export class Actor {
     if (message.outcome === 'unknown') this.#incarnation += 1;
   }
 
-  /** A new grant is a new attempt; the same one, found again by a fresh read, is not. */
+  /** A new grant starts a new attempt. Confirming the same grant does not. */
   #taken({ id, action, owner, fence }: ResultMessage): void {
     if (otherLockOf(this.#sent.get(id)) !== undefined) return;
     if (action === 'acquire') this.#fence = fence;
@@ -232,7 +235,7 @@ export class Actor {
   }
 }
 
-/** For how long a lock is asked, and how long that may take. */
+/** Returns the requested lease and wait time. */
 function termsOf(
   action: OpMessage['action'],
   op: OpMessage | undefined,
@@ -243,7 +246,9 @@ function termsOf(
   return op?.action === 'acquire' ? { leaseMs, waitMs: op.waitMs } : { leaseMs };
 }
 
-/** Of a granted acquire: its lease counts from the request that got it, and all before was waiting. */
+/**
+ * The lease of a granted acquire starts at the successful request. Earlier time counts as queueing.
+ */
 function timesOf(message: ResultMessage): { readonly queuedMs?: number; readonly ttlMs?: number } {
   const { action, outcome, invokedAtNs, completedAtNs, grantedTtlMs, validUntilNs } = message;
   if (action !== 'acquire' || outcome !== 'ok') return {};
@@ -258,7 +263,7 @@ function otherLockOf(op: OpMessage | undefined): string | undefined {
   return op === undefined || op.action === 'business' ? undefined : op.lock;
 }
 
-/** The history knows effects and checkpoints apart; every other business step is a write. */
+/** The history distinguishes effects and checkpoints. All other business steps are writes. */
 function actionOf(action: OpMessage['action'], op: OpMessage | undefined): Action {
   if (action !== 'business') return action;
   if (op?.action !== 'business') return 'write';

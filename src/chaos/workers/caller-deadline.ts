@@ -1,6 +1,6 @@
 /**
- * How long somebody waits for a worker's result, counted from the worker's first try for the lock. Work
- * that cannot be done by then is not begun, although the lock is there.
+ * Tracks the caller's deadline, measured from the worker's first acquire attempt. Work that cannot
+ * finish in time is not started, even with the lock held.
  */
 import type { InitMessage } from './worker-protocol.ts';
 
@@ -10,16 +10,16 @@ export class CallerDeadline {
   #untilNs = 0n;
   #enough = true;
 
-  /** @param caller undefined: nobody waits */
+  /** @param caller undefined if there is no deadline */
   constructor(caller: InitMessage['caller']) {
     this.#caller = caller;
   }
 
-  /** An acquire that was begun at `askedNs` has its answer. */
+  /** Records the reply to an acquire that started at `requestedNs`. */
   answered(requestedNs: bigint, answer: 'granted' | 'busy' | 'other', nowNs: bigint): void {
     if (this.#caller === undefined) return;
     const firstNs = this.#requestedNs ?? requestedNs;
-    // Who skips what is busy asks for other work next time.
+    // A caller that skips a busy lock gets a new deadline on its next attempt.
     const over = answer === 'granted' || (answer === 'busy' && this.#caller.skips);
     this.#requestedNs = over ? undefined : firstNs;
     if (answer !== 'granted') return;
@@ -27,7 +27,7 @@ export class CallerDeadline {
     this.#enough = this.#untilNs - nowNs >= toNs(this.#caller.workMs);
   }
 
-  /** Why nothing may be begun; undefined: there is time. */
+  /** Returns the reason not to start work, or undefined if there is enough time. */
   doubt(nowNs: bigint): string | undefined {
     if (this.#caller === undefined) return undefined;
     if (nowNs > this.#untilNs) return "the caller's deadline has passed";

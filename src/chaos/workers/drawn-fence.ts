@@ -1,13 +1,13 @@
 /**
- * A lock without a fence of its own, and a fencing token from the database of the resource: drawn
- * after each grant, and worth something only when it was drawn while the lease still ran. So every
- * token of an earlier grant is smaller, also when the lock service forgot that grant.
+ * Adds fencing tokens from the resource's database to an unfenced lock. A token is requested after
+ * each grant and is valid only if it is issued during the lease. Earlier grants therefore have
+ * smaller tokens, even if the lock service loses data.
  */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { AcquireRequest, Grant, LockClient, Reply } from '../protocol/protocol.ts';
 import type { ResourceClient } from '../resource/resource-client.ts';
 
-/** The next token of `lock` from the database behind `resource`; undefined: none is known. */
+/** Requests the next token of `lock` from the resource. Returns undefined on failure. */
 export async function drawFence(
   resource: ResourceClient,
   requestId: string,
@@ -18,7 +18,7 @@ export async function drawFence(
   return BigInt(answer.reply.fence);
 }
 
-/** `client` with tokens drawn from the database behind `resource`. */
+/** Wraps `client` so that its grants carry tokens from the resource. */
 export function withDrawnFence(client: LockClient, resource: ResourceClient): LockClient {
   let drawn = 0;
   const draw = async (
@@ -28,7 +28,7 @@ export function withDrawnFence(client: LockClient, resource: ResourceClient): Lo
     if (reply.outcome !== 'ok') return reply;
     drawn += 1;
     const fence = await drawFence(resource, `${reply.grant.owner}/draw-${drawn}`, lock);
-    // The lock is held and no token is known: who works on without one is not kept out later.
+    // The lock is held without a valid token, so work under it could not be fenced.
     const without = (code: string): Reply<never> => ({ outcome: 'unknown', code });
     if (fence === undefined) return without('fence-not-drawn');
     const { validUntilNs } = reply.grant;
@@ -38,7 +38,7 @@ export function withDrawnFence(client: LockClient, resource: ResourceClient): Lo
   return {
     acquire: async (request) => draw(request, await client.acquire(request)),
     confirm: async (request) => draw(request, await client.confirm(request)),
-    // The servers know nothing of the token.
+    // The lock servers do not store the token.
     renew: (lock, grant, leaseMs) => client.renew(lock, bare(grant), leaseMs),
     release: (lock, grant) => client.release(lock, bare(grant)),
     onLost: (listener) => {

@@ -17,9 +17,9 @@ import type { WorkerTls } from '../../proxy/tls.ts';
 import { WorkerTraffic } from './worker-traffic.ts';
 
 export interface ServiceRoute {
-  /** Servers that those of the target send clients to. */
+  /** Servers to which the target can redirect clients. */
   readonly servers?: readonly NatEntry[] | undefined;
-  /** Undefined: workers speak clear text to their proxies, whatever the service speaks. */
+  /** If undefined, workers connect to their proxies without TLS, even if the service uses it. */
   readonly workerTls?: WorkerTls | undefined;
 }
 
@@ -31,8 +31,8 @@ interface ServiceProxies {
 }
 
 /**
- * A worker's proxies to every endpoint of `target`, in its order, then to the servers that these send
- * clients to; and the URL that leads through them all.
+ * Opens a worker's proxies to each endpoint of `target` in order, then to the redirect servers.
+ * Also returns the URL that connects through them.
  */
 export async function openServiceProxies(
   worker: string,

@@ -1,13 +1,13 @@
 /**
- * Whether each worker's connections to the lock service come from its own proxies, as every server
- * itself sees them. One that goes round its proxies is out of reach of the faults that these make.
+ * Uses the servers' client lists to verify that each worker connects through its proxies. Network
+ * faults do not affect a worker that bypasses them.
  */
 import { displayEndpoint } from '../../domain/target.ts';
 import type { LockObserver, ServerConnections } from '../protocol/protocol.ts';
 import type { Actor } from './actor.ts';
 import { coded, type Problem } from '../run/problems.ts';
 
-/** A worker as far as its connections go. */
+/** The worker fields that identify its connections. */
 export type ConnectedWorker = Pick<Actor, 'id' | 'clientName'> & {
   readonly proxies: Pick<Actor['proxies'], 'service'>;
 };
@@ -15,7 +15,7 @@ export type ConnectedWorker = Pick<Actor, 'id' | 'clientName'> & {
 export interface CheckedRoutes {
   readonly observer: Pick<LockObserver, 'connectionsOf'>;
   readonly actors: readonly ConnectedWorker[];
-  /** A user's own program need not name its connections. */
+  /** A custom worker need not name its connections. */
   readonly customProgram: boolean;
 }
 
@@ -29,7 +29,7 @@ export class RouteCheck {
     this.#routes = routes;
   }
 
-  /** What was found, a sentence each; empty when every connection comes from a proxy. */
+  /** Empty if every connection is confirmed to come from a proxy. */
   get problems(): readonly Problem[] {
     return [
       ...coded('proxy-bypassed', [...this.#problems]),
@@ -52,7 +52,7 @@ export class RouteCheck {
   async #check(complete: boolean): Promise<void> {
     const { observer, actors, customProgram } = this.#routes;
     for (const worker of actors) {
-      // A connection may open or close while the servers are asked.
+      // A connection may open or close during the query.
       const before = proxied(worker);
       const seen = await observer.connectionsOf?.(worker.clientName);
       if (seen === undefined) return;
@@ -64,7 +64,7 @@ export class RouteCheck {
   }
 }
 
-/** A connection of a proxy: which server it leads to, and what that must see. */
+/** A proxy's upstream connection: the server, and the client address that it should report. */
 interface Proxied {
   readonly server: string;
   readonly address: string;
@@ -82,12 +82,12 @@ function wrongRoutes(
   seen: readonly ServerConnections[],
   proxies: readonly Proxied[],
 ): readonly string[] {
-  // Of all of them: the target may name a server otherwise than it announces itself.
+  // Use all proxies, because a server's announced address can differ from the target's.
   const own = new Set(proxies.map(({ address }) => address));
   return seen.flatMap(({ server, addresses = [] }) => {
     const foreign = addresses.filter((address) => !own.has(address));
     const here = proxies.filter((one) => one.server === server);
-    // Behind address translation a server sees none of our addresses; then their number must do.
+    // Behind NAT, no address matches, so compare the number of connections instead.
     if (foreign.length === addresses.length && foreign.length <= here.length) return [];
     return foreign.map(
       (address) =>

@@ -1,4 +1,4 @@
-/** Starts the workers of an execution, each behind proxies of its own, and checks their clocks. */
+/** Starts an execution's workers, each behind its own proxies, and checks their clocks. */
 import { FencepostError, UsageError } from '../../domain/errors.ts';
 import type { ResourceServer } from '../resource/resource.ts';
 import { Actor } from './actor.ts';
@@ -19,22 +19,25 @@ import type { WorkerCommand, WorkerPool } from './worker.ts';
 const readyTimeoutMs = 15_000;
 const pingTimeoutMs = 5000;
 
-/** The resource is not there yet: a worker that connects to it early finds its proxy. */
+/** A placeholder until the resource starts. A worker that connects early reaches only its proxy. */
 const noResource = { host: '127.0.0.1', port: 9 };
 
-/** What the workers of one execution share. */
+/** State shared by the workers of one execution. */
 export interface WorkersOfExecution {
   readonly request: ExecutionRequest;
   readonly context: ExecutionContext;
   readonly undoing: Undoing;
   readonly lock: string;
-  /** No other execution and no other run has it. */
+  /** Unique across executions and runs. */
   readonly prefix: string;
   /** How workers reach the lock service. */
   readonly route: ServiceRoute;
 }
 
-/** Asks the service for servers that it sends clients to. @param prefix of the run's keys and names */
+/**
+ * Discovers the servers to which the service can redirect clients.
+ * @param prefix the prefix of the run's keys and client names
+ */
 export async function findRoute(
   { protocol, target, folder }: Pick<ExecutionRequest, 'protocol' | 'target' | 'folder'>,
   prefix: string,
@@ -94,7 +97,7 @@ interface Context extends WorkersOfExecution {
   readonly resource: ResourceServer;
   readonly recorder: Recorder;
   readonly originNs: bigint;
-  /** Number of the next grant in this execution, by whichever worker. */
+  /** Returns the next attempt number, across all workers of the execution. */
   readonly nextAttempt: () => number;
 }
 
@@ -150,7 +153,7 @@ function initMessage(
   };
 }
 
-/** Without a shared clock no times of that worker may be compared. */
+/** A worker's timestamps are comparable only if it shares the monotonic clock. */
 export async function checkClocks(actors: readonly Actor[]): Promise<readonly string[]> {
   const checks = await Promise.all(
     actors.map(async ({ id, handle }) => {

@@ -1,4 +1,4 @@
-/** How a worker asks for a lock, and whether it has it: as it was told, or as a broken variant does. */
+/** A worker's acquire and confirm operations, with their mutations. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { stringToText } from '../../domain/text.ts';
 import type { AcquireRequest, LockClient } from '../protocol/protocol.ts';
@@ -6,7 +6,7 @@ import type { WorkerMutation } from './worker-mutations.ts';
 
 /** Longer than any run. */
 const endlessMs = 3_600_000;
-/** Whoever only looks in now and then misses the moment at which the lock is free. */
+/** Long enough for a polling client to miss the moment when the lock is free. */
 const pollIntervalMs = 5000;
 
 export function acquireAs(
@@ -18,7 +18,7 @@ export function acquireAs(
   return mutation === 'polls-instead-of-queueing' ? poll(client, request) : client.acquire(request);
 }
 
-/** Whether an acquire without an answer was granted: a read with the same owner token tells. */
+/** Resolves an acquire with an unknown outcome by reading the lock with the same owner token. */
 export function confirmAs(
   mutation: WorkerMutation | undefined,
   client: LockClient,

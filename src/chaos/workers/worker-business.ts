@@ -1,4 +1,4 @@
-/** How the default worker carries out a business operation: which requests, where it may park. */
+/** The default worker's business operations: their requests and park points. */
 import type { Grant } from '../protocol/protocol.ts';
 import type { ResourceClient } from '../resource/resource-client.ts';
 import { refusals, type ResourceAction, type WriteRequest } from '../resource/resource.ts';
@@ -10,8 +10,8 @@ export type BusinessResult = Pick<
 >;
 
 /**
- * Runs `op` with the token of `grant`. An `effect` is two requests: the invocation is recorded, the
- * irreversible thing happens (here: nothing does), the completion is recorded.
+ * Runs `op` with the token of `grant`. An `effect` sends two requests, which record the start and
+ * the completion of a simulated irreversible action.
  */
 export async function runBusiness(
   op: BusinessOp,
@@ -40,7 +40,7 @@ export async function runBusiness(
   await park('inside-effect');
   const completed = await write(requestOf(op, 'complete-effect', grant, workerId), resource);
   if (completed.outcome === 'ok') return begun;
-  // The effect itself has happened, whatever became of the record of its completion.
+  // The effect occurred even if its completion was not recorded.
   const code = `completion-${completed.code ?? 'lost'}`;
   return {
     ...begun,
@@ -50,8 +50,8 @@ export async function runBusiness(
 }
 
 /**
- * Sends the command that waits in the outbox, under the operation id and the token that were written
- * with it; whoever gets it twice does it once. Only then is it noted as sent.
+ * Sends the pending outbox command with its stored operation ID and token, so that the receiver can
+ * deduplicate it. Then marks it as sent.
  */
 async function relayCommand(
   op: BusinessOp,
@@ -107,7 +107,7 @@ function requestOf(
   };
 }
 
-/** Codes besides the refusals that say: nothing was written. */
+/** Codes that guarantee that the write was not applied. */
 const definite: readonly string[] = [...refusals, 'sql-error', 'bad-request'];
 
 async function write(request: WriteRequest, resource: ResourceClient): Promise<BusinessResult> {

@@ -1,6 +1,6 @@
 /**
- * A worker whose wall clock was set: `Date` tells another time from then on, to every library of the
- * process. The monotonic clock and timers go on as they were, as they do when a machine's clock is set.
+ * Shifts `Date` for the whole worker process. As with a real clock change, the monotonic clock and
+ * timers are unaffected.
  */
 
 const TrueDate = Date;
@@ -9,7 +9,7 @@ let replaced = false;
 
 const nowMs = (): number => TrueDate.now() + offsetMs;
 
-/** @param byMs what the wall clock is ahead of the machine's; negative: behind; 0: right again */
+/** @param byMs the offset from the machine's clock; negative is behind, and 0 restores it */
 export function setWallClock(byMs: number): void {
   offsetMs = byMs;
   if (replaced) return;

@@ -1,6 +1,6 @@
 /**
- * What a scenario needs of a custom worker, and the question to that worker before the first
- * step: it is started once, says in `ready` what it supports, and is ended again.
+ * Compares a scenario's requirements with the capabilities in a custom worker's `ready` message.
+ * The worker is started once for this check, before the first step.
  */
 import { UsageError } from '../../domain/errors.ts';
 import type { Scenario, Step } from '../../domain/run/scenario.ts';
@@ -15,9 +15,9 @@ interface Demand {
 }
 
 /**
- * Refuses a scenario that needs what its worker does not support.
- * @param controls whether they are run; without them no broken variant is asked for
- * @throws {UsageError} `worker-lacks` with every step that cannot be done, and why
+ * Rejects a scenario that requires a capability the worker lacks.
+ * @param controls whether controls run; if not, mutations are not required
+ * @throws {UsageError} `worker-lacks` with each unsupported step and the reason
  */
 export function requireCapabilities(
   scenario: Scenario,
@@ -66,7 +66,7 @@ function demandsOf(
   return demands;
 }
 
-/** Whether a step has this worker ask the lock service for anything. */
+/** Whether any step makes this worker use the lock service. */
 export function usesLock({ steps }: Scenario, worker: string): boolean {
   const actions = ['acquire', 'release', ...lockActions];
   return steps.some(

@@ -1,4 +1,4 @@
-/** The controller's side of the worker protocol: what a worker's line says, and what may be said. */
+/** The controller's side of the worker protocol: message parsing and the JSON Schema. */
 import { z } from 'zod';
 import { stringToText } from '../../domain/text.ts';
 import { checkExactShape, entriesOf } from '../../platform/files/shapes.ts';
@@ -11,7 +11,7 @@ import {
   type WorkerMessage,
 } from './worker-protocol.ts';
 
-/** A worker's line, or what is wrong with it: the same fault is told in the same words. */
+/** Returns the parsed message or an error text. The same defect always gives the same text. */
 export function readMessage(line: string): WorkerMessage | string {
   let value: unknown;
   try {
@@ -28,7 +28,7 @@ export function readMessage(line: string): WorkerMessage | string {
   return `a message of type ${type.slice(0, 80)}: ${stringToText(what)}${nested}`;
 }
 
-/** What `run --worker-schema` prints: every message of both wires, as JSON Schema. */
+/** The JSON Schema of all worker and resource messages, for `run --worker-schema`. */
 export function workerJsonSchema(): Record<string, unknown> {
   const parts = {
     toWorker: controllerMessage,

@@ -1,14 +1,14 @@
 /**
- * Broken variants of the worker itself, whatever protocol it speaks: what an application can do wrong
- * with a sound lock. Scenarios name them in `controls`.
- * - `deadline-from-reply`: counts its lease from the reply instead of from before it asked
- * - `enters-without-confirmation`: takes an acquire without an answer for a grant
- * - `retries-with-new-token`: asks again after an acquire without an answer, as somebody else than before
- * - `deadline-by-wall-clock`: counts its lease by the wall clock, which may be set, not by the monotonic one
- * - `waits-without-end`: waits until it has the lock, however long it was told to
- * - `begins-too-late`: works although its caller has given up
- * - `polls-instead-of-queueing`: tries now and then instead of standing in the queue
- * - `retries-without-jitter`: a herd of clients that all try again after the same short time
+ * Worker mutations simulate application bugs with a correct lock protocol. Scenarios name them in
+ * `controls`.
+ * - `deadline-from-reply`: measures the lease from the reply instead of the request
+ * - `enters-without-confirmation`: treats an unanswered acquire as a grant
+ * - `retries-with-new-token`: retries an unanswered acquire with a different owner token
+ * - `deadline-by-wall-clock`: measures the lease by the wall clock instead of the monotonic clock
+ * - `waits-without-end`: ignores the wait limit
+ * - `begins-too-late`: works after the caller's deadline
+ * - `polls-instead-of-queueing`: polls the lock instead of joining its queue
+ * - `retries-without-jitter`: all clients retry at the same short interval
  */
 export const workerMutations = [
   'deadline-from-reply',

@@ -1,6 +1,6 @@
 /**
- * Starts worker processes, each detached in a process group of its own: a stop then reaches
- * wrappers and helpers too, and Ctrl-C on the terminal reaches none of them behind our back.
+ * Starts each worker in its own process group, so that signals reach its wrappers and children, and
+ * Ctrl-C does not reach it directly.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -35,7 +35,7 @@ export function createWorkerPool(): WorkerPool {
   };
 }
 
-/** Listening begins in the same turn: Node throws away what a short-lived child wrote before. */
+/** Attaches listeners in the same tick, because Node discards unread output when a child exits. */
 function spawnWorker(init: InitMessage, command: WorkerCommand): WorkerProcess {
   const [program, ...args] = command.argv ?? [process.execPath, workerMain];
   const child = spawn(program, args, {

@@ -1,4 +1,4 @@
-/** One running worker process: its messages in, operations out, signals to its group, its end. */
+/** Manages one worker process: its messages, operations, signals and exit. */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { FencepostError, TargetError, UsageError } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
@@ -40,7 +40,7 @@ export class WorkerProcess implements WorkerHandle {
   readonly #isCustom: boolean;
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #spawned: Promise<void>;
-  /** Until it is identified, and if it has ended by then, no process has this start time. */
+  /** Matches no process until `identify` finds the worker running. */
   #group: ProcessIdentity = { pid: 0, startTime: 'unknown' };
   readonly #ready = deferred<ReadyMessage | undefined>();
   readonly #operations = new Map<string, PendingOperation>();
@@ -54,7 +54,7 @@ export class WorkerProcess implements WorkerHandle {
   #ended: WorkerExit | undefined;
   #nonce = 0;
 
-  /** @param own it is the user's own program */
+  /** @param isCustom whether this is the user's program */
   constructor(
     id: string,
     program: string,
@@ -70,14 +70,14 @@ export class WorkerProcess implements WorkerHandle {
       child.once('error', reject);
     });
     this.#readLines(child.stdout, (line, whole) => {
-      // One that is killed may be in the middle of a message.
+      // A killed worker can leave a partial message.
       if (whole || this.#readyMessage === undefined) this.#receive(line);
     });
     this.#readLines(child.stderr, (line) => {
       this.#stderr.push(stringToText(line));
       if (this.#stderr.length > stderrLinesKept) this.#stderr.shift();
     });
-    // Writing to a worker that has just ended: its exit tells, this adds nothing.
+    // Writes fail after the worker exits. The exit handler reports that.
     child.stdin.on('error', () => undefined);
     this.exit = this.#watchExit();
   }
@@ -86,7 +86,10 @@ export class WorkerProcess implements WorkerHandle {
     return this.#group;
   }
 
-  /** Waits for the process and notes who it is. @throws {UsageError} `worker-not-started` */
+  /**
+   * Waits for the process to start and records its identity.
+   * @throws {UsageError} `worker-not-started`
+   */
   async identify(): Promise<ProcessIdentity> {
     try {
       await this.#spawned;
@@ -115,8 +118,9 @@ export class WorkerProcess implements WorkerHandle {
 
   /**
    * Sends `init` and waits for `ready`.
-   * @throws {UsageError} `worker-protocol`: it says something else, so that nothing it says can be relied upon
-   * @throws {UsageError | TargetError} `worker-not-ready`: the user's own program, or ours
+   * @throws {UsageError} `worker-protocol` if the worker sends an invalid message
+   * @throws {UsageError | TargetError} `worker-not-ready` for a custom or built-in worker,
+   * respectively
    */
   async begin(init: InitMessage, timeoutMs: number): Promise<this> {
     this.#send(init);
@@ -131,7 +135,7 @@ export class WorkerProcess implements WorkerHandle {
     const stderr = this.#stderr.slice(-5).join('\n');
     const how =
       this.#ended === undefined ? `was not ready within ${timeoutMs} ms` : endText(this.#ended);
-    // Ours lacks nothing but a server that it can reach.
+    // The built-in worker requires only a reachable server.
     throw new (this.#isCustom ? UsageError : TargetError)(`worker ${this.id} ${how}`, {
       code: 'worker-not-ready',
       hint: stderr === '' ? 'it wrote nothing on stderr' : `its last output:\n${stderr}`,
@@ -223,7 +227,7 @@ export class WorkerProcess implements WorkerHandle {
     if (this.#child.stdin.writable) this.#child.stdin.write(encodeMessage(message));
   }
 
-  /** @param take also gets what stands after the last line break, at the end */
+  /** @param take also receives an unterminated last line */
   #readLines(stream: NodeJS.ReadableStream, take: (line: string, whole: boolean) => void): void {
     const lines = new LineSplitter();
     stream.setEncoding('utf8');
@@ -296,7 +300,7 @@ export class WorkerProcess implements WorkerHandle {
 
   #problem(what: string, cause?: unknown): void {
     const message = `worker ${this.id} violated the worker protocol: ${what}`;
-    // A fault of every heartbeat is one fault.
+    // Report a repeated error, such as an invalid heartbeat, only once.
     if (!this.#problems.some((known) => known.message === message)) {
       const hint =
         'write only protocol messages to stdout, and logs to stderr; ' +
@@ -307,7 +311,7 @@ export class WorkerProcess implements WorkerHandle {
     for (const pending of this.#operations.values()) this.#abandon(pending, 'worker-protocol');
   }
 
-  /** The operation may have happened at any time from its sending on. */
+  /** Completes an operation as unknown: it may take effect at any time after it was sent. */
   #abandon(pending: PendingOperation, code: 'worker-exited' | 'worker-protocol'): void {
     const { id, action } = pending.op;
     this.#operations.delete(id);
@@ -343,12 +347,12 @@ export class WorkerProcess implements WorkerHandle {
   }
 }
 
-/** Who was ended by a signal, as when memory ran out, has no last words. */
+/** Names the signal, because a killed process (such as by the OOM killer) prints no error. */
 function endText({ code, signal }: WorkerExit): string {
   return signal === null ? `exited immediately with code ${code}` : `was terminated by ${signal}`;
 }
 
-/** Helpers that outlive the leader keep its group, so its number cannot belong to others yet. */
+/** Kills remaining children. The group ID cannot be reused while they exist. */
 async function killRest(pgid: number | undefined): Promise<void> {
   if (pgid === undefined) return;
   const rest = await openProcessReader().readGroup(pgid);
@@ -375,7 +379,7 @@ function deferred<T>(): Deferred<T> {
   return { promise, resolve: settle };
 }
 
-/** The value, or undefined when `timeoutMs` passed first. */
+/** Resolves with the value, or undefined after `timeoutMs`. */
 function within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {

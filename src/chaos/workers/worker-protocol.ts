@@ -1,14 +1,14 @@
 /**
- * Worker protocol, version 1: JSON lines on a worker's stdin and stdout; its log goes to stderr.
- * A worker is one operating-system process that plays one contender. Ours (worker-main.ts) is only
- * the default: a service in any language can speak this. 64-bit numbers are decimal strings;
- * times are nanoseconds of the host's monotonic clock (`process.hrtime.bigint()`,
- * CLOCK_MONOTONIC), which the controller checks by `ping`.
+ * Worker protocol, version 1: JSON lines on a worker's stdin and stdout. Logs go to stderr. A
+ * worker is one process that acts as one lock client. worker-main.ts is the default, but a program
+ * in any language can implement the protocol. 64-bit numbers are decimal strings. Times are
+ * nanoseconds of the host's monotonic clock (`process.hrtime.bigint()`, CLOCK_MONOTONIC), which the
+ * controller verifies with `ping`.
  *
- * The order of messages: `init` → `ready`; then for each `op`: `invoked`, `parked`? (waits for
- * `go`), `result`. One operation at a time. A worker that renews by itself reports each renewal as
- * `invoked` and `result` with `automatic: true` and an id of its own. When stdin ends the worker
- * exits at once, without releasing anything.
+ * Message order: `init` → `ready`, then for each `op`: `invoked`, optionally `parked` (waits for
+ * `go`), `result`. Operations run one at a time. Each automatic renewal is reported as `invoked`
+ * and `result`, with `automatic: true` and its own ID. When stdin closes, the worker exits
+ * immediately without releasing locks.
  */
 import { z } from 'zod';
 
@@ -18,14 +18,13 @@ const decimal = z.string().regex(/^\d{1,20}$/, 'a decimal number as a string');
 const timeNs = decimal;
 
 /**
- * Where an operation may stop and say `parked` until `go`.
- * - `before-send`: nothing of the operation has left (any action)
- * - `after-acquire`: the acquire's reply was parsed, its result is not yet reported
- * - `before-commit`: business; the state was read, the writing request has not left
- * - `inside-effect`: business `effect`; the invocation is recorded, the completion is not
+ * Points at which an operation can report `parked` and wait for `go`.
+ * - `before-send`: nothing has been sent (any action)
+ * - `after-acquire`: the acquire's reply is parsed, but its result is not yet reported
+ * - `before-commit`: a business operation has read the state but not sent its write
+ * - `inside-effect`: an `effect` has recorded its start but not its completion
  * - `before-release`: same as `before-send` of a release
- * - `between-requests`: in an acquire or release of two requests, which no sound protocol has, between
- *   them; same as `before-send` where it is one request
+ * - `between-requests`: inside a non-atomic acquire or release; otherwise same as `before-send`
  */
 export const parkPoints = [
   'before-send',
@@ -37,7 +36,7 @@ export const parkPoints = [
 ] as const;
 export type ParkPoint = (typeof parkPoints)[number];
 
-/** What business operations a worker can be told to do; each is one effect on one subject. */
+/** A worker's business operations. Each is one effect on one subject. */
 export const businessActions = [
   'close-order',
   'pay-order',
@@ -58,13 +57,13 @@ const initMessage = z.object({
   /** Protocol id, e.g. `redis-fenced`. */
   protocol: z.string().min(1),
   /**
-   * Target URL of the lock service, leading through this worker's own proxies. May hold a password. With
-   * TLS where the target has it: `?ca=FILE` is the authority of this run.
+   * The lock service URL through this worker's proxies. May contain a password. If the target uses
+   * TLS, `?ca=FILE` names the run's certificate authority.
    */
   service: z.string().min(1),
   /**
-   * What its connections to the lock service should call themselves (Redis: CLIENT SETNAME), so that
-   * the servers can tell which of them come from this worker. No other worker of any run has it.
+   * The name for the worker's connections to the lock service (Redis: CLIENT SETNAME), which
+   * identifies them in client lists. Unique across workers and runs.
    */
   clientName: z.string().min(1),
   /** The business resource, through this worker's own proxy. */
@@ -73,33 +72,34 @@ const initMessage = z.object({
   mutation: z.string().nullable(),
   lock: z.string().min(1),
   leaseMs: z.int().positive(),
-  /** Renewal timer after each successful acquire; null: none. */
+  /** The automatic renewal interval after a successful acquire, or null for none. */
   renewEveryMs: z.int().positive().nullable(),
-  /** After so many renewals by the timer it stops for good, silently; left out: never. */
+  /** Automatic renewal stops silently after this many renewals. Default: unlimited. */
   renewals: z.int().positive().optional(),
   /**
-   * `resource`: the protocol has no fence, and each grant gets its token from the resource (request
-   * `draw` with the lock's name), drawn while the lease runs. Left out: the protocol's own, or none.
+   * With `resource`, each grant of an unfenced protocol requests its token from the resource
+   * (`draw` with the lock's name) during the lease. Default: the protocol's token, if any.
    */
   fence: z.literal('resource').optional(),
   /**
-   * Whoever waits for its work gives up `deadlineMs` after its first try for the lock, and the work takes
-   * `workMs`; `skips`: each try is the first. What `selfCheck` asks for is not begun too late for that.
+   * The caller gives up `deadlineMs` after the first acquire attempt, and the work takes `workMs`.
+   * With `skips`, each attempt restarts the deadline. An operation with `selfCheck` does not start
+   * if too little time remains.
    */
   caller: z.object({ deadlineMs: z.number(), workMs: z.number(), skips: z.boolean() }).optional(),
   requestTimeoutMs: z.int().positive(),
   heartbeatEveryMs: z.int().positive(),
-  /** Seed of this worker's own draws (poll jitter). */
+  /** The worker's random seed, for poll jitter. */
   seed: z.string(),
 });
 export type InitMessage = z.infer<typeof initMessage>;
 
-/** Another lock than the worker's own: it is taken and released, and no work is done under it. */
+/** A secondary lock, which the worker only acquires and releases. */
 const otherLock = { lock: z.string().min(1).optional() };
 
 const opBase = {
   type: z.literal('op'),
-  /** Unique in the run; comes back in every message about this operation. */
+  /** Unique in the run. Every message about this operation repeats it. */
   id: z.string().min(1),
   park: z.enum(parkPoints).optional(),
 };
@@ -110,7 +110,7 @@ const lockOp = z.object({
   action: z.enum(['acquire', 'confirm']),
   /** Owner token, chosen by the controller so that the history knows it even if the reply is lost. */
   owner: z.string().min(1),
-  /** acquire: how long to wait in the protocol's own way; 0 tries once. */
+  /** How long an acquire queues or polls. With 0, it tries once. */
   waitMs: z.int().nonnegative(),
 });
 
@@ -123,9 +123,9 @@ const businessOp = z.object({
   business: z.enum(businessActions),
   /** Order, sku, task, effect target or register. */
   subject: z.string().min(1),
-  /** Idempotency key of the effect: the same for every attempt at it, by whichever worker. */
+  /** The effect's idempotency key, shared by all attempts and workers. */
   operationId: z.string().min(1),
-  /** Which try of which worker at the whole task; goes to the resource's ledger. */
+  /** The task's attempt number across all workers, for the resource's ledger. */
   attempt: z.int().nonnegative(),
   value: z.string().optional(),
   /**
@@ -133,7 +133,7 @@ const businessOp = z.object({
    * deadline. Default false: the raw write shows what the resource does.
    */
   selfCheck: z.boolean().optional(),
-  /** Write without the lock: without a fence, as owner `WORKER.bypass`, whatever grant there is. */
+  /** Write as owner `WORKER.bypass`, ignoring any grant and its fencing token. */
   bypass: z.boolean().optional(),
 });
 
@@ -145,8 +145,8 @@ const goMessage = z.object({ type: z.literal('go'), id: z.string() });
 const pingMessage = z.object({ type: z.literal('ping'), nonce: z.int() });
 
 /**
- * Do nothing else, neither renewals nor heartbeats, while the process lives and uses its processor:
- * until this file is gone, and at most so long. Sent only to a worker that supports `starve`.
+ * Blocks all work, including renewals and heartbeats, while using CPU. Ends when the file
+ * `untilGone` is removed, or after `atMostMs`. Requires the `starve` capability.
  */
 const starveMessage = z.object({
   type: z.literal('starve'),
@@ -156,14 +156,14 @@ const starveMessage = z.object({
 export type StarveMessage = z.infer<typeof starveMessage>;
 
 /**
- * Set the wall clock of the process so many ms ahead of the machine's, or behind; 0 sets it right.
- * Sent only to a worker that supports `clock-jump`, which then tells its clock in every heartbeat.
+ * Offsets the process's wall clock by `byMs`; 0 restores it. Requires the `clock-jump` capability.
+ * Such a worker reports its wall clock in every heartbeat.
  */
 const setClockMessage = z.object({ type: z.literal('set-clock'), byMs: z.int() });
 
 /**
- * Behave as if all connections to the lock service were in use, or free again: what the worker wants of
- * it waits in the process meanwhile, `invoked` is still sent. Requires a worker that supports `exhaust-pool`.
+ * Starts or stops simulating an exhausted connection pool. Lock requests wait in the process, but
+ * `invoked` is still sent. Requires the `exhaust-pool` capability.
  */
 const exhaustPoolMessage = z.object({ type: z.literal('exhaust-pool'), exhausted: z.boolean() });
 
@@ -185,15 +185,16 @@ const readyMessage = z.object({
   workerId: z.string(),
   pid: z.int().positive(),
   /**
-   * What this worker really does when told: park points by name, business actions by name,
-   * `renew`, `confirm`, `renew-timer`, `renew-limit`, `bypass`, `mutation`, `fence`, `self-check`, `starve`,
-   * `clock-jump`, `exhaust-pool`, `drawn-fence`, `other-lock`. A scenario that needs more is refused.
+   * The worker's capabilities: park point names, business action names, `renew`, `confirm`,
+   * `renew-timer`, `renew-limit`, `bypass`, `mutation`, `fence`, `self-check`, `starve`,
+   * `clock-jump`, `exhaust-pool`, `drawn-fence`, `other-lock`. A scenario that requires others is
+   * rejected.
    */
   honours: z.array(z.string()),
 });
 export type ReadyMessage = z.infer<typeof readyMessage>;
 
-/** Sent just before the first byte of an operation leaves; stamped before the write call. */
+/** Sent and timestamped just before the operation's first byte is written. */
 const invokedMessage = z.object({
   type: z.literal('invoked'),
   id: z.string(),
@@ -219,11 +220,11 @@ const resultMessage = z.object({
   id: z.string(),
   action: z.enum(['acquire', 'confirm', 'renew', 'release', 'business']),
   automatic: z.boolean(),
-  /** ok: took effect. fail: surely no effect. unknown: maybe, once, at any time after the invocation. */
+  /** ok: took effect. fail: had no effect. unknown: may take effect once, at any later time. */
   outcome: z.enum(['ok', 'fail', 'unknown']),
-  /** Stable reason; always there for fail and unknown. */
+  /** A stable reason code. Always set for fail and unknown. */
   code: z.string().optional(),
-  /** For people, escaped. */
+  /** Escaped, human-readable text. */
   detail: z.string().optional(),
   owner: z.string().optional(),
   fence: decimal.optional(),
@@ -236,9 +237,9 @@ const resultMessage = z.object({
   invokedAtNs: timeNs,
   /** After the reply was parsed, or when the worker gave up. */
   completedAtNs: timeNs,
-  /** Business: whether the write counted. A refusal is outcome `fail`, `accepted: false`. */
+  /** Business: whether the write was accepted. A refusal has the outcome `fail`. */
   accepted: z.boolean().optional(),
-  /** Business: the resource's own order of this write. */
+  /** Business: the resource's sequence number of this write. */
   version: decimal.optional(),
   /** Business: answered from an earlier identical operation, nothing was applied again. */
   replayed: z.boolean().optional(),
@@ -247,17 +248,17 @@ export type ResultMessage = z.infer<typeof resultMessage>;
 
 const heartbeatMessage = z.object({
   type: z.literal('heartbeat'),
-  /** Dense from 0. */
+  /** Consecutive, starting at 0. */
   seq: z.int().nonnegative(),
   atNs: timeNs,
   /** User plus system time of the process, in microseconds. */
   cpuUs: z.int().nonnegative().optional(),
-  /** Its wall clock, as its own code reads it: ms since 1970. */
+  /** The worker's wall clock, as Unix time in ms. */
   wallMs: z.number().optional(),
 });
 export type HeartbeatMessage = z.infer<typeof heartbeatMessage>;
 
-/** The worker was told, or found out, that it no longer holds the lock. */
+/** The worker has learned that it no longer holds the lock. */
 const lostMessage = z.object({
   type: z.literal('lost'),
   lock: z.string(),
@@ -268,7 +269,7 @@ export type LostMessage = z.infer<typeof lostMessage>;
 
 const pongMessage = z.object({ type: z.literal('pong'), nonce: z.int(), atNs: timeNs });
 
-/** The worker ends by itself. After it only EOF. */
+/** The worker is exiting on its own. Only EOF may follow. */
 const byeMessage = z.object({ type: z.literal('bye'), reason: z.string() });
 
 /** Worker → controller. */
@@ -284,7 +285,7 @@ export const workerMessage = z.discriminatedUnion('type', [
 ]);
 export type WorkerMessage = z.infer<typeof workerMessage>;
 
-/** One message as its line, newline included. */
+/** Encodes a message as one newline-terminated line. */
 export function encodeMessage(message: ControllerMessage | WorkerMessage): string {
   return `${JSON.stringify(message)}\n`;
 }

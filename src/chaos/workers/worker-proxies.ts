@@ -1,4 +1,4 @@
-/** The proxies of one worker together: to each server of the lock service, and to the resource. */
+/** A worker's proxies to each lock server and to the resource. */
 import type { Endpoint, Target } from '../../domain/target.ts';
 import type { LockProtocol } from '../protocol/protocol.ts';
 import { openResourceProxy, openServiceProxies, type ServiceRoute } from './open-proxy.ts';
@@ -8,16 +8,16 @@ import type { WorkerTraffic } from './worker-traffic.ts';
 export interface WorkerProxies {
   /** Target URL that leads through the proxies; may hold the password. */
   readonly serviceUrl: string;
-  /** The same for our probes, whose traffic must not count as the worker's. */
+  /** The proxied target for probes, whose traffic must not count as the worker's. */
   readonly probeTarget: Target;
   readonly traffic: WorkerTraffic;
-  /** In the order of the target's endpoints, then the servers that these send clients to. */
+  /** In the order of the target's endpoints, followed by the redirect servers. */
   readonly service: readonly ServiceProxy[];
   readonly resource: WorkerProxy;
   close(): Promise<void>;
 }
 
-/** Starts them; `originNs` is the begin of the run on the monotonic clock. */
+/** @param originNs the start of the run on the monotonic clock */
 export async function startWorkerProxies(
   worker: string,
   target: Target,

@@ -1,6 +1,6 @@
 /**
- * The worker's connections to its lock service while others in the process have used them all up: what
- * it wants of the service waits here, is sent once one is free, and no lease runs before that.
+ * Simulates an exhausted connection pool. Lock requests wait here until it is freed. A lease does
+ * not start until its request is sent.
  */
 import type { LockClient } from '../protocol/protocol.ts';
 
@@ -19,7 +19,7 @@ export class ConnectionQueue {
     this.#free();
   }
 
-  /** The same client, each of its requests after a wait for a connection. */
+  /** Wraps `client` so that each request waits for a connection. */
   guard(client: LockClient): LockClient {
     const inTurn = async <T>(send: () => Promise<T>): Promise<T> => {
       await this.#turn;

@@ -1,6 +1,6 @@
 /**
- * The default worker between its messages: one lock, the latest grant, a renewal timer, and at most
- * one operation at a time. It checks nothing on its own unless told to: the servers must refuse.
+ * The default worker's state: one lock, the latest grant, a renewal timer and at most one active
+ * operation. It checks its lease only on request, so that the servers must reject stale operations.
  */
 import { stringToText } from '../../domain/text.ts';
 import { splitSteps, type Grant, type LockClient, type Reply } from '../protocol/protocol.ts';
@@ -32,18 +32,18 @@ export class WorkerSession {
   readonly #mutation: WorkerMutation | undefined;
   readonly #caller: CallerDeadline;
   #grant: Grant | undefined;
-  /** Of other locks than its own, by their names. */
+  /** Grants of secondary locks, by name. */
   readonly #others = new Map<string, Grant>();
   #validUntilMs = 0;
-  /** Why the grant no longer counts; undefined while the worker believes in it. */
+  /** Why the grant ended. Undefined until the worker learns of that. */
   #lost: string | undefined;
   #active: OpMessage | undefined;
   #resume: (() => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
   #renewals = 0;
-  /** By the timer, since the latest grant. */
+  /** The number of automatic renewals since the latest grant. */
   #renewalsOfGrant = 0;
-  /** The renewal that is in flight: by the timer or as told, one at a time. */
+  /** The automatic or requested renewal in flight. Only one runs at a time. */
   #renewing: Promise<void> | undefined;
 
   constructor(
@@ -63,7 +63,7 @@ export class WorkerSession {
     });
   }
 
-  /** Runs one operation and emits its result; resolves when that is out. */
+  /** Runs one operation. Resolves after its result is emitted. */
   async run(op: OpMessage): Promise<void> {
     if (this.#active !== undefined) {
       this.#notSent(op, 'worker-busy', `operation ${this.#active.id} is not finished`);
@@ -90,7 +90,9 @@ export class WorkerSession {
     if (this.#active !== undefined) await this.#park(this.#active, 'between-requests');
   }
 
-  /** Nothing of it has left: one request is as good as its first, unless it is split. */
+  /**
+   * Parks before the first request. `between-requests` also parks here unless the step is split.
+   */
   async #beforeSend(op: OpMessage): Promise<void> {
     await this.#park(op, 'before-send');
     const split = Object.entries(splitSteps).find(([role]) => role === this.#init.mutation)?.[1];
@@ -139,7 +141,7 @@ export class WorkerSession {
     this.#result(op.id, op.action, false, invokedAtNs, taken(reply, op.owner), completedAtNs);
   }
 
-  /** Takes or releases a lock beside the worker's own. */
+  /** Acquires or releases a secondary lock. */
   async #otherLock(op: Exclude<OpMessage, BusinessOp>, lock: string): Promise<void> {
     await this.#beforeSend(op);
     if ('owner' in op) {
@@ -162,7 +164,9 @@ export class WorkerSession {
     this.#result(op.id, op.action, false, invokedAtNs, { ...failure(reply), ...tokens(grant) });
   }
 
-  /** The grant as this worker counts it: the protocol counts from the first send. */
+  /**
+   * Applies the `deadline-from-reply` mutation. The correct deadline starts at the first request.
+   */
   #counted(grant: Grant, repliedAtNs: bigint): Grant {
     if (this.#mutation !== 'deadline-from-reply') return grant;
     const { grantedTtlMs } = grant;
@@ -174,14 +178,14 @@ export class WorkerSession {
     return byWallClock ? Date.now() > this.#validUntilMs : nowNs() > validUntilNs;
   }
 
-  /** Why it should begin nothing now. */
+  /** Returns the reason not to start work, if any. */
   #doubt(grant: Grant): string | undefined {
     if (this.#lost !== undefined) return this.#lost;
     if (this.#isOver(grant)) return 'past its deadline';
     return this.#mutation === 'begins-too-late' ? undefined : this.#caller.doubt(nowNs());
   }
 
-  /** The same deadline by the wall clock, as careless programs keep it. */
+  /** Stores the grant, and its wall clock deadline for the `deadline-by-wall-clock` mutation. */
   #keep(grant: Grant): void {
     this.#grant = grant;
     this.#validUntilMs = Date.now() + Number(grant.validUntilNs - nowNs()) / 1e6;
@@ -217,7 +221,9 @@ export class WorkerSession {
     this.#result(op.id, op.action, false, invokedAtNs, { ...body, ...tokens(grant) });
   }
 
-  /** Without the lock; a token is there only where the resource itself gives them out. */
+  /**
+   * A placeholder grant for work without the lock. It has a token only if the resource issues them.
+   */
   async #noGrant({ id }: BusinessOp): Promise<Grant> {
     const { workerId, lock, fence: from } = this.#init;
     const owner = stringToText(`${workerId}.bypass`);
@@ -237,7 +243,7 @@ export class WorkerSession {
   async #queryRenewal(id: string, grant: Grant, automatic: boolean): Promise<void> {
     const invokedAtNs = this.#invoked(id, 'renew', automatic, grant);
     const reply = await this.#client.renew(this.#init.lock, grant, this.#init.leaseMs);
-    // A renewal by the timer may have replaced the object meanwhile; the grant is the same.
+    // Compare owners: an automatic renewal may have replaced the grant object.
     const current = this.#grant?.owner === grant.owner;
     let body: Body = { ...failure(reply), ...tokens(grant) };
     if (reply.outcome === 'ok') {
@@ -295,7 +301,7 @@ export class WorkerSession {
     });
   }
 
-  /** Says that the operation leaves, and stamps it: the pipe is written before the socket. */
+  /** Emits `invoked` and returns its timestamp. The pipe is written before the socket. */
   #invoked(
     id: string,
     action: OpMessage['action'],
@@ -351,7 +357,7 @@ function answerOf(reply: Reply<object>): 'granted' | 'busy' | 'other' {
   return reply.code === 'busy' ? 'busy' : 'other';
 }
 
-/** What an acquire or confirm gave. */
+/** Converts an acquire or confirm reply to a result. */
 function taken(reply: Reply<{ grant: Grant }>, owner: string): Body {
   if (reply.outcome !== 'ok') return { ...failure(reply), owner };
   const { grant } = reply;

@@ -1,4 +1,4 @@
-/** What arrived at a worker's proxies to the lock service on its own connections, without our probes. */
+/** Tracks the requests that a worker sends through its lock service proxies, excluding probes. */
 export class WorkerTraffic {
   /** Monotonic time of the latest request that was not dropped by a cut. */
   lastRequestAtNs = 0n;

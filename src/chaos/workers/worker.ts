@@ -1,6 +1,6 @@
 /**
- * Workers as the runner sees them: separate processes in process groups of their own, spoken to in
- * the worker protocol. Implemented by worker-pool.ts.
+ * The runner's interface to workers. Each worker has its own process group and uses the worker
+ * protocol. Implemented by worker-pool.ts.
  */
 import type { FencepostError } from '../../domain/errors.ts';
 import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
@@ -15,9 +15,9 @@ import type {
 } from './worker-protocol.ts';
 
 export interface WorkerCommand {
-  /** Program and arguments of a custom worker; undefined: the default worker. */
+  /** The command of a custom worker. Undefined for the default worker. */
   readonly argv?: readonly [string, ...string[]];
-  /** Where it runs; undefined: where this program runs. */
+  /** The working directory. Defaults to the current one. */
   readonly folder?: string;
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -30,18 +30,18 @@ export interface WorkerExit {
   readonly atNs: bigint;
 }
 
-/** A message with the controller's own stamp of its arrival. */
+/** A message with its arrival time at the controller. */
 export interface Received {
   readonly message: WorkerMessage;
   readonly receivedAtNs: bigint;
 }
 
-/** One round trip that shows whether the worker reads the same monotonic clock as we do. */
+/** One round trip that shows whether the worker shares the controller's monotonic clock. */
 export interface ClockCheck {
   readonly sentNs: bigint;
   readonly workerNs: bigint;
   readonly receivedNs: bigint;
-  /** sentNs ≤ workerNs ≤ receivedNs. Without it no times of this worker may be compared. */
+  /** sentNs ≤ workerNs ≤ receivedNs. If false, the worker's timestamps are not comparable. */
   readonly shared: boolean;
 }
 
@@ -51,18 +51,18 @@ export interface WorkerHandle {
   readonly group: ProcessIdentity;
   readonly ready: ReadyMessage;
   /**
-   * Sends one operation and resolves with its result. Never rejects for what the worker did: when
-   * it exits, or breaks the protocol, before the result, the outcome is `unknown` with code
-   * `worker-exited` or `worker-protocol` and no worker stamps beyond what was received.
+   * Sends one operation and resolves with its result. Worker failures never reject. If the worker
+   * exits or violates the protocol first, the outcome is `unknown` with code `worker-exited` or
+   * `worker-protocol`, and the controller supplies the missing timestamps.
    */
   send(op: OpMessage): Promise<ResultMessage>;
-  /** Resolves when operation `id` parks; undefined when its result came instead. */
+  /** Resolves when operation `id` parks, or with undefined if it completes first. */
   parked(id: string): Promise<ParkedMessage | undefined>;
-  /** Has the event loop blocked; the worker must support `starve`. */
+  /** Blocks the worker's event loop. Requires the `starve` capability. */
   starve(untilGone: string, atMostMs: number): void;
-  /** Sets its wall clock ahead or behind, 0: right; the worker must support `clock-jump`. */
+  /** Offsets the worker's wall clock; 0 restores it. Requires the `clock-jump` capability. */
   setClock(byMs: number): void;
-  /** Has its requests to the lock service wait; the worker must support `exhaust-pool`. */
+  /** Blocks or unblocks the worker's lock requests. Requires the `exhaust-pool` capability. */
   exhaustPool(exhausted: boolean): void;
   /** Lets a parked operation continue. Its result arrives on the promise that `send` returned. */
   go(id: string): void;
@@ -72,15 +72,15 @@ export interface WorkerHandle {
   onMessage(listener: (received: Received) => void): () => void;
   readonly lastHeartbeat:
     { readonly message: HeartbeatMessage; readonly receivedAtNs: bigint } | undefined;
-  /** SIGSTOP, SIGCONT or SIGKILL to the whole group; false when that very process is gone. */
+  /** Signals the whole process group. Returns false if the original process has exited. */
   signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): Promise<boolean>;
   /** Settles when the process has ended. */
   readonly exit: Promise<WorkerExit>;
   /** Last lines of stderr, escaped. */
   stderrTail(): readonly string[];
-  /** Lines that broke the worker protocol, escaped. Not empty: the run is inconclusive. */
+  /** Worker protocol violations, escaped. Any violation makes the run inconclusive. */
   problems(): readonly FencepostError[];
-  /** Ends stdin, waits `graceMs`, then SIGKILL (also of a stopped group). Idempotent. */
+  /** Closes stdin, waits `graceMs`, then kills the group, even if it is paused. Idempotent. */
   close(graceMs: number): Promise<WorkerExit>;
 }
 

@@ -1,4 +1,4 @@
-/** How a command joins the program: commander wiring only, its work behind a dynamic import. */
+/** A command module contains only commander wiring and imports its implementation lazily. */
 import type { Command } from 'commander';
 import type { ExitCode } from '../../domain/errors.ts';
 import type { Io } from '../io.ts';

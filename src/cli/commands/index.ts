@@ -1,7 +1,7 @@
-/** Every command, in the order of the help. Its module is loaded when its name is typed. */
+/** All commands, in help order. Each module is loaded on demand. */
 import type { RegisterCommand } from './command.ts';
 
-/** Called by the completion scripts; needs every command that is named after it. */
+/** Called by the completion scripts. Requires the commands named in its arguments. */
 export const completeCommand = '__complete';
 
 /** Called by the build; needs every command. */
@@ -9,11 +9,11 @@ export const manCommand = '__man';
 
 export interface CommandEntry {
   readonly name: string;
-  /** One line for the list of commands; the command's own help says more. */
+  /** One line for the command list. */
   readonly summary: string;
   /** Its heading in the list of commands. */
   readonly group?: string;
-  /** For scripts, not for people: left out of the help. */
+  /** Omits an internal command from the help. */
   readonly hidden?: boolean;
   load(): Promise<RegisterCommand>;
 }

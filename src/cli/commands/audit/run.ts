@@ -1,4 +1,4 @@
-/** The work of `audit`: has a target audited, and prints what the checks said. */
+/** Implements `audit`: runs the checks and prints their results. */
 import type { Limits } from '../../../audit/check.ts';
 import { combineChecks, findCheck, selectChecks } from '../../../audit/registry.ts';
 import { auditTarget, type AuditPlan, type AuditProgress } from '../../../audit/run-audit.ts';
@@ -40,7 +40,7 @@ export interface AuditOptions extends TargetOptions {
   readonly output: string;
 }
 
-/** What pauses are measured against where nobody says how long the leases are. */
+/** The assumed lease length if none is configured. */
 const defaultLeaseMs = 10_000;
 
 /**
@@ -58,8 +58,8 @@ export async function explain(id: string, io: Io): Promise<ExitCode> {
 }
 
 /**
- * Audits every target; with `--list` only speaks of the checks.
- * @throws {UsageError} an unknown id, or a target for which there are no checks
+ * Audits every target, or lists the checks with `--list`.
+ * @throws {UsageError} an unknown ID, or a target with no applicable checks
  * @throws {TargetError} unreachable
  */
 export async function audit(options: AuditOptions, io: Io): Promise<ExitCode> {
@@ -101,7 +101,7 @@ interface Audited {
   readonly failure: ExitCode | undefined;
 }
 
-/** One target after another. Of several, one that fails does not stop the others. */
+/** Audits the targets in sequence. A failed target does not stop the others. */
 async function auditEach(options: AuditOptions, plan: AuditPlan, io: Io): Promise<Audited> {
   const targets = await openEach(options, io);
   const several = targets.length > 1;

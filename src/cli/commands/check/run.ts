@@ -1,4 +1,4 @@
-/** The work of `check`: reads histories, has them judged, prints the verdicts. */
+/** Implements `check`: reads histories, checks them and prints the verdicts. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { eventText } from '../../../history/timeline/event-text.ts';
 import { rowOf } from '../../../history/model/event-rows.ts';
@@ -43,8 +43,8 @@ export interface CheckOptions {
 
 /**
  * Checks each run; `-` is stdin. Every file is read before anything is printed.
- * @throws {UsageError} no file, an unknown invariant, a file that cannot be read
- * @throws {InputFileError} a history that is malformed, with its place
+ * @throws {UsageError} no file, an unknown invariant or an unreadable file
+ * @throws {InputFileError} a malformed history, with the error's position
  */
 export async function checkHistories(
   files: readonly string[],
@@ -147,7 +147,7 @@ function skipWithoutEvidence(result: CheckResult): CheckResult {
   return { ...result, verdict: 'not-exercised', exercised: 0, note };
 }
 
-/** What the history's author declared must hold; undefined where nothing was declared. */
+/** Returns the invariants declared in the history's header, if any. */
 function declaredInvariants(header: HistoryHeader): readonly RequestedInvariant[] | undefined {
   return header.invariants?.map((spec) => {
     const requested = invariantName(spec);
@@ -161,7 +161,7 @@ function declaredInvariants(header: HistoryHeader): readonly RequestedInvariant[
   });
 }
 
-/** The run that wrote it says so in its last event. */
+/** An interrupted run records the reason in its last event. */
 function whyCutShort(table: EventTable): string | undefined {
   if (table.length === 0) return undefined;
   const last = rowOf(table, table.length - 1);
@@ -169,19 +169,19 @@ function whyCutShort(table: EventTable): string | undefined {
   return last.evidence[0]?.fact ?? 'interrupted';
 }
 
-/** What held until the run was cut short need not have held to its end. A violation stays one. */
+/** In an interrupted run, `held` becomes inconclusive. Violations remain. */
 function soFar(result: CheckResult, why: string): CheckResult {
   if (result.verdict !== 'held') return result;
   const note = `the run was interrupted (${why}); before that: ${result.note}`;
   return { ...result, verdict: 'inconclusive', note };
 }
 
-/** Witness events as lines: their number, their time since the first event, what happened. */
+/** Formats witness events: sequence number, time since the first event, and description. */
 function describer(table: EventTable): (seq: number) => string {
   let known: ReturnType<typeof readOnce> | undefined;
   return (seq) => {
     if (seq >= table.length) return `event ${seq}`;
-    // Most histories have no witness: what describes one is read when the first is requested.
+    // Computed lazily, because most histories have no witness.
     known ??= readOnce(table);
     const { originNs, operations } = known;
     const event = rowOf(table, seq);
@@ -190,7 +190,7 @@ function describer(table: EventTable): (seq: number) => string {
   };
 }
 
-/** The earliest instant, and what each operation is called. */
+/** Returns the earliest timestamp and the label of each operation. */
 function readOnce(table: EventTable): {
   readonly originNs: bigint;
   readonly operations: ReadonlyMap<string, string>;
@@ -209,8 +209,8 @@ function readOnce(table: EventTable): {
 }
 
 /**
- * What is not exercised on some locks only is no failure; a named invariant that no lock
- * exercises is, and so is a history that puts nothing to the test.
+ * An invariant need not be exercised on every lock. A history does not pass if a requested
+ * invariant is never exercised, or if no invariant is.
  */
 function verdictOf(
   results: readonly CheckResult[],

@@ -40,8 +40,8 @@ interface TargetSummary {
 }
 
 /**
- * Writes a checklist to begin with.
- * @throws {UsageError} the file is there already, a flag is missing and there is no terminal to ask on
+ * Writes a starter checklist.
+ * @throws {UsageError} if the file exists, or a flag is missing and there is no terminal
  */
 export async function checklistInit(
   file: string,
@@ -50,7 +50,7 @@ export async function checklistInit(
 ): Promise<ExitCode> {
   const texts = givenTexts(options.answer ?? []);
   checkGiven(options);
-  // Before anything is asked: nobody should answer ten questions for nothing.
+  // Check before prompting, so that the user's answers are not wasted.
   if (options.force !== true && existsSync(file)) throw unwritable(file, undefined);
   const service = await given(options.service, serviceQuestion, io);
   const { kind, seen } = await summarizeTarget(options, io);
@@ -94,7 +94,7 @@ function givenTexts(given: readonly string[]): Map<PointId, string> {
   );
 }
 
-/** What only a person can answer, one question each; an empty line leaves it open. */
+/** Prompts for each manual sign-off. An empty line leaves the point open. */
 async function promptForAnswers(texts: Map<PointId, string>, io: Io): Promise<void> {
   for (const { id, question, person } of points) {
     if (person === undefined || texts.has(id)) continue;
@@ -122,7 +122,7 @@ async function sign(
 interface Question {
   readonly flag: string;
   readonly text: string;
-  /** What is wrong with an answer; undefined: nothing. */
+  /** Returns the validation error, if any. */
   readonly fault: (answer: string) => string | undefined;
 }
 
@@ -156,7 +156,7 @@ function expiryQuestion(from: string): Question {
   };
 }
 
-/** @throws {UsageError} `bad-value`: a flag that is wrong, whether or not anything needs it */
+/** @throws {UsageError} `bad-value` for an invalid flag, even if it is unused */
 function checkGiven({ service, who, expires }: ChecklistInitOptions): void {
   checkValue(service, serviceQuestion);
   checkValue(who, whoQuestion);
@@ -207,7 +207,7 @@ async function write(file: string, text: string, force: boolean): Promise<void> 
   }
 }
 
-/** @param cause undefined: it is there */
+/** @param cause undefined if the file already exists */
 function unwritable(file: string, cause: unknown): UsageError {
   const there = cause === undefined || systemCode(cause, '') === 'EEXIST';
   const reason = there ? 'it already exists' : systemReason(cause);

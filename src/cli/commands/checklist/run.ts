@@ -1,4 +1,4 @@
-/** The work of `checklist`: reads the saved evidence, evaluates the points and prints them. */
+/** Implements `checklist`: reads the saved evidence, evaluates the points and prints them. */
 import { existsSync } from 'node:fs';
 import { judgeChecklist } from '../../../audit/checklist/judge.ts';
 import { combineChecks } from '../../../audit/registry.ts';

@@ -1,4 +1,4 @@
-/** The work of `clean`: plan, show, confirm, execute, tell. */
+/** Implements `clean`: plan, confirm, execute and report. */
 import type { Backend } from '../../../locks/backend.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
@@ -36,10 +36,10 @@ import { withTarget } from '../../target-options.ts';
 import { auditFlags, logWords, reasonFlags, serverWord } from '../release/output.ts';
 
 /**
- * Plans a cleaning and, with `--execute`, carries it out.
- * @throws {UsageError} a pattern instead of a name, a name of two locks, a bad override
- * @throws {GuardRefused} this kind of lock service keeps no such thing, or the name typed is another
- * @throws {LockChanged} nothing is left, or other leftovers are there: nothing was removed
+ * Plans a cleanup, and performs it with `--execute`.
+ * @throws {UsageError} a pattern instead of a name, an ambiguous name or a bad override
+ * @throws {GuardRefused} the service does not support `clean`, or the confirmation does not match
+ * @throws {LockChanged} the entries are gone or have changed; nothing was removed
  */
 export async function runClean(word: string, given: ActOptions, io: Io): Promise<ExitCode> {
   refusePattern(word);
@@ -63,7 +63,7 @@ export async function runClean(word: string, given: ActOptions, io: Io): Promise
   });
 }
 
-/** What only a release can be asked for. */
+/** Disables the options that apply only to `release`. */
 const noRelease = {
   holdMs: undefined,
   holdOwner: stringToText(''),

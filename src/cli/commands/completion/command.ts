@@ -22,7 +22,7 @@ export const registerCompletion: RegisterCommand = (program, io) => {
     });
 };
 
-/** Not for people: the words typed so far in, one candidate a line out. */
+/** For completion scripts: takes the typed words and prints one candidate per line. */
 export const registerComplete: RegisterCommand = (program, io) => {
   program
     .command('__complete', { hidden: true })

@@ -1,4 +1,4 @@
-/** The completion scripts. They know nothing of the commands: they ask `fencepost __complete`. */
+/** The shell completion scripts. They get all candidates from `fencepost __complete`. */
 
 const bash = `# bash completion of fencepost
 _fencepost() {

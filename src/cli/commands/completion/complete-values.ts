@@ -1,6 +1,6 @@
 /**
- * Values that a completion has to ask for: names of locks and conventions, targets and ids of running
- * labs. Asked at a Tab: quick, and silent when it fails.
+ * Looks up dynamic completions, such as lock names, conventions, targets and lab IDs. Lookups must
+ * be fast and fail silently.
  */
 import type { Listing } from '../../../locks/backend.ts';
 import { parseText } from '../../../domain/text.ts';
@@ -11,10 +11,10 @@ import { openTarget } from '../../target-options.ts';
 import { auditSuites, chaosCatalog, chaosSystems, targetKinds } from '../../../systems/registry.ts';
 import { timeoutSignal } from '../../../domain/waiting.ts';
 
-/** Nobody waits longer for a Tab; what was found by then is offered. */
+/** After this time, the candidates found so far are returned. */
 const timeoutMs = 1000;
 const maxNames = 200;
-/** A Tab must not cost a busy server more than a listing at leisure would. */
+/** Limits the load that completion puts on a busy server. */
 const recordsPerSecond = 20_000;
 
 /** Candidates for the last of `words`. Never throws. */
@@ -28,7 +28,7 @@ export async function askFor(
     if (wanted === 'lock') await gatherLocks(words, io, found);
     else found.push(...(await sources[wanted](words, io)));
   } catch {
-    // No target, a dead server, no permission: a Tab then offers what it has.
+    // On any failure, return the candidates found so far.
   }
   const typed = words.at(-1) ?? '';
   const head = listed.has(wanted) ? typed.slice(0, typed.lastIndexOf(',') + 1) : '';
@@ -37,7 +37,7 @@ export async function askFor(
 
 type Source = (words: readonly string[], io: Io) => Promise<readonly string[]>;
 
-/** Each loads what it needs only when it is asked. */
+/** Each source imports its dependencies lazily. */
 const sources: Readonly<Record<Exclude<Wanted, 'lock'>, Source>> = {
   convention: ofConventions,
   check: ofChecks,
@@ -54,11 +54,11 @@ const sources: Readonly<Record<Exclude<Wanted, 'lock'>, Source>> = {
   fault: async () => (await chaosCatalog()).faultNames,
   invariant: async () =>
     (await import('../../../history/invariants/registry.ts')).checkers.map(({ name }) => name),
-  // Else a duration, which is anybody's.
+  // Only the keywords can be completed, not a duration.
   duration: () => Promise.resolve(['auto', 'off']),
 };
 
-/** Several of these are typed with commas between them: the last one is completed. */
+/** Comma-separated values, of which the last is completed. */
 const listed: ReadonlySet<Wanted> = new Set(['context', 'convention', 'check', 'column']);
 
 async function ownLabs({ env }: Io): Promise<readonly LabRecord[]> {
@@ -76,7 +76,7 @@ async function ofContexts(words: readonly string[], { env }: Io): Promise<readon
   return [...(await loadContexts(valuesOf(words, '--config').at(-1), env)).byName.keys()];
 }
 
-/** Every convention by name; a file of own ones that cannot be read adds none. */
+/** Lists all conventions. Ignores an unreadable conventions file. */
 async function ofConventions(words: readonly string[], { env }: Io): Promise<readonly string[]> {
   const { allConventions } = await import('../../config/catalogue.ts');
   const { loadConventions } = await import('../../config/conventions-file.ts');
@@ -87,7 +87,7 @@ async function ofConventions(words: readonly string[], { env }: Io): Promise<rea
 
 async function gatherLocks(words: readonly string[], io: Io, found: string[]): Promise<void> {
   const typed = words.at(-1) ?? '';
-  // A wildcard in a half-typed name would ask for other names than it stands for.
+  // A wildcard in the typed prefix would match unrelated names.
   if (/[*?[\]\\]/.test(typed)) return;
   const given = valuesOf(words, '--target');
   const config = valuesOf(words, '--config').at(-1);
@@ -107,7 +107,7 @@ async function gatherLocks(words: readonly string[], io: Io, found: string[]): P
     },
     io,
   );
-  // Counted from here: what a busy machine needs to load the client is not the server's fault.
+  // Start the timeout here, to exclude the time needed to load the client.
   const signal = AbortSignal.any([io.signal, timeoutSignal(timeoutMs)]);
   const query = {
     pattern: parseText(`${typed.slice(head.length)}*`),
@@ -115,7 +115,7 @@ async function gatherLocks(words: readonly string[], io: Io, found: string[]): P
     conventions: undefined,
     ratePerSecond: recordsPerSecond,
   };
-  // Not waited for beyond the limit, whatever the server does: the process ends with the answer.
+  // Stop waiting at the timeout even if the server hangs. The process exits after printing.
   const late = new Promise<void>((resolve) => {
     signal.addEventListener('abort', () => {
       resolve();
@@ -124,7 +124,7 @@ async function gatherLocks(words: readonly string[], io: Io, found: string[]): P
   await Promise.race([gather(backend.list(query, signal), head, found), late]);
 }
 
-/** The context in front of a name, as `CONTEXT/NAME` has it. */
+/** Returns the context of `CONTEXT/NAME`, if it exists. */
 async function contextIn(
   typed: string,
   config: string | undefined,
@@ -143,7 +143,7 @@ async function gather({ locks }: Listing, head: string, found: string[]): Promis
   }
 }
 
-/** What the words give an option, in either form. */
+/** Returns the values given as `--option value` or `--option=value`. */
 function valuesOf(words: readonly string[], option: string): readonly string[] {
   return words.flatMap((word, at) => {
     if (word === option) return words.slice(at + 1, at + 2);

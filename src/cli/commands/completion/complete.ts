@@ -1,10 +1,10 @@
-/** What may stand at the place of the last word: read off the commands themselves, no list kept by hand. */
+/** Derives completions for the last word from the command definitions. */
 import type { Argument, Command, Option } from 'commander';
 
-/** Asks the shell for its own completion of file names. */
+/** Makes the shell complete file names. */
 const filesWanted = [':file'];
 
-/** Values that the commands do not know: somebody has to be asked for them. */
+/** Kinds of value that require a lookup. */
 export type Wanted =
   | 'lock'
   | 'target'
@@ -18,8 +18,8 @@ export type Wanted =
   | 'duration';
 
 /**
- * Candidates for the last of `words` (the command line after the program's name, the last one
- * possibly empty), each `word`, tab, description; or the single line `:file`; or what to ask for.
+ * Completes the last of `words`, which may be empty. `words` excludes the program name. Returns
+ * lines of `word<TAB>description`, the single line `:file`, or the kind of value to look up.
  */
 export function completeWords(
   program: Command,
@@ -71,14 +71,14 @@ function find(command: Command, name: string): Command | undefined {
   return command.commands.find((sub) => sub.name() === name);
 }
 
-/** The last argument stands for all that follow when it takes several. */
+/** A variadic last argument covers all remaining positions. */
 function argumentAt(command: Command, index: number): Argument | undefined {
   const taken = command.registeredArguments;
   const last = taken.at(-1);
   return taken[index] ?? (last?.variadic === true ? last : undefined);
 }
 
-/** By the name of an argument, or the long form of an option. */
+/** Keyed by argument name or long option name. */
 const requested: Readonly<Record<string, Wanted>> = {
   name: 'lock',
   id: 'lab',
@@ -117,7 +117,7 @@ function commandsOf(command: Command): readonly string[] {
     .map((sub) => candidate(sub.name(), help.subcommandDescription(sub)));
 }
 
-/** One line: a candidate ends where its line ends. */
+/** Keeps only the description's first line, because each candidate is one line. */
 function candidate(word: string, description: string): string {
   return `${word}\t${description.split('\n', 1)[0] ?? ''}`;
 }

@@ -1,4 +1,4 @@
-/** The work of `context add`: options in, one entry of the config file out. */
+/** Implements `context add`: writes one entry to the config file. */
 import { resolve } from 'node:path';
 import { checkPatterns, contextsPlace } from '../../config/contexts-file.ts';
 import type { PasswordPlace } from '../../config/contexts-schema.ts';
@@ -31,8 +31,8 @@ export interface AddContextOptions extends ConfigOption {
 
 /**
  * Adds the context.
- * @throws {UsageError} a password in the URL, a name that is taken, an option that means nothing
- * @throws {InputFileError} the file as it is has errors
+ * @throws {UsageError} a password in the URL, a duplicate name or an invalid option
+ * @throws {InputFileError} if the existing file is invalid
  */
 export async function addNamed(
   name: string,
@@ -70,7 +70,7 @@ export async function addNamed(
   io.err(`  fencepost context test ${name}\n`);
 }
 
-/** The message holds no part of it. */
+/** The error message never contains the password. */
 function refusePassword(url: string): void {
   if (parseTarget(url).password === undefined) return;
   throw new UsageError(
@@ -101,7 +101,7 @@ function releaseAccount(
   });
 }
 
-/** A file is written in full: a context is asked from any folder. */
+/** File paths are made absolute, so that the context works from any folder. */
 function placeOf(
   flag: string,
   places: { readonly env?: string; readonly file?: string; readonly command?: string } | object,
@@ -124,7 +124,7 @@ function placeOf(
       : { command: value };
 }
 
-/** `KEY=VALUE` words; the first `=` parts them. */
+/** Parses `KEY=VALUE` arguments, splitting at the first `=`. */
 function pairs(
   flag: string,
   words: readonly string[] | undefined,

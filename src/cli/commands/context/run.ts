@@ -1,4 +1,4 @@
-/** The work of `context ls`, `use` and `rm`. */
+/** Implements `context ls`, `use` and `rm`. */
 import { contextNamed } from '../../config/contexts-file.ts';
 import { contextColumns, contextJson } from '../../../reports/contexts-list.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
@@ -51,8 +51,8 @@ export async function chooseContext(name: string, options: ContextOptions, io: I
 }
 
 /**
- * Takes a context out.
- * @throws {UsageError} there is no such context, or the file cannot be written
+ * Removes a context.
+ * @throws {UsageError} if the context does not exist or the file cannot be written
  */
 export async function dropContext(name: string, options: ContextOptions, io: Io): Promise<void> {
   const contexts = await contextsOf(options, io);

@@ -1,4 +1,4 @@
-/** The work of `context test`: what each account may read and release, and which evidence is missing. */
+/** Implements `context test`: reports each account's permissions and any missing evidence. */
 import type { Backend } from '../../../locks/backend.ts';
 import type { Context } from '../../config/contexts-schema.ts';
 import { contextNamed } from '../../config/contexts-file.ts';
@@ -19,26 +19,26 @@ export interface TestContextsOptions extends ConfigOption {
   readonly output: string;
 }
 
-/** What was found of one context. */
+/** The result for one context. */
 interface Tested {
   readonly context: string;
   readonly target: string;
   readonly production: boolean;
   readonly probe: ServerInfo;
-  /** Of a bounded look at its locks. */
+  /** The number of readable locks, up to `maxLocks`. */
   readonly locks: number;
   readonly hidden: number;
   readonly holes: readonly string[];
-  /** Where another account releases, its name and what it may do; undefined: the same account. */
+  /** The name and permissions of the separate release account, if any. */
   readonly releaser: { readonly username: string; readonly may: Capabilities } | undefined;
 }
 
-/** So many locks tell whether the account may read some. */
+/** Enough locks to confirm read access. */
 const maxLocks = 100;
 
 /**
- * Tests the contexts that are named, or all. One that fails is told on stderr and hides no other.
- * @throws {UsageError} no such context, or none at all
+ * Tests the named contexts, or all. A failure is reported on stderr and does not stop the others.
+ * @throws {UsageError} if a context is unknown or none exist
  */
 export async function testContexts(
   names: readonly string[],
@@ -138,7 +138,7 @@ function readWords({ locks, hidden }: Tested): string {
   return `${many} readable${kept}`;
 }
 
-/** What the write itself would meet, the rights to single records, is known only when it is tried. */
+/** Permissions on individual records are known only when a write is attempted. */
 function abilityWords(ability: Ability): string {
   if (ability.can) return 'yes, as far as can be checked';
   const { reason, remedy } = ability;

@@ -1,4 +1,4 @@
-/** The work of `conventions`: the catalogue of this machine, built in and own. */
+/** Implements `conventions`: lists the built-in and custom conventions. */
 import { allConventions } from '../../config/catalogue.ts';
 import { loadConventions } from '../../config/conventions-file.ts';
 import {
@@ -15,7 +15,10 @@ export interface ConventionsOptions {
   readonly output: string;
 }
 
-/** @throws {UsageError} an unreadable file of own ones @throws {InputFileError} one with errors */
+/**
+ * @throws {UsageError} if the conventions file is unreadable
+ * @throws {InputFileError} if it is invalid
+ */
 export async function listConventions(options: ConventionsOptions, io: Io): Promise<void> {
   const custom = await loadConventions(options.conventions, io.env);
   const listed = (await allConventions(custom))

@@ -1,6 +1,6 @@
 /**
- * `history --events`: the story of one lock, from what its users wrote of themselves, joined with what
- * the protected resource wrote down and with what `watch --record` saw of the lock service.
+ * `history --events` builds one lock's timeline from application events, the protected resource's
+ * log and a `watch --record` file.
  */
 import { buildIndex, type TableHistory } from '../../../history/model/build-index.ts';
 import type { HistoryIndex, LockHistory } from '../../../history/model/history.ts';
@@ -27,9 +27,9 @@ import { writeNotes } from '../../fitted-output.ts';
 import { hang } from '../../../platform/terminal/width.ts';
 
 /**
- * Tells the lock; two who worked at once are an answer, not a failure: `check` judges.
- * @throws {UsageError} `no-such-lock` when nobody names it, `no-wall-clock` when the events cannot be
- *   joined with a recording
+ * Prints the lock's timeline. Overlapping work is reported but does not fail; `check` does that.
+ * @throws {UsageError} `no-such-lock` if no event names the lock, or `no-wall-clock` if the events
+ * cannot be merged with a recording
  */
 export async function tellHistory(
   word: string,
@@ -40,7 +40,7 @@ export async function tellHistory(
   const { name, options } = await namedLock(word, given, io);
   const history = await readHistory(file, file === '-' ? 'stdin' : file, io.signal);
   for (const note of history.inputNotes ?? []) io.err(`${printable(note)}\n`);
-  // Users of a lock may write the readable name of its resource, or the name on the server.
+  // Events may use the lock's display name or its name on the server.
   const names = [options.readableName, name].filter((one) => one !== undefined);
   let index = buildIndex(history);
   const called = names.find((one) => index.locks.has(one)) ?? name;
@@ -85,7 +85,7 @@ function recordingOf(name: string, options: HistoryOptions): Promise<Recorded | 
   return recordedFrom(recording, ref, undefined);
 }
 
-/** What a recorder saw, at its place among the events. */
+/** Converts a recording to entries on the events' timeline. */
 function seenBy(
   recorded: Recorded | undefined,
   { grants }: LockHistory,

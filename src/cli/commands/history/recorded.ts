@@ -1,4 +1,4 @@
-/** What `history` and `show` take from a recording: the grants of one lock, and when nobody looked. */
+/** Reads one lock's grants and the coverage gaps from a recording, for `history` and `show`. */
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { coverageOf, type Coverage } from '../../../locks/recordings/coverage.ts';
@@ -15,9 +15,9 @@ export interface Recorded {
 }
 
 /**
- * Reads what `file` tells of the lock.
+ * Reads the lock's entries from `file`.
+ * @param target the display URL, compared without its account; undefined matches all targets
  * @throws {UsageError} `empty-recording`, and as `readRecording`
- * @param target as it may be printed, whichever account is in it; undefined: wherever it was seen
  */
 export async function recordedFrom(
   file: string,
@@ -47,7 +47,7 @@ export async function recordedFrom(
   };
 }
 
-/** From when to when somebody looked, each stretch in which nobody did, and what could not be read. */
+/** Describes the recorded period, its gaps and any unreadable lines. */
 export function recordedSentences({ coverage, recorders, damaged }: Recorded): readonly string[] {
   const { whole, gaps } = coverage;
   if (whole === undefined) return ['the recording does not cover this lock'];

@@ -1,4 +1,4 @@
-/** The work of `history`: the fences of one lock, oldest first, and from when on they are all there. */
+/** Implements `history`: lists a lock's grants, oldest first, and reports their completeness. */
 import type { Backend, LockHistory } from '../../../locks/backend.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
@@ -19,9 +19,9 @@ import { recordedFrom, recordedJson, recordedSentences, type Recorded } from './
 export interface HistoryOptions extends TargetOptions {
   readonly convention?: string;
   readonly limit?: number;
-  /** File of history events: told instead of the server's grants. */
+  /** A file of history events to show instead of the server's grants. */
   readonly events?: string;
-  /** PostgreSQL of the protected resource: joined with the events. */
+  /** The PostgreSQL URL of the protected resource, whose log is merged with the events. */
   readonly resource?: string;
   /** File of `watch --record`. */
   readonly recording?: string;
@@ -30,8 +30,8 @@ export interface HistoryOptions extends TargetOptions {
 }
 
 /**
- * Lists past and present grants. A lock without any history is an answer, not an error. With a
- * recording no target is needed.
+ * Lists past and current grants. An empty history is not an error. With a recording, the target is
+ * optional.
  */
 export async function showHistory(word: string, given: HistoryOptions, io: Io): Promise<ExitCode> {
   const { name, options } = await namedLock(word, given, io);
@@ -68,7 +68,7 @@ async function gather(
 ): Promise<ShownHistory> {
   const { recording, limit } = options;
   const [target, name] = [backend?.display, ref.name];
-  // A recording is joined with all that the server knows, before the newest are chosen.
+  // Merge the recording with the server's full history before applying the limit.
   const recorded = recording === undefined ? undefined : await recordedFrom(recording, ref, target);
   const history = backend?.history(ref, io.signal);
   const kept = recorded === undefined ? limit : undefined;
@@ -87,12 +87,12 @@ interface ShownHistory {
   /** Undefined: only the recording was read. */
   readonly target: string | undefined;
   readonly name: string;
-  /** Of what the server told. */
+  /** The completeness of the server's history. */
   readonly complete: Known<string> | undefined;
   readonly recorded: Recorded | undefined;
-  /** Records there are; more than shown when a limit was given. */
+  /** The number of records before the limit is applied. */
   readonly total: number;
-  /** Those of them that were never granted it: they stand in the queue. */
+  /** The number of records that are queued waiters instead of grants. */
   readonly waiting: number;
   readonly records: readonly FenceRecord[];
 }

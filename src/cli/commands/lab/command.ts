@@ -189,7 +189,7 @@ function registerStatus(lab: Command, io: Io): void {
   });
 }
 
-/** What killed runs left is removed by whichever lab command comes next. */
+/** Removes the labs that killed runs left behind. */
 async function tidy(io: Io): Promise<void> {
   for (const line of await tidyLabs(io.env)) io.err(`fencepost: ${line}\n`);
 }
@@ -224,7 +224,7 @@ function foundTable(found: readonly FoundServer[]): string {
   );
 }
 
-/** Columns without lines. */
+/** Renders a table without borders. */
 function plainTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const none = ['top', 'bottom', 'left', 'right', 'mid'] as const;
   const chars = Object.fromEntries(

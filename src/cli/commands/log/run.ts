@@ -1,4 +1,4 @@
-/** The work of `log`: the audit log as releases, and the proof that it is whole. */
+/** Implements `log`: lists the recorded releases and verifies the hash chain. */
 import {
   exitCodes,
   systemCode,
@@ -26,8 +26,8 @@ export interface LogOptions {
 }
 
 /**
- * Lists recorded releases. A machine that never released anything is an answer, not an error.
- * @throws {UsageError} the file that was named cannot be read
+ * Lists recorded releases. A missing default log is not an error.
+ * @throws {UsageError} if the log file cannot be read
  */
 export async function showLog(
   name: string | undefined,
@@ -49,7 +49,7 @@ export async function showLog(
   return exitCodes.ok;
 }
 
-/** A lock whose name holds a `*` is found by its name, too. */
+/** Also matches literally, because a lock name can contain `*`. */
 function namedLike(name: string): (lock: Text) => boolean {
   const exact = parseText(name);
   const fits = globMatcher([name], 'exact');
@@ -57,8 +57,8 @@ function namedLike(name: string): (lock: Text) => boolean {
 }
 
 /**
- * Checks the chain of the file's lines. A log that is not there proves nothing: inconclusive.
- * @throws {UsageError} together with a lock's name: the chain is of all of them
+ * Verifies the log's hash chain. A missing log is inconclusive.
+ * @throws {UsageError} if a lock name is given, because the chain covers all locks
  */
 export async function verifyLog(
   name: string | undefined,
@@ -89,7 +89,7 @@ export async function verifyLog(
 
 interface ReadLog {
   readonly file: string;
-  /** Undefined: nothing was ever recorded there. */
+  /** Undefined if the default log does not exist. */
   readonly chain: AuditChain | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** `ls --diff`: which locks changed hands since a capture, compared with a target or a later capture. */
+/** `ls --diff`: compares a capture with a target or a later capture. */
 import type { Backend, LockQuery } from '../../../locks/backend.ts';
 import { openCapture, type Capture } from '../../../locks/captures/read-capture.ts';
 import type { CaptureFacts } from '../../../domain/lock/capture.ts';
@@ -36,8 +36,8 @@ interface Side {
 type Filter = (lock: LockSnapshot) => boolean;
 
 /**
- * Tells what changed since the capture `file`, one line a change. Nothing changed is an answer.
- * @throws {UsageError} options that do not fit; a file that is no whole capture
+ * Prints one line per change since the capture `file`. An empty diff is not an error.
+ * @throws {UsageError} conflicting options or an incomplete capture
  */
 export async function diffLocks(
   file: string,
@@ -137,7 +137,7 @@ function ifWrongType(error: unknown): undefined {
   throw error;
 }
 
-/** Asked as the capture was, or locks that it left out would seem to be new. */
+/** Reuses the capture's query, so that the locks it excluded do not appear as new. */
 async function liveSides(
   { query, before }: CaptureFacts & { readonly before: readonly Side[] },
   pattern: string | undefined,
@@ -171,7 +171,7 @@ async function liveSides(
   return sides;
 }
 
-/** One target is compared with one target, whatever it was called; several by their names. */
+/** Two single targets are compared regardless of name. Multiple targets are paired by name. */
 function pairUp(
   before: readonly Side[],
   after: readonly Side[],
@@ -206,7 +206,7 @@ function pairUp(
   return pairs;
 }
 
-/** Every lock of the one would seem to be freed, and every lock of the other to be new. */
+/** With different kinds of target, every lock would appear as freed or new. */
 function requireSameKind(old: Side, now: Side): void {
   if (parseTarget(old.target).kind === parseTarget(now.target).kind) return;
   throw new UsageError(`${now.target} cannot be compared with a capture of ${old.target}`, {
@@ -257,6 +257,6 @@ async function print(
 function changeJson(change: LockChange): object {
   const { kind, target, lock, ...rest } = change;
   const about = { target, name: lock, change: kind, sentence: diffSentence(change) };
-  // When a look was made is not when the lock changed.
+  // Omit the observation time, because it is not the time of the change.
   return { ...about, ...rest, atMs: undefined, at: undefined, afterGap: undefined };
 }

@@ -1,4 +1,4 @@
-/** The work of `ls --explain`. No server is asked: the kind of the target is enough. */
+/** Implements `ls --explain`. It uses only the target's kind and contacts no server. */
 import type { Backend } from '../../../locks/backend.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import { explainColumns, explainText } from '../../../reports/locks/columns-explained.ts';

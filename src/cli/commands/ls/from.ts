@@ -1,4 +1,4 @@
-/** `ls --from`: the locks of a capture instead of a target's. No target is asked, no client loaded. */
+/** `ls --from` lists a capture without contacting a server or loading a client library. */
 import { openCapture } from '../../../locks/captures/read-capture.ts';
 import { exitCodes, Interrupted, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { globMatcher, isWholeName } from '../../../domain/glob.ts';
@@ -21,9 +21,9 @@ import { StuckListing } from './stuck.ts';
 import { writeNotes } from '../../fitted-output.ts';
 
 /**
- * Lists the locks of the capture `file` that fit.
- * @throws {UsageError} options that only a target understands; a file that is no whole capture
- * @throws {InputFileError} a line of it that is wrong
+ * Lists the matching locks in the capture `file`.
+ * @throws {UsageError} options that require a live target, or an incomplete capture
+ * @throws {InputFileError} an invalid line
  */
 export async function listCapture(
   file: string,
@@ -80,7 +80,10 @@ export async function listCapture(
   return exitCodes.ok;
 }
 
-/** Undefined: the name is no reason for finding nothing, or not the only one. */
+/**
+ * Suggests a substring search, unless something other than an exact name can explain an empty
+ * result.
+ */
 function widerSearch(
   file: string,
   pattern: string | undefined,
@@ -90,7 +93,7 @@ function widerSearch(
   return `${containing(pattern)} --from ${shellQuote(file)}`;
 }
 
-/** The same choice that a live listing makes, of what a capture holds. */
+/** Applies the filters of a live listing to a capture. */
 export function lockFilter(
   pattern: string | undefined,
   { all, convention, state }: ListOptions,
@@ -114,7 +117,7 @@ const liveOnly = {
   save: '--save',
 } as const;
 
-/** @throws {UsageError} an option that only a target understands */
+/** @throws {UsageError} if an option requires a live target */
 export function refuseLiveOptions(options: ListOptions): void {
   const given: ReadonlyMap<string, unknown> = new Map(Object.entries(options));
   for (const [name, flag] of Object.entries(liveOnly)) {

@@ -1,4 +1,4 @@
-/** What else a name may stand in, for `ls`. */
+/** Builds the wider name pattern that `ls` suggests. */
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 
 /** The pattern of all names that contain this one, quoted for a shell. */

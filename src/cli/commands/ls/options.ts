@@ -1,4 +1,4 @@
-/** What commander hands to the action of `ls`. */
+/** The parsed options of `ls`. */
 import type { TargetOptions } from '../../target-options.ts';
 
 export interface ListOptions extends TargetOptions {
@@ -7,19 +7,19 @@ export interface ListOptions extends TargetOptions {
   readonly convention?: readonly string[];
   readonly state?: readonly string[];
   readonly stuck?: true;
-  /** Milliseconds, or a word. */
+  /** Milliseconds, or a keyword. */
   readonly observe?: number | 'auto' | 'off';
   readonly rate?: number;
   readonly limit?: number;
   readonly headers: boolean;
   readonly output: string;
-  /** File of a capture to write. */
+  /** The capture file to write. */
   readonly save?: string;
   readonly force?: boolean;
   /** A capture to list instead of a target. */
   readonly from?: string;
   /** A capture to compare with. */
   readonly diff?: string;
-  /** Say what the columns mean, and list nothing. */
+  /** Describe the columns instead of listing locks. */
   readonly explain?: true;
 }

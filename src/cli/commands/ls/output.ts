@@ -1,4 +1,4 @@
-/** The forms of a listing: names, JSON, JSON lines, and tables that start before the end is known. */
+/** The streaming output formats of `ls`: names, JSON, JSON lines and tables. */
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { toJsonLine, schemaVersion } from '../../../platform/terminal/json.ts';
 import { lockLine, summaryJson } from '../../../reports/locks/json.ts';
@@ -17,18 +17,18 @@ import { writeNotes } from '../../fitted-output.ts';
 import { fitTable, hasValue, type FittedTable } from '../../../reports/locks/fitted-table.ts';
 import { displayWidth } from '../../../platform/terminal/width.ts';
 
-/** Takes the locks as they come. */
+/** Receives the locks as they are read. */
 export interface ListingSink {
   lock(lock: ListedLock): Promise<void>;
-  /** No more from this target, or it failed. */
+  /** The current target has finished or failed. */
   endOfTarget(): void;
-  /** What is held back is shown: called however the listing ended. */
+  /** Writes the buffered rows. Called even if the listing failed. */
   flush(): Promise<void>;
-  /** All was listed. */
+  /** Called after a complete listing. */
   end(summary: ListSummary): Promise<void>;
 }
 
-/** Says once for each sentence what speaks against a server's answers: it is true of many rows. */
+/** Prints each server warning once, because it applies to many rows. */
 export function serverWarner(
   io: Io,
   progress: Progress,
@@ -48,9 +48,9 @@ export function serverWarner(
 export interface ListingPlace {
   readonly writer: LineWriter;
   readonly progress: Progress;
-  /** With several targets the word for what each row was found on. */
+  /** With several targets, the label that identifies each row's source. */
   readonly withTarget: TargetWord | false;
-  /** Not read from a target at this moment, but from a capture. */
+  /** Set if the locks come from a capture. */
   readonly capture?: CaptureOrigin;
 }
 
@@ -61,7 +61,7 @@ export async function openListing(
 ): Promise<ListingSink> {
   switch (options.output) {
     case 'name':
-      // Names hold no tab: it would be escaped.
+      // A tab is a safe separator, because tabs in names are escaped.
       return lineSink(place, (listed) => nameLine(listed, place.withTarget));
     case 'jsonl':
       return lineSink(place, (listed) => lockLine(listed, place.capture?.takenAt));
@@ -77,7 +77,7 @@ export async function openListing(
         nowMs: readAt(place),
         paint: await paintFor(io),
       });
-      // Wide is for all there is: nothing is cut or left out.
+      // Wide output never truncates or hides columns.
       const fitTo = options.output === 'wide' ? undefined : io.columns;
       return new TableSink(place, { ...options, io, columns, fitTo });
     }
@@ -88,7 +88,7 @@ function readAt({ capture }: ListingPlace): () => number {
   return capture === undefined ? () => Date.now() : () => Date.parse(capture.takenAt);
 }
 
-/** With its context it is a name that other commands take. */
+/** Other commands accept the `CONTEXT/NAME` form. */
 function nameLine({ lock, target, context }: ListedLock, withTarget: TargetWord | false): string {
   if (withTarget === false) return lock.ref.name;
   return withTarget === 'context' && context !== undefined
@@ -110,7 +110,7 @@ function lineSink(place: ListingPlace, form: (lock: ListedLock) => string): List
   };
 }
 
-/** One JSON document, written while the locks arrive. Cut off, it is not valid: that is the point. */
+/** Streams one JSON document. An interrupted listing deliberately leaves invalid JSON. */
 function documentSink({ writer, progress, capture }: ListingPlace): ListingSink {
   const origin = capture === undefined ? '' : `"capture":${toJsonLine(capture)},`;
   let before = `{"schemaVersion":${schemaVersion},${origin}"locks":[\n  `;
@@ -132,20 +132,20 @@ function documentSink({ writer, progress, capture }: ListingPlace): ListingSink 
 
 const pageRows = 200;
 const pageWaitMs = 500;
-/** Of several targets the next may have longer names: wait for it, within reason. */
+/** Wait longer with several targets, because the next one may have longer names. */
 const pageWaitOfSeveralMs = 2500;
 
 interface TableForm {
   readonly headers: boolean;
   readonly io: Io;
   readonly columns: readonly Column<ListedLock>[];
-  /** Undefined: as wide as it gets. */
+  /** The maximum width. Undefined for no limit. */
   readonly fitTo: number | undefined;
 }
 
 /**
- * Holds back the first page of each target to learn the widths, those of quick targets as one;
- * afterwards each row goes out as it comes.
+ * Buffers the first page of each target to compute the column widths. Fast targets share one page.
+ * Later rows are written as they arrive.
  */
 class TableSink implements ListingSink {
   readonly #place: ListingPlace;
@@ -190,7 +190,7 @@ class TableSink implements ListingSink {
     return nothing();
   }
 
-  /** One write, so that no later row can come between the rows held back. */
+  /** Uses one write, so that later rows cannot interleave with the buffered ones. */
   async flush(): Promise<void> {
     clearTimeout(this.#timer);
     [this.#timer, this.#holding] = [undefined, false];
