@@ -2,7 +2,7 @@
 import type { History, HistoryEvent, HistoryHeader } from '../domain/run/event.ts';
 
 type Unnumbered<E> = E extends HistoryEvent ? Omit<E, 'seq' | 'atNs'> & { atNs?: bigint } : never;
-/** An event without its number. Without `atNs` it gets the moment of recording. */
+/** An event without `seq`. `atNs` defaults to the time of recording. */
 export type NewEvent = Unnumbered<HistoryEvent>;
 
 export class Recorder {
@@ -10,7 +10,7 @@ export class Recorder {
   readonly #originNs: bigint;
   readonly #events: HistoryEvent[] = [];
 
-  /** @param originNs monotonic ns (process.hrtime) that count as the begin of the run */
+  /** @param originNs the start of the run in monotonic ns (process.hrtime) */
   constructor(header: Omit<HistoryHeader, 'schemaVersion' | 'kind'>, originNs: bigint) {
     this.#header = { schemaVersion: 1, kind: 'header', ...header };
     this.#originNs = originNs;
@@ -27,17 +27,17 @@ export class Recorder {
     return process.hrtime.bigint() - this.#originNs;
   }
 
-  /** A stamp of any process on this host's monotonic clock, as ns since the run began. */
+  /** Converts a monotonic timestamp from any local process to ns since the run began. */
   toRunNs(monotonicNs: string | bigint): bigint {
     return BigInt(monotonicNs) - this.#originNs;
   }
 
-  /** Milliseconds since the first event, for reports: pictures and checkers count from there as well. */
+  /** Milliseconds since the first event, for reports. Diagrams and checkers use the same origin. */
   reportMs(atNs = this.nowNs()): number {
     return Math.round(Number(atNs - this.#firstNs) / 1e4) / 100;
   }
 
-  /** The instant of a report's time on this host's monotonic clock. */
+  /** Converts a report time to this host's monotonic clock. */
   monotonicNs(reportMs: number): bigint {
     return this.#originNs + this.#firstNs + BigInt(Math.round(reportMs * 1e6));
   }

@@ -7,7 +7,7 @@ import { makeFolder } from '../platform/files/make-folder.ts';
 /** PEM files. */
 export interface LabCertificates {
   readonly caFile: string;
-  /** For 127.0.0.1, ::1 and localhost; good for servers and for clients. */
+  /** Valid for 127.0.0.1, ::1 and localhost, as a server or client certificate. */
   readonly certFile: string;
   readonly keyFile: string;
 }

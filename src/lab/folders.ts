@@ -1,4 +1,4 @@
-/** Where the lab keeps things: unpacked servers, records of running labs, and their data. */
+/** Locations of unpacked servers, lab records and lab data. */
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { freemem, homedir, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
@@ -17,15 +17,14 @@ export function recordsFolder(env: Environment): string {
   return join(state, 'fencepost', 'labs');
 }
 
-/** Ports taken by labs of this user, one file each, whatever their state folder. */
+/** Port reservations, one file each. Shared by all of this user's state folders. */
 export function portsFolder(): string {
   return join(tmpdir(), `fencepost-ports-${String(userInfo().uid)}`);
 }
 
-/** The folder of every lab is called so. */
 export const labFolderPrefix = 'fencepost-lab-';
 const inMemory = '/dev/shm';
-/** etcd allocates 128 MB a member before its first write. */
+/** etcd allocates 128 MB per member before its first write. */
 const roomWantedBytes = 1024 ** 3;
 
 /**
@@ -38,12 +37,15 @@ export function makeLabFolder(holdsPrograms = false): string {
   return mkdtempSync(join(parent, labFolderPrefix));
 }
 
-/** Where folders of labs may be. */
+/** The directories that may contain lab folders. */
 export function labFolderParents(): readonly string[] {
   return [inMemory, tmpdir()];
 }
 
-/** Removes a lab's folder. @throws {InternalError} for any folder that is not one */
+/**
+ * Removes a lab's folder.
+ * @throws {InternalError} if it is not a lab folder
+ */
 export function removeLabFolder(folder: string): void {
   if (!basename(folder).startsWith(labFolderPrefix)) {
     throw new InternalError(`"${folder}" is not the folder of a lab`, { code: 'not-a-lab-folder' });

@@ -1,4 +1,4 @@
-/** Ends processes of a lab for good, and only those: by identity, or by the lab folder they write to. */
+/** Kills only a lab's own processes, found by identity or by the folder they write to. */
 import { readFileSync, readlinkSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,21 +14,21 @@ import { removeSharedMemory } from './shared-memory.ts';
 const reader = openProcessReader();
 const killDeadlineMs = 10_000;
 
-/** Whether that very process still runs. A zombie does not. */
+/** Whether this exact process is still running. Zombies are not running. */
 export async function isRunning(identity: ProcessIdentity): Promise<boolean> {
   const facts = await reader.read(identity.pid);
   return facts?.startTime === identity.startTime && facts.state !== 'Z';
 }
 
-/** The identity of a live process; undefined when there is none of that number. */
+/** Returns a process's identity, or undefined if the pid does not exist. */
 export async function identify(pid: number): Promise<ProcessIdentity | undefined> {
   const facts = await reader.read(pid);
   return facts && { pid, startTime: facts.startTime };
 }
 
 /**
- * Sends SIGKILL to the process group that this leader started: stopped members die without being
- * resumed. Members that outlived their leader die too, unless its number was given away since.
+ * Sends SIGKILL to the leader's process group without resuming stopped members. Also kills members
+ * that outlived the leader, unless its pid has been reused.
  */
 export async function killGroup(leader: ProcessIdentity): Promise<void> {
   // 0 means the caller's own group to kill(2), and foreign groups to a container's /proc.
@@ -65,9 +65,9 @@ async function anythingLeft(groups: readonly ProcessIdentity[], folder: string):
 }
 
 /**
- * Processes that write their standard output into the folder, as every server of a lab does. It
- * finds a server whose starter was killed before it could write the pid down, and leaves alone a
- * person's shell that merely stands in the folder. Linux only; elsewhere empty.
+ * Returns the processes whose stdout is in the folder, as is every lab server's. This finds servers
+ * whose pid was never recorded, but not a shell whose working directory is the folder. Returns an
+ * empty list except on Linux.
  */
 export async function processesOf(folder: string): Promise<readonly ProcessFacts[]> {
   if (process.platform !== 'linux') return [];
@@ -98,7 +98,7 @@ function standardOutput(pid: string): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/fd/1`);
   } catch {
-    // Ended in between, a zombie, or another user's process.
+    // The process has exited, is a zombie, or belongs to another user.
     return undefined;
   }
 }
@@ -107,6 +107,6 @@ function killNow(facts: ProcessFacts): void {
   try {
     process.kill(facts.pid, 'SIGKILL');
   } catch {
-    // ESRCH: it ended by itself in between. EPERM: not ours, so not to be killed by us.
+    // ESRCH: the process has already exited. EPERM: it belongs to another user.
   }
 }

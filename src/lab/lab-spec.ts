@@ -1,4 +1,4 @@
-/** Reads what a person asks for (`redis`, `--members 3`, `--option k=v`) into a LabSpec. */
+/** Parses command-line arguments (`redis`, `--members 3`, `--option k=v`) into a LabSpec. */
 import { UsageError } from '../domain/errors.ts';
 import { nearestName } from '../domain/nearest.ts';
 import type { LabSpec } from './lab.ts';
@@ -98,7 +98,7 @@ function parseOption(recipe: LabRecipe, text: string): readonly [name: string, v
 
 const secretOption = /pass|auth$|^user$|digest/i;
 
-/** The spec as it may be printed: values of options that carry passwords are blotted out. */
+/** Returns the spec with password options redacted. */
 export function printableSpec(spec: LabSpec): LabSpec {
   const shown = Object.entries(spec.options).map(([name, value]): [string, string] => [
     name,

@@ -1,4 +1,4 @@
-/** What runs: every lab of this user with the state of its servers; and which of them to take down. */
+/** Reports the status of this user's labs, and selects and stops labs. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../domain/errors.ts';
 import { nearestName } from '../domain/nearest.ts';
@@ -46,10 +46,11 @@ async function statusOf(record: LabRecord, now: Date): Promise<LabStatus> {
 }
 
 /**
- * Which labs are meant: the one of this id; without an id the only one, or with `all` every one that
- * was started by `lab up`. Those of a run end with the run and are stopped by id only. Touches nothing.
- * @returns their ids
- * @throws {UsageError} `unknown-lab`, or `which-lab` when several run and none was named
+ * Selects the lab with this ID. Without an ID, selects the only lab started by `lab up`, or all of
+ * them with `all`. A run's labs end with the run and can be selected only by ID. Has no side
+ * effects.
+ * @returns the lab IDs
+ * @throws {UsageError} `unknown-lab`, or `which-lab` if several are running and none was named
  */
 export async function chooseLabs(
   env: Environment,
@@ -67,9 +68,8 @@ export async function chooseLabs(
 }
 
 /**
- * Stops these labs and removes them. One that is being started is waited for: removed under its
- * starter, it could leave a server.
- * @returns the ids of what was stopped
+ * Stops and removes labs. Waits for a lab that is still starting, to avoid leaking a server.
+ * @returns the IDs of the stopped labs
  */
 export async function stopLabs(
   env: Environment,
@@ -80,7 +80,7 @@ export async function stopLabs(
   for (const id of ids) {
     const file = recordFile(env, id);
     const record = await whenStarted(file, signal);
-    // Its start failed meanwhile, which removes it.
+    // The lab failed to start and has already been removed.
     if (record === undefined) continue;
     await removeLab(file, record);
     stopped.push(id);

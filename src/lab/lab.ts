@@ -1,4 +1,4 @@
-/** Throwaway servers: what can be started and what a running lab looks like. */
+/** Types for specifying and controlling temporary servers. */
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 
 export interface LabSpec {
@@ -30,7 +30,7 @@ export interface LabInfo {
   readonly target: string;
   readonly servers: readonly LabServer[];
   readonly startedAt: string;
-  /** Process whose end ends the lab; undefined for `lab up`, which outlives its command. */
+  /** The lab stops when this process exits. Undefined for `lab up`, which outlives its command. */
   readonly ownerPid: number | undefined;
 }
 
@@ -38,8 +38,8 @@ export interface Lab extends LabInfo {
   /** Holds data and logs; removed by `stop`. */
   readonly folder: string;
   /**
-   * Binds a process group (a worker's) to the lab: it gets SIGKILL when the lab ends, also when this
-   * program is killed, and also when it is stopped. Recorded before this returns.
+   * Registers a worker's process group to receive SIGKILL when the lab ends, even if this program
+   * is killed or the group is stopped. The group is recorded before this returns.
    */
   adopt(leader: ProcessIdentity): void;
   /** Kills one server (SIGKILL) and leaves its data. */

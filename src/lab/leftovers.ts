@@ -1,6 +1,6 @@
 /**
- * Lab folders that no record of this user leads to: their starter was killed before it wrote one,
- * or the record lies in a state folder that is not ours or is gone. Each folder notes who made it.
+ * Removes lab folders that have no known record: the starter was killed before writing it, or its
+ * state folder is different or deleted. A note in each folder identifies the starter.
  */
 import {
   existsSync,
@@ -29,16 +29,19 @@ const noteShape = z.object({ starter: identityShape, record: z.string(), pids: z
 
 type Note = z.infer<typeof noteShape>;
 
-/** A folder without a note is as young as this at most, or its maker died before writing it. */
+/** If an older folder has no note, its starter died before writing one. */
 const noteWithinMs = 60_000;
 
-/** Notes down whose folder it is, right after it was made. */
+/** Records the starter. Call immediately after creating the folder. */
 export function noteStarter(folder: string, starter: ProcessIdentity, record: string): void {
   const note = { starter, record, pids: pidNamespace() } satisfies Note;
   writeFileSync(noteFile(folder), JSON.stringify(note), { mode: 0o600 });
 }
 
-/** Removes every lab, recorded or not, whose run or starter was killed. @returns a line for each */
+/**
+ * Removes every lab, recorded or not, whose run or starter was killed.
+ * @returns one message per lab
+ */
 export async function tidyLabs(env: Environment): Promise<readonly string[]> {
   const abandoned = await removeAbandonedLabs(env);
   const folders = await removeLeftovers(env);
@@ -49,9 +52,9 @@ export async function tidyLabs(env: Environment): Promise<readonly string[]> {
 }
 
 /**
- * Removes what killed starters left: the folder, and every process that still writes into it.
- * A lab with a living starter, owner or (from another state folder) server is left alone.
- * @returns the folders removed
+ * Removes the folders of killed starters and kills the processes that write to them. Skips labs
+ * with a running starter, owner or (for another state folder) server.
+ * @returns the removed folders
  */
 async function removeLeftovers(env: Environment): Promise<readonly string[]> {
   const recorded = new Set(listRecords(env).map(({ folder }) => folder));
@@ -74,17 +77,17 @@ async function removeIfLeft(folder: string): Promise<boolean> {
   return true;
 }
 
-/** Without a note nothing tells whose it is: it may be young, or made by another version. */
+/** A folder without a note may be new, or created by another version. */
 async function mayBeInUse(folder: string): Promise<boolean> {
   const ageMs = Date.now() - (madeAtMs(folder) ?? Date.now());
   return ageMs < noteWithinMs || (await processesOf(folder)).length > 0;
 }
 
 async function isKept(folder: string, note: Note): Promise<boolean> {
-  // Process numbers of another container say nothing here.
+  // Pids from another container are meaningless here.
   if (note.pids !== pidNamespace() || (await isRunning(note.starter))) return true;
   const record = readRecord(note.record);
-  // A record that another version wrote is that version's to remove.
+  // Leave records written by another version for that version to remove.
   if (record?.folder !== folder) return record === undefined && existsSync(note.record);
   const keepers = record.owner === undefined ? record.servers : [record.owner];
   for (const each of keepers) if (await isRunning(each)) return true;
@@ -104,7 +107,7 @@ function namesIn(folder: string): readonly string[] {
   try {
     return readdirSync(folder);
   } catch {
-    // No such place on this system (/dev/shm on macOS): nothing lies there.
+    // The directory does not exist (/dev/shm on macOS).
     return [];
   }
 }
@@ -114,7 +117,7 @@ function isOwnFolder(path: string): boolean {
     const stat = lstatSync(path);
     return stat.isDirectory() && stat.uid === userInfo().uid;
   } catch {
-    // Removed in between.
+    // Removed concurrently.
     return false;
   }
 }
@@ -123,7 +126,7 @@ function madeAtMs(folder: string): number | undefined {
   try {
     return lstatSync(folder).mtimeMs;
   } catch {
-    // Removed in between.
+    // Removed concurrently.
     return undefined;
   }
 }
@@ -132,7 +135,7 @@ function readNote(folder: string): Note | undefined {
   try {
     return noteShape.safeParse(JSON.parse(readFileSync(noteFile(folder), 'utf8'))).data;
   } catch {
-    // None yet, or cut short by the kill.
+    // The note is not written yet, or was truncated by the kill.
     return undefined;
   }
 }
@@ -141,7 +144,7 @@ function noteFile(folder: string): string {
   return join(folder, 'starter.json');
 }
 
-/** Names the space in which process numbers mean something; the same everywhere but on Linux. */
+/** Identifies the PID namespace. Returns a constant except on Linux. */
 function pidNamespace(): string {
   try {
     return readlinkSync('/proc/self/ns/pid');

@@ -1,4 +1,4 @@
-/** What a lab will start: the plan of each server, made by its system's recipe. */
+/** The startup plan for a lab's servers, created by the system's recipe. */
 import type { Environment } from './folders.ts';
 import type { LabCertificates } from './certificates.ts';
 import type { LabSpec } from './lab.ts';
@@ -21,11 +21,10 @@ export interface ServerPlan {
   readonly files: Readonly<Record<string, string>>;
   /** The user that runs the server and owns its files. Defaults to the current user. */
   readonly account?: Account | undefined;
-  /** Whether it serves now. May reject: that means not yet. */
+  /** Whether the server is ready. A rejection means not yet. */
   readonly isReady: () => Promise<boolean>;
   /**
-   * Needed where a member that lost its data must be announced to the others; returns the
-   * arguments of that start.
+   * Announces a member that lost its data to its peers, if required. Returns its start arguments.
    */
   readonly rejoinEmpty?: (livingPorts: readonly number[]) => Promise<readonly string[]>;
 }
@@ -33,19 +32,21 @@ export interface ServerPlan {
 export interface LabPlan {
   readonly target: string;
   readonly servers: readonly ServerPlan[];
-  /** Once, when every server serves: makes one cluster of them. */
+  /** Forms the cluster. Called once, after all servers are ready. */
   readonly join?: () => Promise<void>;
-  /** Whether they serve together (replicas in step, sentinels agreed). May reject: not yet. */
+  /**
+   * Whether the cluster is ready (replicas in sync, sentinels agree). A rejection means not yet.
+   */
   readonly isTogether?: () => Promise<boolean>;
 }
 
-/** What a plan is made from. */
+/** The inputs to a plan. */
 export interface LabDeployment {
   readonly id: string;
   readonly folder: string;
   readonly spec: LabSpec;
   readonly env: Environment;
-  /** A port of this lab's own, and those at fixed distances above it. */
+  /** Reserves a port for this lab, plus the ports at the given offsets. */
   readonly port: (...alsoAt: readonly number[]) => Promise<number>;
   /** Certificates of this lab; undefined without TLS. */
   readonly tls: LabCertificates | undefined;

@@ -1,7 +1,7 @@
 /**
- * Ports for labs. They lie below the range from which the system takes client ports: a client that
- * re-connects to a killed server could otherwise get that very port as its own and keep it. A port
- * stays reserved while its lab lives, also while its server is down.
+ * Lab ports are below the ephemeral range. Otherwise a client reconnecting to a killed server could
+ * be assigned the server's port and keep it. A port stays reserved for the lab's lifetime, even
+ * while its server is down.
  */
 import { readFileSync, rmSync, existsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -16,9 +16,9 @@ const highest = 32_000;
 const attempts = 200;
 
 /**
- * Reserves one port on 127.0.0.1 for the lab in `labFolder`, and with it those that lie so much
- * above it as `alsoAt` says: in the same range, or a client could hold one of them.
- * @returns them all, the port itself first
+ * Reserves a port on 127.0.0.1 for the lab in `labFolder`, plus the ports at the offsets `alsoAt`.
+ * All are in the lab range, so that no client is assigned one.
+ * @returns the reserved ports, base port first
  */
 export async function reservePorts(
   labFolder: string,
@@ -37,7 +37,7 @@ export async function reservePorts(
   });
 }
 
-/** All of them, or none. */
+/** Reserves all of the ports or none. */
 async function reserveAll(ports: readonly number[], labFolder: string): Promise<boolean> {
   const claimed: number[] = [];
   for (const port of ports) {
@@ -49,7 +49,7 @@ async function reserveAll(ports: readonly number[], labFolder: string): Promise<
   return true;
 }
 
-/** Gives ports back. Idempotent. */
+/** Releases port reservations. Idempotent. */
 export function releasePorts(ports: readonly number[]): void {
   for (const port of ports) rmSync(join(portsFolder(), String(port)), { force: true });
 }
@@ -60,7 +60,7 @@ function claim(port: number, labFolder: string): boolean {
     writeFileSync(file, labFolder, { flag: 'wx', mode: 0o600 });
     return true;
   } catch {
-    // Taken, maybe by a lab that was removed by hand: then the next draw of this port finds it free.
+    // Already reserved. If that lab was removed manually, free the port for a later attempt.
     if (!existsSync(readOr(file, labFolder))) rmSync(file, { force: true });
     return false;
   }
@@ -70,7 +70,7 @@ function readOr(file: string, fallback: string): string {
   try {
     return readFileSync(file, 'utf8') || fallback;
   } catch {
-    // Given back in between.
+    // Released concurrently.
     return fallback;
   }
 }

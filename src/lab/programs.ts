@@ -5,11 +5,11 @@ import { TargetError, UsageError } from '../domain/errors.ts';
 import { cacheFolder, type Environment } from './folders.ts';
 import { runProgram } from './install/run-program.ts';
 
-/** A program to spawn, and what its environment must hold beside the usual. */
+/** A program to spawn, with its additional environment variables. */
 export interface Program {
   readonly file: string;
   readonly env: Readonly<Record<string, string>>;
-  /** The environment variable that led to it, or `installed` when unpacked by us. */
+  /** The environment variable that located it, or `installed` if fencepost unpacked it. */
   readonly from: string;
   /** Root of the unpacked packages, for a program that needs their data files. */
   readonly tree?: string;
@@ -29,7 +29,7 @@ function platformName(): string {
   return `${system}-${release['VERSION_ID'] ?? 'rolling'}-${process.arch}`;
 }
 
-/** Fields of /etc/os-release; empty where there is none. */
+/** Returns the fields of /etc/os-release, or an empty object if it is missing. */
 export function readOsRelease(): Readonly<Record<string, string>> {
   const file = '/etc/os-release';
   if (!existsSync(file)) return {};
@@ -37,7 +37,7 @@ export function readOsRelease(): Readonly<Record<string, string>> {
   return Object.fromEntries([...lines].map(([, name, value]) => [name ?? '', value ?? '']));
 }
 
-/** What runs a system; throws when it is not there. @throws {TargetError} `lab-server-missing` */
+/** @throws {TargetError} `lab-server-missing` if the program was not found */
 export function requireProgram<T>(found: T | undefined, what: string, install: string): T {
   if (found !== undefined) return found;
   throw new TargetError(`${what} is not installed`, {
@@ -98,7 +98,7 @@ export function libraryPath(root: string): Record<string, string> {
   return folders.length === 0 ? {} : { LD_LIBRARY_PATH: folders.join(':') };
 }
 
-/** The first executable of that name on PATH. Ours do not count: they need more than their file. */
+/** Finds an executable on PATH. Skips unpacked programs, which require extra setup. */
 export function findOnPath(env: Environment, name: string): string | undefined {
   const ours = join(cacheFolder(env), 'servers', sep);
   return (env['PATH'] ?? '')
@@ -113,7 +113,7 @@ export function isExecutable(file: string): boolean {
     accessSync(file, constants.X_OK);
     return true;
   } catch {
-    // Not there, a dangling link, or not executable: all the same to a search.
+    // The file is missing, a dangling link, or not executable.
     return false;
   }
 }

@@ -1,22 +1,21 @@
 /**
- * A small program beside every lab that belongs to a run. When the run is gone, however it ended,
- * it kills the servers and the workers that the run noted down (stopped ones too, without resuming
- * them: a resumed orphan would write) and removes the lab.
+ * Cleans up a run's lab after the run exits for any reason. Kills the servers and registered
+ * workers, then removes the lab. Stopped workers are not resumed, because they would write.
  *
- * Usage: node reaper.js RECORD_FILE, with standard input a pipe from the owner.
+ * Usage: node reaper.js RECORD_FILE, with stdin piped from the owner.
  */
 import { existsSync } from 'node:fs';
 import { isRunning } from './kill.ts';
 import { readRecord, removeLab } from './records.ts';
 
-/** The pipe tells of the owner's end; this is for a pipe that something else keeps open. */
+/** The pipe closes when the owner exits. Polling covers a pipe held open by another process. */
 const pollIntervalMs = 2000;
-/** Once the pipe is closed the owner is about to be gone: its files close before it ends. */
+/** The interval after the pipe closes, which happens just before the owner exits. */
 const pollSoonMs = 50;
 
 async function main(file: string): Promise<void> {
   process.title = 'fencepost-reaper';
-  // Ctrl-C and a closing terminal are for the owner, which stops the lab itself.
+  // The owner handles Ctrl-C and hangups, and stops the lab itself.
   for (const name of ['SIGINT', 'SIGHUP'] as const) process.on(name, () => undefined);
   let wake = (): void => undefined;
   let pauseMs = pollIntervalMs;
@@ -26,7 +25,7 @@ async function main(file: string): Promise<void> {
   });
   let record = readRecord(file);
   for (;;) {
-    // A record that is gone may have been removed with its state folder: the lab is still there.
+    // The lab may still exist if the record was deleted along with its state folder.
     record = readRecord(file) ?? record;
     if (record === undefined || !(existsSync(file) || existsSync(record.folder))) return;
     if (record.owner !== undefined && !(await isRunning(record.owner))) {

@@ -1,6 +1,6 @@
 /**
- * Records of labs: one JSON file each in the user's state folder, so that other commands (and the
- * next one after a crash) find what runs. Removing a lab is the same whoever does it.
+ * Each lab has a JSON record in the user's state folder, so that other commands can find it, even
+ * after a crash. All callers share the same removal code.
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -21,7 +21,7 @@ const recordShape = z.object({
   spec: z.object({
     system: z.string().regex(/^[\w-]+$/),
     members: z.int().positive(),
-    // Absent in records of versions before there was TLS.
+    // Absent in older records.
     tls: z.boolean().default(false),
     options: z.record(z.string(), z.string()),
   }),
@@ -30,7 +30,7 @@ const recordShape = z.object({
   startedAt: z.string(),
   /** Absent for a lab that outlives its command. */
   owner: identityShape.optional(),
-  /** Who is starting it; absent once every server serves. */
+  /** The starting process. Absent once all servers are ready. */
   starting: identityShape.optional(),
   ports: z.array(z.int()),
   servers: z.array(
@@ -49,12 +49,11 @@ const recordShape = z.object({
 
 export type LabRecord = Readonly<z.infer<typeof recordShape>>;
 
-/** Where the record of a lab is. */
 export function recordFile(env: Environment, id: string): string {
   return join(recordsFolder(env), `${id}.json`);
 }
 
-/** Writes the record in one step: a reader sees the old one or the new one. */
+/** Writes the record atomically. */
 export function writeRecord(file: string, record: LabRecord): void {
   makeFolder(dirname(file), 0o700);
   // No fsync: a lab does not survive a reboot.
@@ -64,13 +63,13 @@ export function writeRecord(file: string, record: LabRecord): void {
   });
 }
 
-/** The record in a file; undefined when it is gone or is not a record. */
+/** Returns undefined if the file is missing or invalid. */
 export function readRecord(file: string): LabRecord | undefined {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
   } catch {
-    // Its lab was removed in between.
+    // The lab was removed concurrently.
     return undefined;
   }
   return parseRecord(text);
@@ -80,7 +79,7 @@ function parseRecord(text: string): LabRecord | undefined {
   try {
     return recordShape.safeParse(JSON.parse(text)).data;
   } catch {
-    // Not JSON: not written by us.
+    // Not JSON, so fencepost did not write it.
     return undefined;
   }
 }
@@ -95,7 +94,7 @@ export function listRecords(env: Environment): readonly LabRecord[] {
     .sort((a, b) => a.startedAt.localeCompare(b.startedAt));
 }
 
-/** A record without what only the lab itself needs. */
+/** Returns the record without its internal fields. */
 export function describeRecord(record: LabRecord): LabInfo {
   const { id, spec, target, servers, startedAt, owner } = record;
   return {
@@ -109,13 +108,13 @@ export function describeRecord(record: LabRecord): LabInfo {
 }
 
 /**
- * Kills the lab's processes, the workers that its run noted down among them, and removes its folder,
- * its ports and its record. Idempotent, and safe to be done by two at once.
+ * Kills the lab's servers and registered workers, and removes its folder, port reservations and
+ * record. Idempotent and safe to call concurrently.
  */
 export async function removeLab(file: string, record: LabRecord): Promise<void> {
   // Servers may have been started since the record was read.
   const servers = [...record.servers, ...(readRecord(file)?.servers ?? [])];
-  // Workers first: they must never see their servers go, and a stopped one must not be resumed.
+  // Kill workers first, so that they never see the servers fail. Do not resume stopped workers.
   const groups = [...adoptedProcesses(record.folder), ...servers];
   await killLabProcesses(groups, record.folder);
   removeLabFolder(record.folder);
@@ -123,7 +122,7 @@ export async function removeLab(file: string, record: LabRecord): Promise<void> 
   rmSync(file, { force: true });
 }
 
-/** Removes labs whose run or starter was killed, and records of labs that a reboot took away. */
+/** Removes labs whose run or starter was killed, and records of labs lost in a reboot. */
 export async function removeAbandonedLabs(env: Environment): Promise<readonly LabRecord[]> {
   const removed: LabRecord[] = [];
   for (const record of listRecords(env)) {
@@ -149,8 +148,8 @@ async function isOver(file: string, record: LabRecord): Promise<boolean> {
 }
 
 /**
- * Whether nobody keeps a lab any more. `seen` is its record as it was read: a starter that has
- * ended since may have finished its work first, which its last record tells.
+ * Whether the lab's owner or starter has died. Rereads the record, because the starter may have
+ * finished normally since `seen` was read.
  */
 export async function isAbandoned(file: string, seen: LabRecord): Promise<boolean> {
   const keeper = keeperOf(seen);
@@ -159,7 +158,7 @@ export async function isAbandoned(file: string, seen: LabRecord): Promise<boolea
   return last !== undefined && keeperOf(last)?.pid === keeper.pid;
 }
 
-/** Whose end is the lab's end; undefined once a lab that outlives its command serves. */
+/** The process whose exit ends the lab. Undefined once a lab without an owner is ready. */
 function keeperOf(record: LabRecord): ProcessIdentity | undefined {
   return record.owner ?? record.starting;
 }
@@ -173,7 +172,7 @@ function processesFile(folder: string): string {
   return join(folder, 'processes');
 }
 
-/** The groups noted down. A last line without its end was cut by a crash and is left out. */
+/** Returns the registered groups. Ignores a last line that a crash left unterminated. */
 export function adoptedProcesses(folder: string): readonly ProcessIdentity[] {
   const file = processesFile(folder);
   if (!existsSync(file)) return [];

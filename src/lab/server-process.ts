@@ -1,4 +1,4 @@
-/** One server of a lab as a process: spawn it, wait until it serves, tell why it did not. */
+/** Spawns a lab server, waits for readiness and reports startup failures. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import {
   chmodSync,
@@ -20,12 +20,12 @@ import { makeFolder } from '../platform/files/make-folder.ts';
 const readyDeadlineMs = 45_000;
 const pollMs = 25;
 
-/** The server ended because another program took its port: worth another try with other ports. */
+/** The server exited because its port was in use. Retry with other ports. */
 export class PortTaken extends TargetError {}
 
 /**
- * Starts the server detached, in its own process group and with its log in a file, so that neither
- * Ctrl-C nor the end of this program reaches it.
+ * Starts the server in its own process group and logs to a file, so that it survives Ctrl-C and
+ * this program's exit.
  */
 export function spawnServer(
   plan: ServerPlan,
@@ -45,7 +45,7 @@ export function spawnServer(
       cwd: dirname(plan.logFile),
       detached: true,
       ...plan.account,
-      // Into the lab's folder: that is how a server without a record is found.
+      // Output to the lab folder identifies a server that has no record.
       stdio: ['ignore', log, log],
       env: { PATH: env['PATH'], HOME: env['HOME'], LC_ALL: 'C', ...plan.env },
     });
@@ -61,9 +61,9 @@ export function spawnServer(
 }
 
 /**
- * Resolves when the server serves.
- * @throws {PortTaken} when it ended because its port was taken
- * @throws {TargetError} when it ended or the deadline passed, with the end of its log
+ * Resolves when the server is ready.
+ * @throws {PortTaken} if it exited because its port was in use
+ * @throws {TargetError} with the end of its log, if it exited or timed out
  */
 export async function waitUntilReady(
   plan: ServerPlan,
@@ -75,7 +75,7 @@ export async function waitUntilReady(
     throwIfAborted(signal);
     if (hasEnded(child)) throw notReady(plan, 'exited before it was ready');
     const ready = await plan.isReady().catch(() => false);
-    // Asked again after the answer: it may have come from a stranger on the port of a dead child.
+    // Check again: if the child died, another process may have replied on its port.
     if (ready && !hasEnded(child)) return;
     if (Date.now() > deadline) {
       throw notReady(plan, `was not ready within ${readyDeadlineMs / 1000} s`);
@@ -85,8 +85,8 @@ export async function waitUntilReady(
 }
 
 /**
- * Resolves when the servers serve as one.
- * @throws {TargetError} when they do not in time
+ * Resolves when the servers have formed a cluster.
+ * @throws {TargetError} on timeout
  */
 export async function waitUntilTogether(
   plan: LabPlan,
@@ -113,7 +113,7 @@ function throwIfAborted(signal: AbortSignal | undefined): void {
 /** Resolves when the child has ended and was reaped, so that its ports are free. */
 export function waitForEnd(child: ChildProcess): Promise<void> {
   if (hasEnded(child)) return Promise.resolve();
-  // Unreferenced at the start; this program must not end while it waits here.
+  // The child was unref'd at spawn. Keep the event loop alive while waiting.
   child.ref();
   return new Promise((resolve) => {
     child.once('exit', () => {

@@ -1,4 +1,4 @@
-/** Starts throwaway servers and keeps them: kill one, start it again, stop and remove them all. */
+/** Starts, kills, restarts and removes temporary servers. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
@@ -42,17 +42,17 @@ export interface StartOptions {
    */
   readonly owner?: 'this-process' | 'nobody';
   readonly env?: Environment;
-  /** Gives up starting; what was started is removed. */
+  /** Aborts startup and removes anything already started. */
   readonly signal?: AbortSignal;
 }
 
 const portAttempts = 5;
 
 /**
- * Starts the servers of `spec` on free ports of 127.0.0.1 in a folder of their own and waits until
- * they serve. A port that a stranger took meanwhile is no failure: others are tried.
- * @throws {TargetError} `lab-server-missing` when a server is not installed, `lab-not-ready` (with
- *   the end of the log) when it does not come up; nothing is left behind
+ * Starts the servers of `spec` in a new folder on free ports of 127.0.0.1, and waits until they are
+ * ready. Retries with other ports if one is taken meanwhile. Cleans up on failure.
+ * @throws {TargetError} `lab-server-missing` if a server is not installed, or `lab-not-ready` (with
+ * the end of the log) if it fails to start
  */
 export async function startLab(
   recipe: LabRecipe,
@@ -71,7 +71,7 @@ export async function startLab(
 async function startOnce(recipe: LabRecipe, spec: LabSpec, options: StartOptions): Promise<Lab> {
   const env = options.env ?? process.env;
   const id = `${spec.system}-${randomBytes(3).toString('hex')}`;
-  // First: a lab without its record would be left behind.
+  // Create this first, because a lab without a record would leak.
   makeFolder(recordsFolder(env), 0o700);
   const folder = makeLabFolder(recipe.copiesPrograms?.(env) ?? false);
   const ports: number[] = [];
@@ -108,7 +108,7 @@ async function startOnce(recipe: LabRecipe, spec: LabSpec, options: StartOptions
   }
 }
 
-/** Loaded only here: few labs need it. */
+/** Imported lazily because few labs use TLS. */
 async function certificates(folder: string): Promise<LabCertificates> {
   const { makeCertificates } = await import('./certificates.ts');
   return makeCertificates(folder);
@@ -116,7 +116,7 @@ async function certificates(folder: string): Promise<LabCertificates> {
 
 interface Running {
   readonly child: ChildProcess;
-  /** Undefined when it ended at once; waitUntilReady then tells why. */
+  /** Undefined if the process exited immediately. waitUntilReady reports the cause. */
   readonly identity: ProcessIdentity | undefined;
 }
 
@@ -237,7 +237,7 @@ class RunningLab implements Lab {
     return plan;
   }
 
-  /** False also for a server that somebody else killed. */
+  /** Also false for a server that was killed externally. */
   #isRunning(name: string): boolean {
     const running = this.#running.get(name);
     return running !== undefined && !hasEnded(running.child);
@@ -257,8 +257,8 @@ function unknownServer(name: string, plan: LabPlan): UsageError {
 }
 
 /**
- * Starts the program that removes the lab when this process is gone. Its standard input is a pipe
- * from here, which the system closes at our end, whatever ends us.
+ * Starts the program that removes the lab after this process exits. Its stdin is a pipe that the OS
+ * closes on any kind of exit.
  */
 function startReaper(file: string): ChildProcess {
   const script = fileURLToPath(builtModule('lab/reaper-main.js'));
@@ -274,9 +274,9 @@ function startReaper(file: string): ChildProcess {
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   reaper.unref();
-  // The pipe must not keep us alive either.
+  // The pipe must not keep the event loop alive either.
   if (reaper.stdin instanceof Socket) reaper.stdin.unref();
-  // A pipe that breaks means that the reaper is gone; the next `lab` command does its work.
+  // A broken pipe means that the reaper exited. The next `lab` command cleans up instead.
   reaper.stdin.once('error', () => undefined);
   return reaper;
 }

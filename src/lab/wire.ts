@@ -2,12 +2,12 @@
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 
-/** One question, one deadline: a server that is starting may accept and never answer. */
+/** A server that is starting may accept a connection and never reply. */
 export const requestTimeoutMs = 2000;
 
 /**
- * Sends text and returns what came back, until the server closes or `enough` says so.
- * Rejects when the connection fails or the deadline passes.
+ * Sends text and collects the reply until the server closes or `enough` returns true. Rejects on a
+ * connection error or timeout.
  */
 export function querySocket(
   port: number,
@@ -18,12 +18,12 @@ export function querySocket(
   return new Promise((resolve, reject) => {
     let answer = '';
     const where = { port, host: '127.0.0.1' };
-    // Unverified: it is our own child, and nothing secret but its own password is said.
+    // No verification: the server is our child process, and the only secret is its own password.
     const socket = tls ? connectTls({ ...where, rejectUnauthorized: false }) : connect(where);
     socket.setTimeout(requestTimeoutMs, () => {
       socket.destroy(new Error(`no answer on port ${port} within ${requestTimeoutMs} ms`));
     });
-    // A character a byte: Redis counts bytes.
+    // One character per byte, because Redis lengths are in bytes.
     socket.setEncoding('latin1').on('data', (part: string) => {
       answer += part;
       if (enough(answer)) socket.end();

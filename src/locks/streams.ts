@@ -1,8 +1,8 @@
-/** Streams that a listing is made of: pages read ahead, and the items of pages. */
+/** Stream helpers that prefetch and flatten the pages of a listing. */
 
 /**
- * One item at a time, from pages fetched when the one before is used up. Written by hand because an
- * async generator costs several promises an item, which shows at a million items.
+ * Yields the items of each page, fetching pages on demand. Avoids an async generator, whose several
+ * promises per item are measurable at a million items.
  */
 export function flatten<T>(pages: AsyncGenerator<readonly T[]>): AsyncIterable<T> {
   return { [Symbol.asyncIterator]: () => iterate(pages) };
@@ -34,7 +34,7 @@ function iterate<T>(pages: AsyncGenerator<readonly T[]>): AsyncIterator<T> {
   };
 }
 
-/** The same items; the next one is worked out while the reader is busy with this one. */
+/** Prefetches the next item while the caller processes the current one. */
 export async function* ahead<T>(items: AsyncGenerator<T>): AsyncGenerator<T> {
   let next = items.next();
   try {
@@ -45,7 +45,7 @@ export async function* ahead<T>(items: AsyncGenerator<T>): AsyncGenerator<T> {
       yield item.value;
     }
   } finally {
-    // The reader stopped early, or it failed: what is still on its way is not needed.
+    // The caller stopped early or failed, so discard the pending item.
     next.catch(() => undefined);
     items.return(undefined).catch(() => undefined);
   }

@@ -1,10 +1,10 @@
-/** One GET of what a server tells about itself over HTTP, beside its own protocol. */
+/** A GET request to a server's HTTP status endpoint. */
 import { request as clearRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import type { SecureContextOptions } from 'node:tls';
 import type { Endpoint } from '../domain/target.ts';
 
-/** What it takes to trust the server, and to be trusted by it. */
+/** TLS settings for server verification and client authentication. */
 export type HttpTls = Pick<SecureContextOptions, 'ca' | 'key' | 'cert'> & {
   readonly servername?: string;
 };
@@ -12,13 +12,13 @@ export type HttpTls = Pick<SecureContextOptions, 'ca' | 'key' | 'cert'> & {
 export interface HttpLimits {
   readonly timeoutMs: number;
   readonly maxBodyBytes: number;
-  /** Undefined: in clear text. */
+  /** If undefined, plain HTTP is used. */
   readonly tls?: HttpTls | undefined;
 }
 
 /**
- * The body as text.
- * @throws {Error} anything but HTTP 200, no answer in time, a body that is too large or cut off
+ * Returns the body as text.
+ * @throws {Error} for a status other than 200, a timeout, or an oversized or truncated body
  */
 export function httpGet(
   { host, port }: Endpoint,
@@ -41,7 +41,7 @@ export function httpGet(
         if (size > maxBodyBytes) call.destroy(new Error('response too large'));
         else chunks.push(chunk);
       });
-      // Without it a connection that ends within the body would leave the caller waiting for ever.
+      // Without this, a connection that closes mid-body would hang the caller.
       reply.on('error', reject);
       reply.on('end', () => {
         resolve(Buffer.concat(chunks).toString('utf8'));

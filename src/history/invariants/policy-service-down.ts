@@ -1,12 +1,13 @@
 /**
- * What workers do while they cannot reach the lock service: `refuse` lets nothing count that has no
- * grant in force; `degrade` lets work go on, guarded by the resource alone, and tells for how long.
+ * Checks worker behavior while the lock service is unreachable. `refuse` forbids accepted work
+ * without a valid grant. `degrade` allows work guarded only by the resource, and reports its
+ * duration.
  */
 import { count, formatNs, type Findings } from './conclude.ts';
 import type { Attempt, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
 import { isBusy } from './false-busy.ts';
 
-/** A stretch in which the service was out of reach: of one worker, or of all. */
+/** A period in which one worker, or all workers, could not reach the service. */
 interface Outage {
   readonly worker: string | undefined;
   readonly fromNs: number;
@@ -82,7 +83,7 @@ function isWithoutAnswer(one: Operation): boolean {
   return one.outcome !== 'ok' && !isBusy(one);
 }
 
-/** Begun while its worker could know that the lock was its own. */
+/** Whether the operation started while its worker had a valid grant. */
 function hasGrant({ grant, startNs }: Operation): boolean {
   return grant !== undefined && startNs >= grant.grantedNs && startNs <= grant.endNs;
 }

@@ -1,26 +1,26 @@
 /**
- * How workers wait for a lock, held against what is declared: whether and how long, how many at once,
- * and whether there is time left for the work once it is theirs. A slow answer looks like a wait: only
- * what met another holder can be one, and only what takes longer than any request surely is.
+ * Checks waiting against the declared policy: wait time, number of waiters, and time left for the
+ * work. A slow reply looks like a wait. An acquire is a possible wait only if it met another
+ * holder, and a definite wait only if it outlasted the request timeout.
  */
 import { count, formatNs, type Findings } from './conclude.ts';
 import { isBusy } from './false-busy.ts';
 import type { Attempt, Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
 import { bothSeqs, lastSeq } from './witness.ts';
 
-/** A request is usually answered by then. */
+/** Most replies arrive within this time. */
 const promptNs = 250e6;
-/** One request may take as long: clients give it up then. */
+/** The longest a single request can take before clients time out. */
 const requestNs = 2e9;
 /** A request this soon after a release may have been triggered by it. */
 const herdNs = 100e6;
 
-/** An acquire that found the lock busy: refused, or held up while somebody else had it. */
+/** An acquire that was refused, or delayed while another worker held the lock. */
 interface Try {
   readonly operation: Operation;
   readonly fromNs: number;
   readonly tookNs: number;
-  /** Who surely held it meanwhile. */
+  /** A grant that was definitely held during the acquire. */
   readonly holder: Grant | undefined;
 }
 
@@ -36,12 +36,12 @@ function triesOf(history: HistoryIndex, lock: LockHistory): readonly Try[] {
   });
 }
 
-/** Granted or refused: the service had it in its line. Without an answer nobody knows. */
+/** Whether the acquire was granted or refused, which proves that the service received it. */
 function isAnswered({ operation }: Try): boolean {
   return operation.outcome === 'ok' || isBusy(operation);
 }
 
-/** A request that only tries once, and is slow, is no wait. */
+/** Excludes slow non-blocking acquires, which are not waits. */
 function isNoSlowTry({ operation, tookNs }: Try): boolean {
   return operation.invoke.waitMs !== 0 || tookNs > requestNs;
 }
@@ -50,7 +50,7 @@ export function judgeWait(history: HistoryIndex, lock: LockHistory, boundNs: num
   const waits = triesOf(history, lock);
   const longest = waits.reduce((max, { tookNs }) => Math.max(max, tookNs), 0);
   const long = waits.filter(({ tookNs }) => tookNs > boundNs + promptNs);
-  // One that was never completed may have ended with its worker, at any time.
+  // An incomplete acquire may have ended at any time, when its worker exited.
   const late = long.find(
     ({ operation, tookNs }) => operation.complete !== undefined && tookNs > boundNs + requestNs,
   );
@@ -86,7 +86,10 @@ export function judgeWaiters(history: HistoryIndex, lock: LockHistory, max: numb
   };
 }
 
-/** How many waited at once, each from `arrivedNs` after it sent its request, and the first beyond `max`. */
+/**
+ * Returns the peak number of waiters and the first to exceed `max`. Each counts from `arrivedNs`
+ * after its request.
+ */
 function crowdOf(
   waits: readonly Try[],
   arrivedNs: number,
@@ -125,13 +128,15 @@ export function judgeHerd(history: HistoryIndex, lock: LockHistory, bound: numbe
   };
 }
 
-/** The most acquires that were begun within 100 ms after one release, and that release. */
+/**
+ * Returns the largest number of acquires started within 100 ms after a release, and that release.
+ */
 function herdOf({ releases, acquires }: LockHistory): {
   readonly max: number;
   readonly after: Operation | undefined;
 } {
   const starts = acquires.map(({ startNs }) => startNs).sort((a, b) => a - b);
-  // One without an answer may have ended it at any time, or never.
+  // A release without a reply may have taken effect at any time, or never.
   const ends = releases
     .filter(({ replyNs }) => replyNs < Infinity)
     .sort((a, b) => a.replyNs - b.replyNs);
@@ -170,7 +175,7 @@ export function judgeBusy(history: HistoryIndex, lock: LockHistory, declared: Bu
   };
 }
 
-/** For each acquire the same worker's next one, however that ended. */
+/** Maps each acquire to the same worker's next acquire, regardless of outcome. */
 function nextAcquires({ acquires }: LockHistory): ReadonlyMap<Operation, Operation> {
   const latest = new Map<string, Operation>();
   const next = new Map<Operation, Operation>();
@@ -182,7 +187,7 @@ function nextAcquires({ acquires }: LockHistory): ReadonlyMap<Operation, Operati
   return next;
 }
 
-/** Granted after another's hold, and not at once: by one slow request, or by waiting. */
+/** Whether a delayed grant could be due to either a slow request or a wait. */
 function mayHaveWaited(one: Try): boolean {
   return one.operation.outcome === 'ok' && one.tookNs <= requestNs && isNoSlowTry(one);
 }
@@ -209,7 +214,7 @@ function notSkipped(one: Try, next: Operation | undefined): string | undefined {
     : undefined;
 }
 
-/** Acquires that a worker needed for one grant, counted since the one before. */
+/** Returns the largest number of acquires that a worker needed for one grant. */
 function maxTries({ acquires }: LockHistory): number {
   const since = new Map<string, number>();
   let max = 0;
@@ -222,9 +227,9 @@ function maxTries({ acquires }: LockHistory): number {
 }
 
 export interface Work {
-  /** What it needs: with less left it must not be begun. */
+  /** The time the work requires. It must not start with less time left. */
   readonly needsNs: number;
-  /** Who finds the lock busy leaves it: the next acquire is for other work. */
+  /** Workers skip the work if the lock is busy, so the next acquire is for other work. */
   readonly skipped: boolean;
 }
 
@@ -259,7 +264,9 @@ export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): F
   };
 }
 
-/** For each acquire that was granted, when its worker began to want it: its first try since the last grant. */
+/**
+ * Maps each granted acquire to the start of its worker's first attempt since the previous grant.
+ */
 function firstRequested({ acquires }: LockHistory): ReadonlyMap<Operation, number> {
   const open = new Map<string, number>();
   const requested = new Map<Operation, number>();
@@ -274,7 +281,7 @@ function firstRequested({ acquires }: LockHistory): ReadonlyMap<Operation, numbe
   return requested;
 }
 
-/** Business steps that were sent, by the grant under which they were. */
+/** Groups the business steps that were sent by grant. */
 function attemptsByGrant({ attempts }: LockHistory): ReadonlyMap<Grant, readonly Attempt[]> {
   const found = new Map<Grant, Attempt[]>();
   for (const attempt of attempts) {

@@ -1,6 +1,6 @@
 /**
- * What a team declares about its use of a lock (`policy` in a scenario), held against what its
- * workers did: one level for each word, its value in the options or as a span.
+ * Checks worker behavior against a scenario's `policy`. Each policy key is a level, with its value
+ * in the options or as a span.
  */
 import { UsageError } from '../../domain/errors.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
@@ -17,7 +17,7 @@ import {
   judgeWork,
 } from './policy-waits.ts';
 
-/** Words of `policy`, as scenarios write them. */
+/** The keys of `policy` in a scenario. */
 export const policyWords = [
   'onServiceDown',
   'onBusy',
@@ -37,7 +37,7 @@ export const declaredPolicy: Checker = {
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock, spec)),
 };
 
-/** What a word is judged by; undefined: it has no value. */
+/** Checks one policy key. Returns undefined if the key has no value. */
 type Judge = (
   history: HistoryIndex,
   lock: LockHistory,

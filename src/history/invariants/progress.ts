@@ -1,6 +1,6 @@
 /**
- * Progress after healing: once the last fault is proven undone, somebody who may gets the lock or
- * gets work accepted within a bound.
+ * Checks that an eligible worker acquires the lock or has work accepted within a time limit after
+ * the last fault is proven to have ended.
  */
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { Checker } from './checker.ts';
@@ -33,7 +33,7 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
     (one) =>
       one.startNs <= deadline &&
       mayProgress(one) &&
-      // Begun before and refused says nothing about the time after.
+      // A failed operation that started before the fault ended says nothing about recovery.
       (one.startNs >= startNs || (succeeded(one) && one.replyNs >= startNs)),
   );
   const first = tries.filter(succeeded).sort((a, b) => a.replyNs - b.replyNs)[0];
@@ -59,7 +59,7 @@ function stalled(
     : { doubt: 'the history ends before the time limit, with no successful operation' };
 }
 
-/** Liveness is judged only after faults proven undone. */
+/** Liveness is checked only if every fault is proven to have ended. */
 function unhealed(history: HistoryIndex): string | undefined {
   const ended = new Set<string>();
   for (const { phase, faultId, fault, evidence } of history.faults) {
@@ -72,7 +72,7 @@ function unhealed(history: HistoryIndex): string | undefined {
   return open && `the fault ${open.fault} did not end`;
 }
 
-/** An acquire, or work of a holder that nobody has replaced: refusing the others is right. */
+/** Whether this is an acquire, or work by a current holder. Other work is correctly refused. */
 function mayProgress({ invoke, grant, startNs }: Operation): boolean {
   if (invoke.action === 'acquire') return true;
   if (['release', 'confirm', 'renew'].includes(invoke.action)) return false;

@@ -1,29 +1,29 @@
 /**
- * The fenced register, exactly: accepted writes have a forced order (by rank: token, attempt or
- * grant), and this finds a pair that surely took effect against it. One sort and one sweep.
+ * Exact check of a fenced register. Accepted writes must follow rank order (token, attempt or
+ * grant). One sort and one sweep find a pair that definitely took effect out of order.
  */
 import type { ExactNumber } from '../model/event-table.ts';
 import type { Attempt } from '../model/history.ts';
 
-/** Token, attempt or place of the grant: smaller is older. */
+/** Returns the token, attempt number or grant index. Smaller is older. */
 export type RankOf = (attempt: Attempt) => ExactNumber;
 
 export interface Inversion {
-  /** The newer one, accepted first. */
+  /** The newer write, accepted first. */
   readonly newer: Attempt;
-  /** The older one, accepted after it. */
+  /** The older write, accepted later. */
   readonly older: Attempt;
 }
 
-/** An older write surely accepted after a newer one, by real time or by the resource's versions. */
+/** Finds an older write definitely accepted after a newer one, by real time or resource version. */
 export function findInversion(attempts: readonly Attempt[], rankOf: RankOf): Inversion | undefined {
   if (rises(attempts, rankOf)) return undefined;
   return byVersion(attempts, rankOf) ?? byTime(attempts, rankOf, surely);
 }
 
 /**
- * Two attempts of which the older may have been accepted after the newer, because a reply was lost:
- * that one may have arrived as soon as it was sent, or at any time since.
+ * Finds an older attempt that may have been accepted after a newer one. An attempt whose reply was
+ * lost may have arrived at any time after it was sent.
  */
 export function findPossibleInversion(
   attempts: readonly Attempt[],
@@ -44,7 +44,7 @@ export function sentOutOfOrder(attempts: readonly Attempt[], rankOf: RankOf): bo
   return byTime(accepted, rankOf, sent) !== undefined;
 }
 
-/** Since when an attempt had taken effect, and until when it had not. */
+/** An attempt took effect by `doneNs`, and had not taken effect before `pendingNs`. */
 interface Effect {
   readonly doneNs: (attempt: Attempt) => number;
   readonly pendingNs: (attempt: Attempt) => number;
@@ -61,8 +61,8 @@ const possibly: Effect = {
 };
 
 /**
- * Whether ranks and versions rise along the invocations, as they do where nothing went wrong. Then
- * nothing newer was over before something older began, and no version is against the ranks.
+ * Whether ranks and versions never decrease in invocation order. This is the normal case, and it
+ * rules out inversions by time and by version.
  */
 function rises(attempts: readonly Attempt[], rankOf: RankOf): boolean {
   let rank: ExactNumber = -Infinity;
@@ -81,7 +81,7 @@ function rises(attempts: readonly Attempt[], rankOf: RankOf): boolean {
   return true;
 }
 
-/** In rank order, a newer write that was done while an older one was still pending. */
+/** Finds a newer write that completed while an older one was still pending. */
 function byTime(
   attempts: readonly Attempt[],
   rankOf: RankOf,

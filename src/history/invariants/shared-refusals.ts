@@ -1,7 +1,7 @@
 /**
- * Refusals of read/write locks and semaphores: each needs enough others in its way. Nearly always some were
- * surely there. For the rest it depends on who may have held together and what became of lost acquires: no
- * sweep tells, so an order is searched for.
+ * Checks that each refusal of a read/write lock or semaphore had enough conflicting holders.
+ * Definite holders explain almost all refusals. The rest depend on possible overlaps and lost
+ * acquires, which requires a search for a valid order.
  */
 import { sharingOf } from '../model/build-grants.ts';
 import { count, type Findings } from './conclude.ts';
@@ -12,12 +12,11 @@ import { isExplained, isInTheWay, type Refusal, type Share, type Stay } from './
 import { findCrowd, findIntrusion, permitLimit, sharedHolds } from '../model/shared-holds.ts';
 import { bothSeqs } from './witness.ts';
 
-/** A refusal, and the operation that it was. */
 interface Refused extends Refusal {
   readonly operation: Operation;
 }
 
-/** @param refused acquires that others were in the way of */
+/** @param refused acquires that were refused as busy */
 export function judgeSharedRefusals(lock: LockHistory, refused: readonly Operation[]): Findings {
   const refusals = refused.map((operation) => ({
     ...shareOf(operation),
@@ -26,7 +25,7 @@ export function judgeSharedRefusals(lock: LockHistory, refused: readonly Operati
   }));
   const surelyOut = crowdOverTime(lock);
   const open = refusals.filter(
-    // Closed intervals: to touch is to meet.
+    // Intervals are closed, so touching counts as overlapping.
     (one) =>
       surelyOut.firstMeeting(one.at.from - 1, one.at.to + 1, (crowd) => isKeptOut(one, crowd)) ===
       undefined,
@@ -60,7 +59,7 @@ function searched(
   return all ? {} : unexplained(lock, stays, inOrder);
 }
 
-/** The first refusal that has no explanation together with those before it. */
+/** Reports the first refusal that cannot be explained together with the earlier ones. */
 function unexplained(
   lock: LockHistory,
   stays: readonly Stay[],
@@ -86,7 +85,7 @@ function unexplained(
       };
 }
 
-/** Whether this acquire was waiting, for what the other could not have beside it. */
+/** Whether `one` was pending during the refusal and conflicts with it. */
 function waitedBeside(one: Operation, wanted: Refused): boolean {
   const end = one.complete?.timeNs ?? Infinity;
   const together = one.startNs <= wanted.at.to && end >= wanted.at.from;
@@ -112,7 +111,7 @@ function staysOf(lock: LockHistory): readonly Stay[] {
       to: grant.release?.outcome === 'ok' ? grant.release.replyNs : Infinity,
     },
   }));
-  // A confirm that came later has made a grant of its acquire.
+  // These acquires already became grants through a later confirm.
   const confirmed = new Set(lock.grants.map(({ ownerId, startNs }) => `${ownerId} ${startNs}`));
   const lost = lock.acquires.filter(
     ({ outcome, invoke, startNs }) =>
@@ -127,19 +126,19 @@ function staysOf(lock: LockHistory): readonly Stay[] {
   ];
 }
 
-/** How many surely held the lock at once: those who had all of it, and the permits of the others. */
+/** Definite concurrent holders: the number of exclusive holders, and the permits of the rest. */
 interface Crowd {
   readonly whole: number;
   readonly permits: number;
 }
 
-/** As `isInTheWay` says of the holders themselves; of thousands at once a list each would not fit in memory. */
+/** Like `isInTheWay`, but uses counts. Lists of thousands of holders would not fit in memory. */
 function isKeptOut({ permits, limit }: Share, crowd: Crowd): boolean {
   if (permits === 0) return crowd.whole + crowd.permits > 0;
   return crowd.whole > 0 || crowd.permits + permits > limit;
 }
 
-/** The crowd from one change to the next. */
+/** Returns the holder counts for each interval between changes. */
 function crowdOverTime(lock: LockHistory): IntervalList<Crowd> {
   const holds = sharedHolds(lock, ({ endNs }) => endNs).filter((one) => one.endNs > one.startNs);
   const changes = holds

@@ -45,12 +45,12 @@ function judge(lock: LockHistory): Findings {
   };
 }
 
-/** Which attempt at the task it belongs to. */
+/** Returns the task's attempt number. */
 function attemptOf({ operation }: Attempt): number {
   return operation.invoke.attempt;
 }
 
-/** Refused checkpoints of an attempt older than one accepted before their reply. */
+/** Counts refused checkpoints for which a newer attempt's was accepted before the reply. */
 function staleRefusals(task: readonly Attempt[]): number {
   const newestFirst = [...task].sort((a, b) => attemptOf(b) - attemptOf(a));
   let refused = 0;

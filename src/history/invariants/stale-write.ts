@@ -1,6 +1,6 @@
 /**
- * No write with an older token is accepted once a newer one has been: the fenced register. A refusal
- * that nothing explains costs availability, not safety: it is a remark.
+ * Checks that no write with an older token is accepted after a newer one (a fenced register). An
+ * unexplained refusal affects only availability, so it is reported as a remark.
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -23,7 +23,7 @@ function judge(lock: LockHistory): Findings {
   let doubt: string | undefined;
   let violation: Findings['violation'];
   for (const written of rows.values()) {
-    // One write alone can only have been refused for no reason.
+    // The only possible finding for a single write is an unexplained refusal.
     if (!('push' in written) && written.fate !== 'refused') continue;
     const row = [written].flat();
     violation ??= staleIn(row) ?? sharedToken(row);
@@ -54,7 +54,7 @@ function isSuspect(written: Attempt | readonly Attempt[]): boolean {
   return sentOutOfOrder(row, tokenOf) || possiblyShared(row) !== undefined;
 }
 
-/** What was written with a token, by row. */
+/** Groups the writes that have a token by row. */
 function rowsOf(attempts: readonly Attempt[]): ReadonlyMap<number, Attempt | Attempt[]> {
   const rows = new Map<number, Attempt | Attempt[]>();
   for (const attempt of attempts) {
@@ -84,7 +84,7 @@ function staleIn(row: readonly Attempt[]): Findings['violation'] {
   };
 }
 
-/** Two owners under one token: the resource could not have told them apart. */
+/** Finds two owners with the same token, which the resource cannot distinguish. */
 function sharedToken(row: readonly Attempt[]): Findings['violation'] {
   const pair = underOneToken(row.filter(({ fate }) => fate === 'counted'));
   if (pair === undefined) return undefined;
@@ -102,7 +102,7 @@ function possiblyShared(row: readonly Attempt[]): string | undefined {
   return `possible violation: token ${tokenOf(first)} may have been accepted from ${who(first)} and from ${who(second)}: ${unsettled}`;
 }
 
-/** The first two of different owners. */
+/** Returns the first two attempts with the same token and different owners. */
 function underOneToken(accepted: readonly Attempt[]): readonly [Attempt, Attempt] | undefined {
   const byToken = new Map<ExactNumber, Attempt>();
   for (const one of accepted) {
@@ -152,7 +152,7 @@ function explainRefusals(row: readonly Attempt[]): { stale: number; unexplained:
   return { stale, unexplained };
 }
 
-/** Number of its owner's name, or of its worker's where it was not reported. */
+/** Returns the owner's string ID, or the worker's if no owner was reported. */
 function owner({ ownerId, operation }: Attempt): number {
   return ownerId === 0 ? operation.invoke.id(fields.worker) : ownerId;
 }

@@ -1,7 +1,7 @@
 /**
- * Takeover: after a holder stopped or died, the next one is granted the lock within a bound. Reported
- * in three parts: until the old lease ended, until the new grant, until the new holder's first
- * accepted work. Bounds count from the lease that was granted, never from the one requested.
+ * Checks that a stopped or dead holder is replaced within a time limit. Reports the time to the old
+ * lease's end, to the new grant, and to the first accepted work. Limits are based on the granted
+ * lease, not the requested one.
  */
 import type { FaultRow } from '../model/event-rows.ts';
 import type { InvariantSpec, Span } from '../../domain/run/scenario.ts';
@@ -14,12 +14,12 @@ interface Takeover {
   readonly from: Grant;
   readonly to: Grant | undefined;
   readonly startNs: number;
-  /** When the old lease was over. */
+  /** When the old lease ended. */
   readonly endedNs: number;
   readonly startSeq: number;
 }
 
-/** Faults that stop or end a holder. */
+/** Faults that stop or terminate a holder. */
 const stopping = /^(pause|starve|crash|kill|partition|cut|session|expiry|lease)/;
 
 export const takeover: Checker = {
@@ -50,7 +50,7 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
   };
 }
 
-/** From a fault on the holder (or its lease's end) to the next grant of somebody else. */
+/** A takeover lasts from a fault on the holder (or the lease's end) to the next grant. */
 function takeoversOf(
   history: HistoryIndex,
   lock: LockHistory,
@@ -77,7 +77,7 @@ function strikes(history: HistoryIndex, fault: FaultRow, grant: Grant): boolean 
   return aimed && at >= grant.grantedNs && at < grant.endNs;
 }
 
-/** As the service showed it after the fault, else the holder's own deadline. */
+/** Returns the lease's end as observed after the fault, or else the holder's own deadline. */
 function leaseEnd(history: HistoryIndex, lock: LockHistory, grant: Grant, faultNs: number): number {
   const seen = lock.observations.find(
     (fact) =>

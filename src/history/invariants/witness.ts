@@ -1,7 +1,7 @@
-/** Names and event numbers of grants and operations, as notes and witnesses show them. */
+/** Names and event numbers of grants and operations, for notes and witnesses. */
 import type { Grant, Operation } from '../model/history.ts';
 
-/** Event number of the completion, or of the invocation where none came. */
+/** Event number of the completion, or of the invocation if there is no completion. */
 export function lastSeq(operation: Operation): number {
   return operation.complete?.seq ?? operation.invoke.seq;
 }
@@ -11,7 +11,7 @@ export function bothSeqs(operation: Operation): number[] {
   return [operation.invoke.seq, lastSeq(operation)];
 }
 
-/** The fewest events that show `grant` held beyond its first lease: its reply, its last renewal. */
+/** The minimal evidence that `grant` outlasted its first lease: its reply and last renewal. */
 export function holdSeqs(grant: Grant): number[] {
   const renewal = grant.renewals.at(-1);
   return [lastSeq(grant.proof), ...(renewal === undefined ? [] : [lastSeq(renewal)])];

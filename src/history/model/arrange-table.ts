@@ -1,13 +1,13 @@
-/** Lists the rows of each lock: in a large history they lie far apart. */
+/** Groups rows by lock, because a lock's rows are far apart in a large history. */
 import { fields } from './event-fields.ts';
 import type { EventTable } from './event-table.ts';
 
 export interface Arrangement {
-  /** The rows of all locks but completions, lock after lock; in each they keep their order. */
+  /** All lock rows except completions, grouped by lock. Order is preserved within a lock. */
   readonly rows: Int32Array;
-  /** Ids of the locks' names, in the order of their first rows. */
+  /** String IDs of the lock names, in order of first appearance. */
   readonly lockIds: Int32Array;
-  /** Where among the rows those of each lock begin; one more: the end. */
+  /** The start of each lock in `rows`. The last entry is the end. */
   readonly lockStarts: Int32Array;
 }
 
@@ -22,7 +22,7 @@ export function arrange(table: EventTable): Arrangement {
   });
   const rows = new Int32Array(lockStarts.at(-1) ?? 0);
   for (let row = 0; row < table.length; row += 1) {
-    // A completion does not name it.
+    // Completions have no lock name.
     const id = table.id(fields.lock, row);
     if (id === 0) continue;
     const place = next[id] ?? 0;
@@ -32,7 +32,7 @@ export function arrange(table: EventTable): Arrangement {
   return { rows, lockIds: Int32Array.from(order), lockStarts };
 }
 
-/** Counts the rows of each lock in `counts`; the locks' ids, in the order of their first rows. */
+/** Counts each lock's rows into `counts`. Returns the lock IDs in order of first appearance. */
 function countRows(table: EventTable, counts: Int32Array): readonly number[] {
   const order: number[] = [];
   for (let row = 0; row < table.length; row += 1) {

@@ -1,6 +1,6 @@
 /**
- * What became of each attempt on the business resource: counted, refused, repeated, never arrived,
- * or nobody knows. An attempt whose reply was lost is settled by the resource's own ledger.
+ * Classifies each attempt on the resource as counted, refused, repeated, absent or unknown. The
+ * resource's ledger resolves attempts whose reply was lost.
  */
 import type { Action } from '../../domain/run/event.ts';
 import { fields } from './event-fields.ts';
@@ -17,20 +17,20 @@ export function attemptsOf(
   return business.map((operation) => attemptOf(operation, ledger));
 }
 
-/** Whether the attempt surely arrived at the resource. */
+/** Whether the attempt definitely reached the resource. */
 export function arrived(attempt: Attempt): boolean {
   return attempt.fate === 'counted' || attempt.fate === 'refused' || attempt.fate === 'repeated';
 }
 
-/** Steps about an effect, under its id: its command, its completion, and that the command was sent. */
+/** Bookkeeping steps that share an effect's ID but are not the effect itself. */
 const aboutEffects: readonly (string | undefined)[] = ['enqueue', 'complete-effect', 'mark-sent'];
 
-/** Whether a ledger row is one counted effect, and not a step about one. */
+/** Whether a ledger row is an accepted effect rather than a bookkeeping step. */
 export function rowCounts(row: ObservationRow): boolean {
   return row.accepted !== false && !aboutEffects.includes(row.business);
 }
 
-/** The complete readings of ledgers, in order. */
+/** Returns the complete ledger reads, in order. */
 export function ledgerReads(lock: LockHistory): readonly ObservationRow[] {
   return lock.observations.filter(
     (fact) => fact.fact === 'read-to-end' && fact.resource !== undefined,
@@ -39,7 +39,9 @@ export function ledgerReads(lock: LockHistory): readonly ObservationRow[] {
 
 interface Ledger {
   readonly rows: ReadonlyMap<string, readonly ObservationRow[]>;
-  /** Number of the last complete read, by resource; `undefined` is the last of any. */
+  /**
+   * Event number of the last complete read, by resource. The key `undefined` means any resource.
+   */
   readonly readSeq: ReadonlyMap<string | undefined, number>;
 }
 
@@ -71,7 +73,7 @@ function attemptOf(operation: Operation, ledger: Ledger): Attempt {
     fate: operation.outcome === 'unknown' ? 'maybe' : knownFate(operation),
     token: invoke.exact(fields.fence) ?? grant?.token,
     ownerId: ownerId === 0 ? (grant?.ownerId ?? 0) : ownerId,
-    // Two ids as one number: a table has far fewer than 2^26 texts.
+    // Packs two IDs into one number. A table has far fewer than 2^26 strings.
     row: invoke.id(fields.resource) * 2 ** 26 + invoke.id(fields.subject),
     version: complete?.exact(fields.version),
     seq: lastSeq(operation),
@@ -79,7 +81,7 @@ function attemptOf(operation: Operation, ledger: Ledger): Attempt {
   return operation.outcome === 'unknown' ? settle(attempt, ledger) : attempt;
 }
 
-/** What the ledger says of an attempt whose reply was lost. */
+/** Uses the ledger to resolve an attempt whose reply was lost. */
 function settle(attempt: Attempt, ledger: Ledger): Attempt {
   const { invoke } = attempt.operation;
   const row = matchingRow(attempt, ledger);

@@ -1,6 +1,6 @@
 /**
- * Builds the grants of one lock from its operations: which acquire made each, which renewals and
- * releases belong to it, and until when it was surely held (its core, in judging terms).
+ * Builds a lock's grants from its operations. Links each grant to its acquire, renewals and
+ * releases, and computes the period in which it was definitely held (its core).
  */
 import { fields } from './event-fields.ts';
 import type { CompleteRow, InvokeRow, NoticeRow, ObservationRow } from './event-rows.ts';
@@ -10,13 +10,13 @@ import type { OperationRow } from './operation-row.ts';
 import { OpenGrant } from './open-grant.ts';
 
 export interface IndexOptions {
-  /** Lease of acquires whose history names none, in ms. */
+  /** Default lease for acquires that do not specify one, in ms. */
   readonly leaseMs?: number;
 }
 
 type TimeOf = (event: { readonly timeNs: number }) => number;
 
-/** Codes of a refused renewal, confirmation or release that tell the holder it holds no more. */
+/** Failure codes of a renew, confirm or release that mean the lock was lost. */
 export const lossCodes: ReadonlySet<string> = new Set([
   'not-owner',
   'not-held',
@@ -28,12 +28,12 @@ export const lossCodes: ReadonlySet<string> = new Set([
   'session-ended',
 ]);
 
-/** Whether this reply told the worker that the lock is not (or no longer) its own. */
+/** Whether the reply reports that the worker does not hold the lock. */
 export function tellsLoss(complete: CompleteRow | undefined): boolean {
   return complete?.outcome === 'fail' && lossCodes.has(complete.code ?? '');
 }
 
-/** Grants in the order of their replies. Sets `grant` on the operations done under one. */
+/** Returns grants in reply order. Sets `grant` on each operation that belongs to one. */
 export function buildGrants(
   timeline: readonly (OperationRow | NoticeRow | ObservationRow)[],
   timeOf: TimeOf,
@@ -48,13 +48,13 @@ export function buildGrants(
   return builder.finish();
 }
 
-/** State of one pass over a lock's events, operations at their invocation. Each step is O(1). */
+/** Makes one pass over a lock's events, visiting operations at invocation. Each step is O(1). */
 class GrantBuilder {
   readonly #timeOf: TimeOf;
   readonly #options: IndexOptions;
   readonly #grants: OpenGrant[] = [];
   readonly #byWorker = new Map<number, OpenGrant>();
-  /** Read locks and permits, which a worker may have beside the exclusive lock. */
+  /** Read locks and permits, which a worker may hold in addition to the exclusive lock. */
   readonly #sharedByWorker = new Map<number, OpenGrant>();
   readonly #byOwner = new Map<number, OpenGrant>();
   readonly #byIdentity = new Map<string, OpenGrant>();
@@ -95,7 +95,7 @@ class GrantBuilder {
     if (grant !== undefined && grant.grantedNs <= at) recordLoss(grant, at, notice.seq);
   }
 
-  /** An end that the service or an operator decided; a lease that merely ran out is no news. */
+  /** Records a grant ended by the service or an operator. Expiry of a known lease is ignored. */
   observe(fact: ObservationRow): void {
     if (fact.fact !== 'removal' && fact.fact !== 'expiry') return;
     const owner = fact.id(fields.owner);
@@ -112,7 +112,7 @@ class GrantBuilder {
       grant.index = index;
       const releasedNs = grant.release?.startNs ?? Infinity;
       grant.endNs = Math.min(releasedNs, grant.lossNs, grant.validUntilNs);
-      // The fact says that the record had ended, not when: only the last word before it is sure.
+      // The record ended at an unknown time, so the hold is certain only until the last reply.
       if (grant.endedBy !== undefined) {
         const lastSeen = Math.max(grant.grantedNs, grant.renewals.at(-1)?.replyNs ?? 0);
         grant.endNs = Math.min(grant.endNs, lastSeen);
@@ -131,7 +131,7 @@ class GrantBuilder {
     const same = this.#sameGrant(operation);
     if (same === undefined) this.#grant(operation, operation.startNs);
     else {
-      // The same owner token gave back the same grant: idempotent, or held once more.
+      // The same owner received the same grant: an idempotent retry or a reentrant acquire.
       operation.grant = same;
       if (operation.complete?.holdCount !== undefined) same.depth += 1;
       extend(same, this.#validUntil(operation, same));
@@ -213,7 +213,7 @@ class GrantBuilder {
     }
   }
 
-  /** A holder counts its lease from before it sent its request: the server's cannot end earlier. */
+  /** Counts the lease from before the request was sent, so the server's cannot end earlier. */
   #validUntil(operation: Operation, grant: Pick<Grant, 'leaseMs'>): number {
     const { invoke, complete } = operation;
     if (complete?.validUntilNs !== undefined) {
@@ -224,7 +224,7 @@ class GrantBuilder {
     return leaseMs === undefined ? Infinity : operation.startNs + leaseMs * 1e6;
   }
 
-  /** The worker's own latest grant; by owner token where a worker continues under a new id. */
+  /** Returns the worker's latest grant. Looks up the owner if a worker continues under a new ID. */
   #grantOf(operation: Operation): OpenGrant | undefined {
     const owner = operation.invoke.id(fields.owner);
     const own = this.#own(operation.invoke);
@@ -232,7 +232,7 @@ class GrantBuilder {
     return this.#ownedBy(owner, operation.invoke.exact(fields.fence));
   }
 
-  /** The exclusive one, unless a read lock is meant or only a read lock or permit is left. */
+  /** Prefers the exclusive grant, unless the mode is shared or only a shared grant remains. */
   #own(invoke: InvokeRow): OpenGrant | undefined {
     const worker = invoke.id(fields.worker);
     const { mode } = invoke;
@@ -256,7 +256,7 @@ export function sharingOf({ mode, limit, permits }: InvokeRow): Sharing | undefi
   return mode === 'shared' ? { permits: 1, limit: Infinity } : undefined;
 }
 
-/** Counts one release, and says whether its owner surely holds the lock (reentrant) even so. */
+/** Counts one release. Returns whether the owner definitely still holds the reentrant lock. */
 function stillHeld(grant: OpenGrant, { outcome, complete }: Operation): boolean {
   if (outcome === 'fail') return grant.depth > 1 && !tellsLoss(complete);
   grant.depth = (outcome === 'ok' ? complete?.holdCount : undefined) ?? grant.depth - 1;

@@ -13,14 +13,14 @@ import { OperationRow } from './operation-row.ts';
 import { pairRows } from './pair-rows.ts';
 import { putInOrder } from './row-order.ts';
 
-/** A history as the judge takes it. */
+/** A history in the form that the checkers use. */
 export interface TableHistory {
   readonly header: HistoryHeader;
-  /** Its rows are in order. */
+  /** The rows are sorted. */
   readonly table: EventTable;
 }
 
-/** The table of a history that was not read from a file. */
+/** Builds the table for an in-memory history. */
 export function tableOf({ header, events }: History): TableHistory {
   const table = new EventTable();
   for (const event of events) table.add(event);
@@ -28,7 +28,7 @@ export function tableOf({ header, events }: History): TableHistory {
   return { header, table };
 }
 
-/** Everything at once: for pictures, which show all locks. Breaks of its rules are for assumptions.ts. */
+/** Indexes all locks at once, for diagrams. See assumptions.ts for history validation. */
 export function buildIndex(history: TableHistory, options: IndexOptions = {}): HistoryIndex {
   const { facts, visitLocks } = openIndex(history, options);
   const locks = new Map<string, LockHistory>();
@@ -37,8 +37,8 @@ export function buildIndex(history: TableHistory, options: IndexOptions = {}): H
 }
 
 /**
- * Builds one lock after the other and shows it: a million operations need not be there at once. No iterator,
- * whose loop would hold each lock until the next is built: twice the memory, and slower to clean up.
+ * Builds and visits one lock at a time to limit memory use. An iterator would retain each lock
+ * until the next is built, which doubles memory use and slows garbage collection.
  */
 export type VisitLocks = (visit: (lock: LockHistory) => void) => void;
 
@@ -118,7 +118,7 @@ function lockOf(
     timeline.push(event);
   }
   const grants = buildGrants(timeline, facts.timeOf, options);
-  // After the grants: an attempt takes its token from its grant where it names none.
+  // Requires the grants: an attempt without a token inherits its grant's token.
   const attempts = attemptsOf(business, observations);
   let holds: IntervalList<Grant> | undefined;
   return {

@@ -1,15 +1,14 @@
 /**
- * The fields of the events of which a history has millions (invoke, complete, observation), as numbers
- * and bits, so that a line can be read into columns. What each may hold is history-schema.ts; a test
- * holds the two together.
+ * Field numbers and bit masks for reading high-volume events (invoke, complete, observation) into
+ * columns. history-schema.ts defines the valid values, and a test keeps the two in sync.
  */
 
 /**
- * - `word`: one of a few, see `words`
+ * - `word`: an enum value, see `words`
  * - `name`, `text`: a string; a name is not empty
- * - `operation`: a name that is mostly a number
- * - `instant`: a decimal on a clock, often longer than a number is exact
- * - `decimal`: a whole number of up to 20 digits, as a string, or as a JSON number while it is exact
+ * - `operation`: a name that is usually numeric
+ * - `instant`: a decimal timestamp, often beyond the safe integer range
+ * - `decimal`: an integer of up to 20 digits, as a string or a safe JSON number
  */
 export type FieldType =
   | 'word'
@@ -98,7 +97,7 @@ export const fields = Object.fromEntries(fieldNames.map((name, at) => [name, at]
 
 export const fieldTypes: readonly FieldType[] = fieldNames.map((name) => types[name]);
 
-/** Values of the fields that have but a few. No word belongs to two fields. */
+/** Values of the enum fields. No value belongs to two fields. */
 export const words = {
   kind: ['invoke', 'complete', 'observation'],
   source: ['worker', 'proxy', 'service', 'resource', 'driver'],
@@ -110,7 +109,7 @@ export const words = {
 
 export type TableKind = (typeof words.kind)[number];
 
-/** Which fields a line has, a bit each: more than one number has room for. */
+/** A bit set of the fields in a line. The bits do not fit in one number. */
 export interface FieldBits {
   readonly low: number;
   readonly high: number;
@@ -136,7 +135,7 @@ export function highBit(field: number): number {
 
 const always = ['atNs', 'process', 'kind'] as const;
 
-/** What an event of each kind must have, and what it may have. */
+/** Required and allowed fields of each event kind. */
 export const shapes: Readonly<Record<TableKind, { required: FieldBits; allowed: FieldBits }>> = {
   invoke: shape(invoke, ['op', 'action', 'worker', 'attempt', 'lock']),
   complete: shape(complete, ['op', 'outcome']),

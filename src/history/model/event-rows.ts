@@ -1,7 +1,4 @@
-/**
- * Rows of an event table, read as the events they are. Each is two words in memory; its fields are
- * looked up on demand.
- */
+/** Event views of table rows. Each uses two words of memory and looks up its fields on demand. */
 import type {
   Action,
   CompleteEvent,
@@ -55,7 +52,7 @@ const {
   witness,
 } = fields;
 
-// Where a text is said to be one of a few words, the reader of the line has seen to that.
+// The casts to enum types are safe because the line parser validated the values.
 abstract class Row {
   readonly #table: EventTable;
   readonly row: number;
@@ -73,7 +70,7 @@ abstract class Row {
     return this.#table.instant(atNs, this.row) ?? 0n;
   }
 
-  /** Since the first event on its clock. */
+  /** Time since the first event on the same clock. */
   get timeNs(): number {
     return this.#table.times[this.row] ?? 0;
   }
@@ -86,7 +83,7 @@ abstract class Row {
     return this.name(process);
   }
 
-  /** Left out, it follows from the kind of event. */
+  /** The default depends on the event kind. */
   get source(): EventSource {
     return (this.text(source) as EventSource | undefined) ?? this.sourceLeftOut();
   }
@@ -95,12 +92,12 @@ abstract class Row {
     return 'worker';
   }
 
-  /** Number of the text in that field: equal for equal ones, 0 for none. */
+  /** Returns the ID of the field's interned string, or 0 if absent. */
   id(field: number): number {
     return this.#table.id(field, this.row);
   }
 
-  /** A decimal for comparing. */
+  /** Returns a decimal field in a form that compares exactly. */
   exact(field: number): ExactNumber | undefined {
     return this.#table.exact(field, this.row);
   }
@@ -109,7 +106,7 @@ abstract class Row {
     return this.#table.text(field, this.row);
   }
 
-  /** Of a field that is surely there. */
+  /** Returns the text of a required field. */
   name(field: number): string {
     return this.#table.text(field, this.row) ?? '';
   }
@@ -328,14 +325,14 @@ interface Place {
   readonly timeNs: number;
 }
 
-/** A fault or notice with its place in the table. */
+/** A fault or notice with its position in the table. */
 export type FaultRow = FaultEvent & Place;
 export type NoticeRow = NoticeEvent &
   Place & { readonly workerId: number; readonly ownerId: number };
 
 export type EventRow = InvokeRow | CompleteRow | ObservationRow | FaultRow | NoticeRow;
 
-/** One row of a table whose rows are in order. */
+/** Returns one row of a sorted table. */
 export function rowOf(table: EventTable, row: number): EventRow {
   const kept = table.kept.get(row);
   if (kept !== undefined) return keptRow(table, row, kept);

@@ -1,7 +1,6 @@
 /**
- * The events of a history, each a row of a few numbers in one long array: two million of them take a tenth
- * of a gigabyte, and all that is asked of one lies side by side. Faults and notices are few, and kept as
- * they are as well.
+ * Stores each event as a contiguous row of numbers in one array. Two million events use about 100
+ * MB. Faults and notices are rare, so they are also stored as objects.
  */
 import type { FaultEvent, HistoryEvent, NoticeEvent } from '../../domain/run/event.ts';
 import {
@@ -22,42 +21,42 @@ export type KeptEvent = Extract<RawEvent | FaultEvent | NoticeEvent, { kind: 'fa
 
 const allWords = Object.values(words).flat();
 
-/** A whole number that may be long: a bigint only where a number would not be exact. */
+/** An integer. It is a bigint only if a number would lose precision. */
 export type ExactNumber = number | bigint;
 
-/** Ids of words, the same in every table: they are the first texts of each. */
+/** IDs of the enum values. Every table interns them first, so the IDs are always the same. */
 export const wordIds = Object.fromEntries(allWords.map((word, at) => [word, at + 1])) as Readonly<
   Record<(typeof allWords)[number], number>
 >;
 
 const billion = 1_000_000_000n;
-/** Stands for a value that has no room in the row: it is in `odd`. */
+/** Marks a value that does not fit in the row and is stored in `odd`. */
 const elsewhere = -(2 ** 31);
 const halfRange = 2 ** 32;
-/** Of an instant: the nanoseconds within its second, below two bits more of the seconds. */
+/** Masks the nanoseconds of an instant. The top two bits extend the seconds. */
 const nanosecondBits = 2 ** 30 - 1;
-/** More nanoseconds than a second has. */
+/** Marks an instant stored in `odd`. It is not a valid nanosecond count. */
 const oddInstant = -1;
 
 /**
- * Rows are added at the end: draft its fields, then `commit`. In the order of their coming until
- * row-order.ts has put them in the order of `seq`.
+ * To append a row, set its fields and call `commit`. Rows are in insertion order until row-order.ts
+ * sorts them by `seq`.
  */
 export class EventTable {
   readonly texts: TextIds = textsWithWords();
   readonly forms: RowForms = new RowForms();
-  /** The numbers of all rows. */
+  /** The values of all rows. */
   cells: Int32Array = new Int32Array(0);
-  /** By row: where in the cells it begins. */
+  /** Each row's offset in `cells`. */
   starts: Int32Array = new Int32Array(0);
   length = 0;
   /** By row: nanoseconds since the first event on its clock. Empty until the rows are in order. */
   times: Float64Array = new Float64Array(0);
-  /** By clock: the latest of its times. */
+  /** The latest time on each clock. */
   lastNs: ReadonlyMap<number, number> = new Map<number, number>();
-  /** By row. */
+  /** Faults and notices, by row. */
   kept: Map<number, KeptEvent> = new Map<number, KeptEvent>();
-  /** Numbers that have no room in a row: fractions, and very long ones. See `oddKey`. */
+  /** Fractions and very large numbers, which do not fit in a row. See `oddKey`. */
   odd: Map<number, ExactNumber> = new Map<number, ExactNumber>();
   /** Where the next row begins. */
   end = 0;
@@ -75,7 +74,7 @@ export class EventTable {
     if (!fits) this.odd.set(oddKey(this.end, field), value);
   }
 
-  /** `nanoseconds` from 0 to a second. */
+  /** `nanoseconds` is the offset within the second. */
   setInstant(field: number, seconds: number, nanoseconds: number): void {
     const high = Math.floor(seconds / halfRange);
     this.#draft[2 * field] = seconds | 0;
@@ -86,7 +85,7 @@ export class EventTable {
     }
   }
 
-  /** @param value a whole number; one that is not exact as a number is a bigint */
+  /** @param value an integer; a bigint if it is outside the safe range */
   setDecimal(field: number, value: ExactNumber): void {
     const high = typeof value === 'bigint' ? Number(value >> 32n) : Math.floor(value / halfRange);
     const fits = high > elsewhere && high < -elsewhere;
@@ -96,14 +95,14 @@ export class EventTable {
     if (!fits) this.odd.set(oddKey(this.end, field), value);
   }
 
-  /** Ends the row: it has the fields of these bits. Returns its form. */
+  /** Appends the drafted row with the fields in this bit set. Returns its form. */
   commitFields(low: number, high: number): number {
     const form = this.forms.draftedAs(low, high, this.#draft);
     this.commit(form);
     return form;
   }
 
-  /** Ends the row, which is of that form. */
+  /** Appends the drafted row with the given form. */
   commit(form: number): void {
     const sources = this.forms.sources[form];
     if (sources === undefined) throw new Error(`no form ${form}`);
@@ -127,7 +126,7 @@ export class EventTable {
     if (isKept) this.kept.set(this.length, event);
     for (const name of fieldNames) {
       const value = (event as Partial<Record<FieldName, unknown>>)[name];
-      // Only the others have a word for their kind.
+      // The kinds `fault` and `notice` are not in `words`.
       if (value === undefined || (isKept && name === 'kind')) continue;
       const field = fields[name];
       this.#set(field, value);
@@ -152,7 +151,6 @@ export class EventTable {
     return isNumber ? idOfNumber(Number(text)) : this.texts.idOf(text);
   }
 
-  /** The form of a row. */
   formOf(row: number): number {
     return this.cells[this.starts[row] ?? 0] ?? 0;
   }
@@ -165,7 +163,7 @@ export class EventTable {
     return this.#placeOf(field, this.starts[row] ?? 0) !== 0;
   }
 
-  /** Of a text or word: equal for equal ones, 0 for none. */
+  /** Returns the ID of an interned string or enum value, or 0 if absent. */
   id(field: number, row: number): number {
     const begin = this.starts[row] ?? 0;
     const place = this.#placeOf(field, begin);
@@ -189,7 +187,7 @@ export class EventTable {
     return value === undefined ? undefined : value === 1;
   }
 
-  /** Its `seq`; of an event that carries none, its place in the history. */
+  /** Returns the event's `seq`, or its position if it has none. */
   seq(row: number): number {
     return this.number(fields.seq, row) ?? row;
   }
@@ -199,7 +197,7 @@ export class EventTable {
     return typeof value === 'number' ? BigInt(value) : value;
   }
 
-  /** A decimal that is compared more often than shown. */
+  /** Returns a decimal for comparison, avoiding a bigint where possible. */
   exact(field: number, row: number): ExactNumber | undefined {
     const begin = this.starts[row] ?? 0;
     const place = this.#placeOf(field, begin);
@@ -255,15 +253,15 @@ export class EventTable {
   }
 }
 
-/** Where a value is kept that belongs to a field of the row that begins there. */
+/** Returns the key in `odd` for a field of the row at offset `begin`. */
 function oddKey(begin: number, field: number): number {
   return begin * formWidth + field;
 }
 
-/** What the reader of lines takes for the number of an operation. */
+/** Operation IDs that the line parser treats as numbers. */
 const countedOperation = /^(0|[1-9]\d{0,8})$/;
 
-/** What a table begins with. */
+/** Returns the initial string table. */
 function textsWithWords(): TextIds {
   const texts = new TextIds();
   for (const word of allWords) texts.idOf(word);

@@ -1,14 +1,16 @@
 /**
- * A history indexed once for all checkers: operations paired, grants built, facts by lock.
- * Instants are numbers: nanoseconds since the first event of the same clock, `Infinity` for never.
- * They are exact below 2^53 ns (104 days); the assumptions check refuses longer histories.
+ * A history indexed once for all checkers, with paired operations, grants and facts by lock. Times
+ * are nanoseconds since the first event on the same clock, or `Infinity` for never. They are exact
+ * below 2^53 ns (104 days), and the assumptions check rejects longer histories.
  */
 import type { HistoryHeader, Outcome } from '../../domain/run/event.ts';
 import type { CompleteRow, FaultRow, InvokeRow, NoticeRow, ObservationRow } from './event-rows.ts';
 import type { EventTable, ExactNumber } from './event-table.ts';
 import type { IntervalList } from './interval-list.ts';
 
-/** One operation: its invocation and, if it came, its completion. None means unknown, open for ever. */
+/**
+ * An invocation and its completion. Without a completion, it stays open with an unknown outcome.
+ */
 export interface Operation {
   readonly invoke: InvokeRow;
   readonly complete: CompleteRow | undefined;
@@ -17,11 +19,11 @@ export interface Operation {
   readonly startNs: number;
   /** Infinity after `unknown`: it may take effect at any later time. */
   readonly replyNs: number;
-  /** The grant this operation made or was done under, as far as owner and worker tell. */
+  /** The grant that this operation created or ran under, matched by owner and worker. */
   readonly grant: Grant | undefined;
 }
 
-/** Of all shared grants at one instant, at most `limit` permits are out; Infinity for read locks. */
+/** At most `limit` permits can be held at once. The limit is Infinity for read locks. */
 export interface Sharing {
   readonly permits: number;
   readonly limit: number;
@@ -34,71 +36,76 @@ export interface Grant {
   readonly process: string;
   readonly owner: string | undefined;
   readonly fence: bigint | undefined;
-  /** Worker, owner (0 for none) and fence again, for comparing. */
+  /** Comparable forms of the worker, owner (0 for none) and fencing token. */
   readonly workerId: number;
   readonly ownerId: number;
   readonly token: ExactNumber | undefined;
-  /** Place among the lock's grants, in the order of their replies. */
+  /** Position among the lock's grants, in reply order. */
   readonly index: number;
-  /** How it may stand beside others; undefined when it is exclusive. */
+  /** Undefined for an exclusive grant. */
   readonly sharing: Sharing | undefined;
-  /** How often its owner surely holds it (reentrant locks): it is free at 0. */
+  /** The minimum hold count of a reentrant lock. The lock is free at 0. */
   readonly depth: number;
   /** The operation whose reply proved the grant: an acquire, or a confirm after a lost reply. */
   readonly proof: Operation;
   /** Invocation of the acquire: the grant cannot be older. */
   readonly startNs: number;
-  /** Reply: from here on the lock was held in every explanation. */
+  /** The reply time, from which the lock was definitely held. */
   readonly grantedNs: number;
   /** The holder's own deadline, renewals included; Infinity without a lease. */
   readonly validUntilNs: number;
-  /** The lease granted (or requested, where the history does not tell), in ms. */
+  /** The granted lease in ms, or the requested lease if that is unknown. */
   readonly leaseMs: number | undefined;
-  /** Renewals answered ok, in order. */
+  /** Successful renewals, in order. */
   readonly renewals: readonly Operation[];
   readonly release: Operation | undefined;
   /** When the holder was notified that it had lost the lock; Infinity if never. */
   readonly lossNs: number;
   readonly lossSeq: number | undefined;
-  /** End of what was surely held: release invoked, loss reported, or validity over. */
+  /**
+   * End of the definite hold: the release was invoked, a loss was reported, or the lease expired.
+   */
   readonly endNs: number;
-  /** The service or an operator ended the record by this fact, which the lease did not foresee. */
+  /**
+   * The observation that the service or an operator ended the grant, other than by a known lease.
+   */
   readonly endedBy: ObservationRow | undefined;
 }
 
 /**
- * - `counted`: accepted by the resource; `refused`: it arrived and the resource said no
- * - `repeated`: an idempotent answer, nothing further was done
- * - `absent`: surely no effect, and no sign that it arrived
- * - `maybe`: reply lost and no ledger settles it
+ * - `counted`: the resource accepted it
+ * - `refused`: the resource rejected it
+ * - `repeated`: an idempotent reply with no further effect
+ * - `absent`: definitely no effect, and no sign that it arrived
+ * - `maybe`: the reply was lost and no ledger records the outcome
  */
 export type Fate = 'counted' | 'refused' | 'repeated' | 'absent' | 'maybe';
 
 export interface Attempt {
   readonly operation: Operation;
   readonly fate: Fate;
-  /** Its fencing token, for comparing. */
+  /** The fencing token. */
   readonly token: ExactNumber | undefined;
-  /** Number of its owner's name; 0 where it was not reported. */
+  /** The owner's string ID, or 0 if none was reported. */
   readonly ownerId: number;
-  /** Resource and subject, as one number: a fenced row. */
+  /** Identifies the fenced row: resource and subject, packed into one number. */
   readonly row: number;
   /** The resource's own order of accepted writes in this row. */
   readonly version: ExactNumber | undefined;
-  /** Event that shows the fate: the completion, or the ledger row. */
+  /** The event that proves the outcome: the completion or the ledger row. */
   readonly seq: number;
 }
 
-/** Everything the history says of one lock. */
+/** The indexed events of one lock. */
 export interface LockHistory {
   readonly name: string;
   readonly operations: readonly Operation[];
-  /** Those of the operations that are acquires, renewals or releases. */
+  /** Subsets of `operations`, by action. */
   readonly acquires: readonly Operation[];
   readonly renewals: readonly Operation[];
   readonly releases: readonly Operation[];
   readonly grants: readonly Grant[];
-  /** When each exclusive one was surely held; made on first use. */
+  /** The intervals in which exclusive grants were definitely held. Built on first use. */
   readonly exclusiveHolds: () => IntervalList<Grant>;
   /** Read locks or permits were requested: their grants may overlap, and have no order. */
   readonly shared: boolean;
@@ -106,23 +113,23 @@ export interface LockHistory {
   readonly attempts: readonly Attempt[];
   readonly observations: readonly ObservationRow[];
   readonly notices: readonly NoticeRow[];
-  /** Clocks that its events name; their instants are compared only when there is one. */
+  /** The clocks of the lock's events. Times are compared only if there is a single clock. */
   readonly clocks: ReadonlySet<string>;
 }
 
-/** What a history says beyond its locks. */
+/** Facts that apply to the whole history. */
 export interface HistoryFacts {
   readonly header: HistoryHeader;
   readonly table: EventTable;
   readonly faults: readonly FaultRow[];
-  /** The first completion or invocation that cannot be paired, as a sentence. */
+  /** Describes the first completion or invocation that cannot be paired. */
   readonly pairingProblem: string | undefined;
   /** Instant of the last event of the header's clock. */
   readonly endNs: number;
   readonly timeOf: (event: { readonly timeNs: number }) => number;
 }
 
-/** All its locks, or those that are judged at a time. */
+/** Contains all locks, or only those currently being checked. */
 export interface HistoryIndex extends HistoryFacts {
   readonly locks: ReadonlyMap<string, LockHistory>;
 }

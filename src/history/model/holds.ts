@@ -1,15 +1,15 @@
-/** Stretches of time in which a lock was surely held, and the sweep that finds two at once. */
+/** Intervals in which a lock was definitely held, and a sweep that finds overlaps. */
 import type { Grant, HistoryIndex, LockHistory } from './history.ts';
 import { IntervalList } from './interval-list.ts';
 import { grantName, holdSeqs } from '../invariants/witness.ts';
 
 export interface Hold {
-  /** Holds with one identity are one holder's and never conflict. */
+  /** Holds with the same identity have the same holder and never conflict. */
   readonly identity: string;
   readonly name: string;
   readonly startNs: number;
   readonly endNs: number;
-  /** Events that show it; the first one shows that it began. */
+  /** The events that prove the hold. The first proves its start. */
   readonly seqs: readonly number[];
 }
 
@@ -24,7 +24,7 @@ export function holdOf(grant: Grant, endNs: number, identity = String(grant.inde
   };
 }
 
-/** What a renewal or release of somebody else can hurt: shared holds end one by one beside others. */
+/** The holds that a foreign renewal or release can affect. Shared holds end independently. */
 export function exclusiveHolds(grants: readonly Grant[]): IntervalList<Grant> {
   const exclusive = grants.filter(({ sharing }) => sharing === undefined);
   return new IntervalList(
@@ -33,8 +33,8 @@ export function exclusiveHolds(grants: readonly Grant[]): IntervalList<Grant> {
 }
 
 /**
- * Whether all holds of these grants, which are in the order of their replies, lie one after the other:
- * the usual case, found in one pass. Where it says no, `findOverlap` decides.
+ * Checks in one pass for the common case that no holds overlap. `grants` must be in reply order. If
+ * this returns false, `findOverlap` decides.
  */
 export function areApart(grants: readonly Grant[]): boolean {
   let latestEndNs = -Infinity;
@@ -47,8 +47,8 @@ export function areApart(grants: readonly Grant[]): boolean {
 }
 
 /**
- * The first two holds of different identity that overlap, in order of their starts. Holds that are
- * over before they begin (a lease shorter than its reply took) are none; touching is no overlap.
+ * Returns the first two overlapping holds with different identities, in start order. Ignores empty
+ * holds (the lease expired before the reply). Holds that only touch do not overlap.
  */
 export function findOverlap(holds: readonly Hold[]): readonly [Hold, Hold] | undefined {
   const sorted = holds
@@ -65,7 +65,7 @@ export function findOverlap(holds: readonly Hold[]): readonly [Hold, Hold] | und
   return undefined;
 }
 
-/** Of the holds that matter to later ones: the two that end last, of two identities. */
+/** Keeps the two latest-ending holds with distinct identities. Only they matter to later holds. */
 export function longestTwo<Item extends Hold>(open: readonly Item[], hold: Item): readonly Item[] {
   const same = open.find(({ identity }) => identity === hold.identity);
   if (same !== undefined && same.endNs >= hold.endNs) return open;
@@ -75,9 +75,9 @@ export function longestTwo<Item extends Hold>(open: readonly Item[], hold: Item)
 }
 
 /**
- * What an observer saw on the service. It reads one after the other, so a record seen twice in a
- * row was there from the first reading to the last but one: the last may have been answered any
- * time after that.
+ * Returns the holds that observers saw on the service. An observer reads sequentially, so a record
+ * seen repeatedly existed from the first read to the second-to-last. The last read may have been
+ * served at any time after that.
  */
 export function sightings(history: HistoryIndex, lock: LockHistory): readonly Hold[] {
   const open = new Map<string, Hold & { lastNs: number }>();
@@ -107,7 +107,7 @@ export function sightings(history: HistoryIndex, lock: LockHistory): readonly Ho
   return [...done, ...open.values()];
 }
 
-/** One record on the service: owner and token together. Undefined when the owner is not known. */
+/** Identifies a record by owner and token. Returns undefined if the owner is unknown. */
 export function recordIdentity(
   owner: string | undefined,
   fence: bigint | undefined,

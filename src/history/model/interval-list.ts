@@ -1,4 +1,4 @@
-/** Stretches of time, answering which of them first meets another in O(log n) each. */
+/** A list of time intervals with O(log n) overlap queries. */
 
 export interface Interval<Value> {
   readonly from: number;
@@ -7,7 +7,7 @@ export interface Interval<Value> {
   readonly value: Value;
 }
 
-/** Sorted by start, with a tree of the largest end below each node to skip what is over. */
+/** Sorted by start. A tree of maximum end times skips the intervals that have ended. */
 export class IntervalList<Value> {
   readonly #sorted: readonly Interval<Value>[];
   readonly #leaves: number;
@@ -38,7 +38,7 @@ export class IntervalList<Value> {
     }
   }
 
-  /** First place from `start` on whose interval ends after `instant`. */
+  /** Returns the first index at or after `start` whose interval ends after `instant`. */
   #next(start: number, instant: number): number {
     if (start >= this.#leaves) return this.#leaves;
     let node = this.#leaves + start;

@@ -1,4 +1,4 @@
-/** An operation as the row of its invocation: of a million, each is one small object. */
+/** Extends the invocation's row so that each operation is one small object. */
 import type { Outcome } from '../../domain/run/event.ts';
 import { fields } from './event-fields.ts';
 import { CompleteRow, InvokeRow } from './event-rows.ts';
@@ -9,7 +9,7 @@ export class OperationRow extends InvokeRow implements Operation {
   readonly complete: CompleteRow | undefined;
   grant: Grant | undefined;
 
-  /** @param completion its row; -1 where none came */
+  /** @param completion the completion's row, or -1 if there is none */
   constructor(table: EventTable, row: number, completion: number) {
     super(table, row);
     this.complete = completion < 0 ? undefined : new CompleteRow(table, completion);

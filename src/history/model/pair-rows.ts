@@ -1,4 +1,4 @@
-/** Pairs completions with invocations, and keeps the first thing that cannot be paired. */
+/** Pairs completions with invocations, and records the first pairing error. */
 import { fields } from './event-fields.ts';
 import { wordIds, type EventTable } from './event-table.ts';
 import { countedBy } from './text-ids.ts';
@@ -6,7 +6,7 @@ import { countedBy } from './text-ids.ts';
 export interface Pairs {
   /** By row of an invocation: the row of its completion, or -1. */
   readonly completions: Int32Array;
-  /** The first completion or invocation that cannot be paired, as a sentence. */
+  /** Describes the first completion or invocation that cannot be paired. */
   readonly problem: string | undefined;
 }
 
@@ -26,13 +26,13 @@ class Pairing {
   readonly completions: Int32Array;
   problem: string | undefined;
   readonly #table: EventTable;
-  /** How many texts there are. */
+  /** The number of interned strings. */
   readonly #size: number;
-  /** By place of an operation: unused, the row of its open invocation plus one, or done. */
+  /** By operation slot: unused, done, or the row of the open invocation plus one. */
   readonly #states: Int32Array;
-  /** Numbers below it have their places behind those of the texts. */
+  /** Numeric IDs below this value use the slots that follow those of the strings. */
   readonly #small: number;
-  /** Places of larger ones, in the order of their coming. */
+  /** Slots of larger numeric IDs, assigned in order of appearance. */
   readonly #large = new Map<number, number>();
 
   constructor(table: EventTable) {

@@ -1,36 +1,36 @@
 /**
- * Forms of rows. Rows that have the same fields and the same words (kind, action, outcome …) have one
- * form, which tells the words and where each value lies: a row is but its form's number and its values.
+ * Rows with the same fields and enum values (kind, action, outcome …) share a form. The form stores
+ * the enum values and field offsets, so a row contains only a form number and its other values.
  */
 import { fieldNames, fieldTypes, highBit, lowBit, type FieldType } from './event-fields.ts';
 
-/** Places that a form has for fields: a power of two, and more than there are fields. */
+/** Field slots per form: a power of two greater than the number of fields. */
 export const formWidth = 64;
 
-/** What makes a form, as plain data. */
+/** The data that identifies a form. */
 interface FormFields {
-  /** Which fields it has, as bits. */
+  /** A bit set of the fields present. */
   readonly low: number;
   readonly high: number;
-  /** By `wordFields`: the id of the word, 0 for none. */
+  /** The enum value's ID for each of `wordFields`, or 0 if absent. */
   readonly words: readonly number[];
 }
 
-/** Their values are longer than one number. */
+/** Types that occupy two cells. */
 const long: ReadonlySet<FieldType | undefined> = new Set(['instant', 'decimal'] as const);
 const wordFields = fieldNames.flatMap((_, field) => (fieldTypes[field] === 'word' ? [field] : []));
 
 export class RowForms {
   /**
-   * By form (times `formWidth`) and field: where in the row its value begins; below 0, the negated id
-   * of its word; 0 for a field that these rows do not have.
+   * Indexed by `form * formWidth + field`. A positive entry is an offset in the row, a negative
+   * entry is a negated enum ID, and 0 means that the field is absent.
    */
   places: Int32Array = new Int32Array(16 * formWidth);
-  /** By form: where in the draft of a row each number of it comes from. */
+  /** By form: the draft index from which each cell is copied. */
   readonly sources: Int32Array[] = [];
   readonly #numbers = new Map<string, number>();
 
-  /** The form of the row that is drafted: two numbers for each field. */
+  /** Returns the form of a drafted row. `draft` has two numbers per field. */
   draftedAs(low: number, high: number, draft: Int32Array): number {
     const words = wordFields.map((field) =>
       has({ low, high }, field) ? (draft[2 * field] ?? 0) : 0,
@@ -57,7 +57,7 @@ export class RowForms {
     const sources: number[] = [];
     fieldTypes.forEach((type, field) => {
       if (!has(form, field)) return;
-      // The first number of a row is that of its form.
+      // A row's first cell is its form number.
       const place = sources.length + 1;
       if (type === 'word')
         this.places[begin + field] = -(form.words[wordFields.indexOf(field)] ?? 0);

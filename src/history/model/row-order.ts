@@ -1,13 +1,13 @@
 /**
- * Puts the rows of an event table in the order of `seq`, and gives each its instant. Without any `seq`
- * their order is that of time, and of their coming where equal.
+ * Sorts an event table by `seq` and computes each row's time. Without `seq`, sorts by time and then
+ * by insertion order.
  */
 import { fields } from './event-fields.ts';
 import type { EventTable } from './event-table.ts';
 
 const { seq, atNs, clock } = fields;
 
-/** Call it after the last row; and again after rows that were added later, with a `seq`. */
+/** Call after adding the last row. Rows added later require a `seq` and another call. */
 export function putInOrder(table: EventTable): void {
   const wasInOrder = table.times.length > 0;
   const numbered = wasInOrder || table.length === 0 || table.has(seq, 0);
@@ -40,7 +40,7 @@ function compareInstants(table: EventTable, row: number, other: number): number 
 
 function permute(table: EventTable, compare: Compare): void {
   const order = Uint32Array.from({ length: table.length }, (_, row) => row);
-  // Equal ones stay in the order of their coming.
+  // Ties keep their insertion order.
   order.sort((a, b) => compare(a, b) || a - b);
   const places = new Map<number, number>();
   const { starts, kept } = table;
@@ -52,14 +52,14 @@ function permute(table: EventTable, compare: Compare): void {
   table.kept = new Map([...kept].map(([row, event]) => [places.get(row) ?? row, event]));
 }
 
-/** The events of one clock: where its times count from, and how far they reach. */
+/** The origin and time range of one clock's events. */
 class Span {
   readonly #seconds: number;
   readonly #nanoseconds: number;
   firstNs = 0;
   lastNs = 0;
 
-  /** @param row the first of that clock */
+  /** @param row the clock's first row */
   constructor(table: EventTable, row: number) {
     this.#seconds = table.seconds(atNs, row);
     this.#nanoseconds = table.nanoseconds(atNs, row);
@@ -74,8 +74,8 @@ class Span {
 }
 
 /**
- * Instants count from the earliest event of each clock, so that they are small and exact. False: the rows
- * are not in order, and have none yet. One pass over the rows for both: there are many.
+ * Computes times relative to each clock's earliest event, so that they are small and exact. The
+ * same pass checks the order. Returns false without setting times if the rows are unsorted.
  */
 function giveTimes(table: EventTable, compare: Compare): boolean {
   const times = new Float64Array(table.length);
@@ -84,7 +84,7 @@ function giveTimes(table: EventTable, compare: Compare): boolean {
   let span = new Span(table, 0);
   for (let row = 0; row < table.length; row += 1) {
     if (row > 0 && compare(row - 1, row) > 0) return false;
-    // Mostly there is but one clock.
+    // Most histories have one clock.
     if (table.id(clock, row) !== clockId) {
       clockId = table.id(clock, row);
       span = spans.get(clockId) ?? new Span(table, row);

@@ -1,20 +1,19 @@
 /**
- * Read/write locks and semaphores: which holds may stand beside each other, and the sweeps that find
- * those that may not. Exact as for exclusive locks: placing each acquire at its reply and each
- * release at its invocation makes every hold as short as it can be.
+ * Finds conflicting holds of read/write locks and semaphores. As for exclusive locks, the check is
+ * exact: placing each acquire at its reply and each release at its invocation minimizes every hold.
  */
 import type { Grant, LockHistory } from './history.ts';
 import { holdOf, longestTwo, type Hold } from './holds.ts';
 
-/** The stretch each grant was surely held, until `endNs` of it. */
+/** The interval in which a grant was definitely held. */
 export interface SharedHold extends Hold {
   /** 0 for an exclusive hold. */
   readonly permits: number;
 }
 
 /**
- * Holds of a lock with shared grants. One owner's read and write locks go together (upgrade,
- * downgrade); each permit of a semaphore stands for itself.
+ * Returns the holds of a lock with shared grants. One owner's read and write locks share an
+ * identity (upgrade, downgrade). Each semaphore grant has its own.
  */
 export function sharedHolds(
   lock: LockHistory,
@@ -28,7 +27,7 @@ export function sharedHolds(
   });
 }
 
-/** An exclusive hold and any other one of another owner at once, in order of their starts. */
+/** Finds an exclusive hold that overlaps another owner's hold. Returns both in start order. */
 export function findIntrusion(
   holds: readonly SharedHold[],
 ): readonly [SharedHold, SharedHold] | undefined {
@@ -47,13 +46,13 @@ export function findIntrusion(
 }
 
 export interface Crowd {
-  /** The fewest holds that together have more permits than there are; empty if never. */
+  /** The fewest holds that together exceed the limit. Empty if it was never exceeded. */
   readonly holds: readonly SharedHold[];
   /** How often the last permit was taken. */
   readonly timesFull: number;
 }
 
-/** The first instant at which more than `limit` permits were surely out. */
+/** Finds the first time at which more than `limit` permits were definitely held. */
 export function findCrowd(holds: readonly SharedHold[], limit: number): Crowd {
   const starts = byStart(holds);
   const ends = [...starts].sort((a, b) => a.endNs - b.endNs);
@@ -74,8 +73,8 @@ export function findCrowd(holds: readonly SharedHold[], limit: number): Crowd {
 }
 
 /**
- * The most permits that any acquire said there are: a semaphore may have been resized. Infinity when
- * none was counted: a read/write lock.
+ * Returns the highest limit of any grant, because a semaphore may have been resized. Returns
+ * Infinity for a read/write lock.
  */
 export function permitLimit(lock: LockHistory): number {
   let max: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Numbers for texts, equal for equal ones: a history of a million operations has few names and many
- * mentions. Texts are kept as bytes and made into strings on demand.
+ * Interns strings as numeric IDs, because a large history repeats a few names many times. Strings
+ * are stored as bytes and decoded on demand.
  */
 import { Buffer } from 'node:buffer';
 import { sameBytes, viewOf } from '../format/same-bytes.ts';
@@ -18,20 +18,20 @@ export function hashByte(hash: number, byte: number): number {
 const initialCapacity = 2 ** 8;
 
 /**
- * The id of a text that is a whole number, as most writers count their operations: below 0, and in no
- * table. Only for fields whose ids are made so throughout.
+ * Encodes an integer string, such as a typical operation ID, as a negative ID without interning it.
+ * A field must use this encoding consistently.
  */
 export function idOfNumber(number: number): number {
   return -1 - number;
 }
 
-/** The number of such an id. */
+/** The inverse of `idOfNumber`. */
 export function countedBy(id: number): number {
   return -1 - id;
 }
 
 export class TextIds {
-  /** How many ids there are; all are smaller. Id 0 is no text. */
+  /** The next free ID. ID 0 means no string. */
   #size = 1;
   /** Decoded strings by id, filled on demand. */
   readonly #texts: (string | undefined)[] = [];
@@ -44,11 +44,11 @@ export class TextIds {
   /** Open addressing: ids by hash, 0 where free. */
   #slots: Int32Array = new Int32Array(2 * initialCapacity);
   /**
-   * By slot: a few bits of the hash, 0 where free. Most texts are new, and most lookups end here: a
-   * quarter of the memory, so that it mostly lies in the processor's cache.
+   * A few hash bits per slot, or 0 if free. Most lookups are for new strings and end here. At a
+   * quarter of the size of the slots, this array mostly stays in the CPU cache.
    */
   #tags: Uint8Array = new Uint8Array(2 * initialCapacity);
-  /** Texts that UTF-8 cannot carry (half a surrogate pair). */
+  /** Strings with a lone surrogate, which UTF-8 cannot encode. */
   readonly #odd = new Map<string, number>();
 
   get size(): number {
@@ -61,7 +61,7 @@ export class TextIds {
     return this.#texts[id] ?? this.#decode(id);
   }
 
-  /** The id of a text in UTF-8, whose bytes' hash the caller has made on its way. */
+  /** Interns UTF-8 bytes that the caller has already hashed. */
   idOfBytes(bytes: DataView, from: number, to: number, rawHash: number): number {
     return this.#idOfHashed(bytes, from, to, rawHash ^ (rawHash >>> 15));
   }
@@ -77,7 +77,7 @@ export class TextIds {
     return id;
   }
 
-  /** The id of a text with that hash; of one that is not here `~slot`, below 0. */
+  /** Returns the string's ID, or `~slot` (negative) if it is not present. */
   #find(bytes: DataView, from: number, to: number, hash: number): number {
     const tags = this.#tags;
     const mask = tags.length - 1;
@@ -110,12 +110,12 @@ export class TextIds {
     return id;
   }
 
-  /** How many bytes its text has. */
+  /** Returns the string's length in bytes. */
   bytesOf(id: number): number {
     return (this.#starts[id + 1] ?? 0) - (this.#starts[id] ?? 0);
   }
 
-  /** Whether its text stands there. */
+  /** Whether `bytes` contains the string at offset `from`. */
   isAt(id: number, bytes: DataView, from: number): boolean {
     return sameBytes(this.#view, this.#starts[id] ?? 0, bytes, from, this.bytesOf(id));
   }
@@ -178,7 +178,7 @@ export class TextIds {
   }
 }
 
-/** 1 to 128, from the bits that choose no slot. */
+/** Returns 1 to 128, from the bits that do not select the slot. */
 function tagOf(hash: number): number {
   return (hash >>> 25) + 1;
 }

@@ -1,4 +1,4 @@
-/** One event of a history as a line for people: witnesses and timelines are made of them. */
+/** Formats a history event as one line for witnesses and timelines. */
 import type { HistoryEvent } from '../../domain/run/event.ts';
 
 /** `2.08 s  B write o-42 ok, fence 2`. */

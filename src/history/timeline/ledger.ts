@@ -1,6 +1,6 @@
 /**
- * What the ledger of a resource shows beside the answers that its callers had: a reply that was lost is
- * settled by them, and an attempt of which no caller wrote stands in them alone.
+ * Matches a resource's ledger to the operations. The ledger resolves lost replies and shows
+ * attempts that no caller recorded.
  */
 import { fields } from '../model/event-fields.ts';
 import type { ObservationRow } from '../model/event-rows.ts';
@@ -8,7 +8,7 @@ import type { ExactNumber } from '../model/event-table.ts';
 import type { Attempt, Fate, Grant, LockHistory, Operation } from '../model/history.ts';
 
 export interface Ledger {
-  /** The row that an operation left there. */
+  /** The ledger row that each operation wrote. */
   readonly rowOf: ReadonlyMap<Operation, ObservationRow>;
   /** Rows that no operation of the history explains. */
   readonly alone: readonly ObservationRow[];
@@ -20,7 +20,7 @@ export function readLedger(lock: LockHistory): Ledger {
   const alone: ObservationRow[] = [];
   const open = new OpenAttempts(lock.attempts);
   for (const row of lock.observations) {
-    // The completion of an effect is the same effect again.
+    // Completing an effect is not a second effect.
     if (row.fact !== 'effect-row' || row.business === 'complete-effect') continue;
     const found = open.take(row);
     if (found === undefined) alone.push(row);
@@ -31,7 +31,7 @@ export function readLedger(lock: LockHistory): Ledger {
 
 type Mark = ExactNumber | string | undefined;
 
-/** The first of these that a row tells is what its attempt is looked up by. */
+/** Keys for finding a row's attempt. The first one that the row has is used. */
 const marks: readonly {
   readonly ofRow: (row: ObservationRow) => Mark;
   readonly ofAttempt: (attempt: Attempt) => Mark;
@@ -42,7 +42,7 @@ const marks: readonly {
   { ofRow: () => 'any', ofAttempt: () => undefined },
 ];
 
-/** Attempts that no row has been found for, in their order. */
+/** Attempts not yet matched to a row, in order. */
 class OpenAttempts {
   readonly #byMark: readonly ReadonlyMap<Mark, Set<Attempt>>[];
 
@@ -58,7 +58,7 @@ class OpenAttempts {
     });
   }
 
-  /** The first that explains the row; one that does not tell the mark may be any row's. */
+  /** Removes and returns the first matching attempt. One without the key can match any row. */
   take(row: ObservationRow): Attempt | undefined {
     const at = marks.findIndex(({ ofRow }) => ofRow(row) !== undefined);
     const lists = this.#byMark[at];
@@ -84,7 +84,7 @@ export function grantOfRow({ fence, owner }: ObservationRow, lock: LockHistory):
   );
 }
 
-/** What became of an attempt, by its answer or else by the ledger. */
+/** Returns an attempt's outcome from its reply, or else from the ledger. */
 export function fateIn({ rowOf }: Ledger, { operation, fate }: Attempt): Fate {
   const row = fate === 'maybe' ? rowOf.get(operation) : undefined;
   if (row === undefined) return fate;
@@ -101,7 +101,7 @@ function explains({ operation: { invoke }, ownerId, fate }: Attempt, row: Observ
   );
 }
 
-/** What one side does not tell is no difference. */
+/** A missing value matches anything. */
 function isSame(a: string | undefined, b: string | undefined): boolean {
   return a === undefined || b === undefined || a === b;
 }

@@ -1,6 +1,6 @@
 /**
- * The story of one lock from the events of its users: grants, renewals, how each hold ended, what the
- * resource accepted and refused, and each interval in which two attempts worked at once.
+ * Builds a lock's timeline from client events: grants, renewals, the end of each hold, accepted and
+ * refused work, and intervals of concurrent work.
  */
 import { isBusiness } from '../model/attempts.ts';
 import type { ObservationRow } from '../model/event-rows.ts';
@@ -9,10 +9,10 @@ import { grantName } from '../invariants/witness.ts';
 import { fateIn, grantOfRow, readLedger, type Ledger } from './ledger.ts';
 
 export interface TimelineEntry {
-  /** Nanoseconds since the first event; undefined: seen by a clock that the events do not have. */
+  /** Nanoseconds since the first event. Undefined if the entry is on a different clock. */
   readonly atNs: number | undefined;
   readonly what: string;
-  /** Something that must not be, such as work of two at once. */
+  /** Marks an anomaly, such as concurrent work. */
   readonly flag: boolean;
 }
 
@@ -22,23 +22,23 @@ export interface WorkOverlap {
   readonly second: string;
   readonly fromNs: number;
   readonly toNs: number;
-  /** Work of the older attempt in it, by what became of it. */
+  /** The older attempt's work during the overlap, by outcome. */
   readonly counted: number;
   readonly refused: number;
 }
 
 export interface LockTimeline {
-  /** In the order of their times. */
+  /** Sorted by time. */
   readonly entries: readonly TimelineEntry[];
   readonly overlaps: readonly WorkOverlap[];
 }
 
-/** A pair a grant is enough for an incident; a thousand say nothing more. */
+/** More overlaps than this add nothing to an incident report. */
 const maxOverlaps = 1000;
 
 /**
- * Tells the lock. Times beyond the last event end with it.
- * @param seen what others saw of it, to be reported in its place
+ * Builds the lock's timeline. Open-ended holds end at the last event.
+ * @param seen entries from other sources, merged by time
  */
 export function tellLock(
   lock: LockHistory,
@@ -74,7 +74,7 @@ export function tellLock(
     ),
   ];
   const place = ({ atNs = Infinity }: TimelineEntry): number => atNs;
-  // Not by the difference: that of two unknown times is no number.
+  // Subtracting two unknown times would give NaN.
   entries.sort((a, b) => (place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : 0));
   return { entries, overlaps };
 }
@@ -118,7 +118,7 @@ function workEntry(operation: Operation, { rowOf }: Ledger): readonly TimelineEn
   return [entry(replyNs, `${step} ${refused ? 'REFUSED' : 'accepted'}${code}`, refused)];
 }
 
-/** An attempt that the resource wrote down, and nobody else. */
+/** An attempt that only the resource recorded. */
 interface LoneRow {
   readonly row: ObservationRow;
   readonly atNs: number | undefined;
@@ -158,8 +158,8 @@ interface WorkFacts {
 }
 
 /**
- * How long the attempt of a grant worked: until it let go or was notified of the loss, else until its own
- * deadline, for it may be dead by then; and as long as something shows it at work.
+ * Returns the period in which a holder worked. It ends at the release or loss notification, or else
+ * at the holder's deadline, because the holder may have died. Evidence of later work extends it.
  */
 function workOf(grant: Grant, lock: LockHistory, { endNs, alone }: WorkFacts): Work {
   const stoppedNs = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
@@ -199,7 +199,7 @@ function overlapsOf(lock: LockHistory, facts: WorkFacts): readonly WorkOverlap[]
   return overlaps;
 }
 
-/** What became of the work that was done under a grant in that time. */
+/** Returns the outcomes of the work done under a grant in the interval. */
 function fatesWithin(
   grant: Grant,
   { fromNs, toNs }: Pick<Work, 'fromNs' | 'toNs'>,

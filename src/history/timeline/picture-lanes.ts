@@ -1,20 +1,19 @@
-/** Places in a picture: its instants, and its lanes, numbered as they come. */
+/** Diagram coordinates: times, and lanes numbered in order of appearance. */
 import type { PictureLane } from '../../domain/run/run-picture.ts';
 import type { HistoryIndex, Operation } from '../model/history.ts';
 
-/** Nanoseconds of the index to milliseconds of the picture. */
 export function toMs(ns: number): number {
   return ns / 1e6;
 }
 
-/** An instant of the picture as people read it: `2.08 s`. */
+/** Formats a diagram time: `2.08 s`. */
 export function atText(ms: number): string {
   return `${(ms / 1000).toFixed(2)} s`;
 }
 
 const unnamedResource = 'resource';
 
-/** Operations of all locks, in the order of their begin. */
+/** Returns the operations of all locks in invocation order. */
 export function operationsOf({ locks }: HistoryIndex): readonly Operation[] {
   return [...locks.values()]
     .flatMap(({ operations }) => operations)
@@ -58,7 +57,7 @@ export class Lanes {
     return this.#add('resource', name ?? unnamedResource);
   }
 
-  /** A fault's target is a worker's name, or something that has no lane of its own. */
+  /** Returns undefined for a fault target that is not a worker and has no lane. */
   knownWorker(name: string): number | undefined {
     return this.#numbers.get(`worker ${name}`);
   }

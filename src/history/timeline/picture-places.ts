@@ -1,4 +1,4 @@
-/** Where in a picture an event lies: what a violation's arrow joins. */
+/** Locates events in a diagram, for the endpoints of violation arrows. */
 import type { PicturePoint } from '../../domain/run/run-picture.ts';
 import { isBusiness } from '../model/attempts.ts';
 import { rowOf, type EventRow, type ObservationRow } from '../model/event-rows.ts';
@@ -24,7 +24,7 @@ export class Places {
     this.#operations = new Map(operationsOf(index).map((one) => [one.invoke.op, one]));
   }
 
-  /** The place of one event; nothing for a seq that the history does not have. */
+  /** Returns the event's position, or an empty list for an unknown seq. */
   of(seq: number): readonly PicturePoint[] {
     const event = this.#events.get(seq);
     return event === undefined ? [] : [this.#point(event)];
@@ -50,7 +50,9 @@ export class Places {
     }
   }
 
-  /** A ledger is read at the end: its rows lie where the work that wrote them was answered. */
+  /**
+   * The ledger is read at the end, so a row is placed at the reply to the write that created it.
+   */
   #rowPoint(row: ObservationRow): PicturePoint {
     const lane = this.#lanes.resource(row.resource);
     const wrote = [...this.#operations.values()].find(
@@ -63,7 +65,7 @@ export class Places {
   }
 }
 
-/** When it was answered, in ns of the index; its start where it never was. */
+/** Returns the reply time in ns, or the start time if there was no reply. */
 export function replyOf({ replyNs, startNs }: Operation): number {
   return Number.isFinite(replyNs) ? replyNs : startNs;
 }

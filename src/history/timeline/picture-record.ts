@@ -1,10 +1,10 @@
-/** The lock service's lane: whose record observers saw, from when to when, and how it ended. */
+/** The lock service's lane: each observed record's owner, lifetime and cause of removal. */
 import type { ObservationRow } from '../model/event-rows.ts';
 import type { PictureBar, PictureMark } from '../../domain/run/run-picture.ts';
 import type { HistoryIndex, LockHistory } from '../model/history.ts';
 import { atText, toMs, type Lanes } from './picture-lanes.ts';
 
-/** One bar for each stretch in which the record showed one owner. */
+/** Returns one bar for each interval in which the record had the same owner. */
 export function recordBars(
   index: HistoryIndex,
   lock: LockHistory,
@@ -44,7 +44,7 @@ export function recordBars(
   return bars;
 }
 
-/** What the fact says of the record from here on; undefined when it says nothing. */
+/** Returns the record's owner after the observation, or undefined if it does not show the state. */
 function shownOwner(fact: ObservationRow): { readonly owner: string | undefined } | undefined {
   switch (fact.fact) {
     case 'lock-state':
@@ -67,7 +67,7 @@ function grantOf(lock: LockHistory, owner: string, fence: bigint | undefined): n
   return found?.index ?? 0;
 }
 
-/** How each record ended, as the service tells it. */
+/** Marks how each record ended, as reported by the service. */
 export function recordMarks(
   index: HistoryIndex,
   lock: LockHistory,

@@ -1,4 +1,4 @@
-/** Draws up a history as a picture: who held what when, which work arrived, where a violation lies. */
+/** Builds a diagram of a history's holds, work and violations. */
 import type { FaultRow } from '../model/event-rows.ts';
 import type {
   PictureArrow,
@@ -17,12 +17,12 @@ import { Places, replyOf } from './picture-places.ts';
 import { recordBars, recordMarks } from './picture-record.ts';
 import { grantName } from '../invariants/witness.ts';
 
-/** Marks beyond this make a picture that nobody reads: the most telling ones are drawn. */
+/** More marks would be unreadable, so only the most relevant are drawn. */
 const maxMarks = 1500;
-/** More of these hide what lies between a worker and its resource. */
+/** More links would hide the lanes between a worker and its resource. */
 const maxLinks = 100;
 
-/** A violation to point at: its name and the events that show it. */
+/** A violation to highlight, with its witness events. */
 export interface Pointed {
   readonly invariant: string;
   readonly note: string;
@@ -164,7 +164,7 @@ function evidenceText(faults: readonly FaultRow[]): string {
   return facts.length === 0 ? 'no evidence' : facts.join('; ');
 }
 
-/** One arrow for all violations that the same two events show. */
+/** Violations with the same endpoints share one arrow. */
 function arrowsOf(
   violations: readonly Pointed[],
   index: HistoryIndex,
@@ -193,8 +193,8 @@ function arrowsOf(
 const rank: Readonly<Record<PictureTone, number>> = { refused: 0, unknown: 0, gone: 1, ok: 2 };
 
 /**
- * All of them, or as many as can be read: what was refused, unknown or lost before what went well, and
- * of equals some from every lane and time.
+ * Selects at most `max` items. Refused, unknown and lost items take priority over successes. Items
+ * of equal priority are sampled evenly across lanes and time.
  */
 function mostRelevant<Item extends { readonly tone: PictureTone }>(
   items: readonly Item[],

@@ -1,24 +1,24 @@
-/** Puts what others saw by the wall clock beside the events of a history. */
+/** Aligns external wall-clock observations with the events of a history. */
 import type { TableHistory } from '../model/build-index.ts';
 import { rowOf } from '../model/event-rows.ts';
 import { putInOrder } from '../model/row-order.ts';
 import type { ObservationEvent } from '../../domain/run/event.ts';
 
-/** One attempt as the protected resource wrote it down. */
+/** An attempt as recorded by the protected resource. */
 export type ResourceRow = Pick<
   ObservationEvent,
   'owner' | 'fence' | 'business' | 'subject' | 'effectId' | 'accepted' | 'cause'
 > & {
-  /** Ms since 1970. */
+  /** Unix time in ms. */
   readonly atMs: number;
-  /** Who it says it was. */
+  /** The worker, according to the resource. */
   readonly worker: string | undefined;
 };
 
-/** Nanoseconds since 1970 are beyond this since 2001; no machine has run for as long. */
+/** Unix time in ns passed this value in 2001. No machine's uptime reaches it. */
 const minUnixNs = 10n ** 18n;
 
-/** Ms since 1970 of the history's instant 0; undefined: its events tell no wall-clock time. */
+/** Returns the Unix time in ms of the history's origin, or undefined if it is unknown. */
 export function wallClockOf(history: TableHistory): number | undefined {
   const { table } = history;
   const first = firstOwn(history);
@@ -27,13 +27,13 @@ export function wallClockOf(history: TableHistory): number | undefined {
   return zeroMs + (Number(first.atNs / 1000n) - (table.times[first.row] ?? 0) / 1000) / 1000;
 }
 
-/** Ms since 1970 of `atNs` 0. */
+/** Returns the Unix time in ms at which `atNs` is 0. */
 function unixMsOfZero({ header }: TableHistory, firstNs: bigint): number | undefined {
   if (firstNs > minUnixNs) return 0;
   return header.startedAt === undefined ? undefined : Date.parse(header.startedAt);
 }
 
-/** An event on the clock of the header. */
+/** Returns the first event on the header's clock. */
 function firstOwn({ table }: TableHistory): ReturnType<typeof rowOf> | undefined {
   for (let row = 0; row < table.length; row += 1) {
     const event = rowOf(table, row);
@@ -45,8 +45,8 @@ function firstOwn({ table }: TableHistory): ReturnType<typeof rowOf> | undefined
 const resourceClock = 'resource';
 
 /**
- * Adds the rows as facts of a lock. Where the events tell no wall-clock time they are on a clock of
- * their own, and have no place among them.
+ * Adds the rows as observations of a lock. If the history has no wall-clock time, they use a
+ * separate clock and cannot be ordered against its events.
  */
 export function addResourceRows(
   history: TableHistory,

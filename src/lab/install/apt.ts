@@ -1,6 +1,6 @@
 /**
- * Debian and Ubuntu: fetches packages and unpacks them into the user's cache. Works as an ordinary
- * user, installs nothing on the system and starts nothing: own package lists, own download cache.
+ * Unpacks Debian and Ubuntu packages into the user's cache. Uses private package lists and a
+ * private download cache, so it does not require root, install system packages or start services.
  */
 import { existsSync, lstatSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -10,11 +10,11 @@ import { makeFolder } from '../../platform/files/make-folder.ts';
 
 /** What to unpack for one tree. */
 export interface PackageSet {
-  /** Always unpacked, also where the system has the package: a package may hold half a server. */
+  /** Unpacked even if already installed, because a package may contain only part of a server. */
   readonly needed: readonly string[];
-  /** Unpacked where this release has them. */
+  /** Unpacked if available in this release. */
   readonly wanted: readonly string[];
-  /** Whether what these depend on, and the system lacks, is unpacked too. */
+  /** Whether to also unpack dependencies that are not installed. */
   readonly dependencies: boolean;
   /** Dependencies that the lab does not use. */
   readonly omit?: RegExp;
@@ -27,13 +27,13 @@ export interface Apt {
   unpack(set: PackageSet, root: string): Promise<void>;
 }
 
-/** An apt that keeps everything in `folder`. */
+/** Returns an apt wrapper that stores all state in `folder`. */
 export function openApt(folder: string, signal: AbortSignal | undefined): Apt {
   const lists = join(folder, 'lists');
   const cache = join(folder, 'cache');
   const options = [
     ...['-o', `Dir::State::lists=${lists}`, '-o', `Dir::Cache=${cache}`],
-    // Without it a root apt drops to the user _apt, who may not write here.
+    // Otherwise apt run as root switches to the user _apt, which cannot write here.
     ...['-o', 'APT::Sandbox::User=', '-o', 'Debug::NoLocking=1', '-o', 'Acquire::Retries=2'],
   ];
   const run = (program: string, args: readonly string[], cwd?: string): Promise<string> =>
@@ -48,8 +48,8 @@ export function openApt(folder: string, signal: AbortSignal | undefined): Apt {
         await run('apt-get', ['update', '--error-on=any']);
       } catch (error) {
         if (!(error instanceof TargetError)) throw error;
-        // Old apt has no --error-on, and one dead third-party source must not stop us: the error
-        // is told only if a package turns out to be missing.
+        // Old apt has no --error-on, and a broken third-party source must not be fatal. The error
+        // is reported only if a package is missing.
         updateProblem = error;
         await run('apt-get', ['update']);
       }
@@ -78,7 +78,10 @@ export function openApt(folder: string, signal: AbortSignal | undefined): Apt {
 
 type Run = (program: string, args: readonly string[]) => Promise<string>;
 
-/** Which packages this release has. @throws {TargetError} when it lacks a needed one */
+/**
+ * Returns the packages available in this release.
+ * @throws {TargetError} if a required package is missing
+ */
 async function existing(
   set: PackageSet,
   run: Run,
@@ -103,8 +106,8 @@ async function existing(
 }
 
 /**
- * The dependency closure less what is installed, as apt itself would resolve it: `Inst NAME [OLD]
- * (VERSION …` lines of a simulated installation.
+ * Returns the transitive dependencies that are not installed, from the `Inst NAME [OLD] (VERSION …`
+ * lines of a simulated installation.
  */
 async function missingDependencies(
   packages: readonly string[],
@@ -121,8 +124,8 @@ async function missingDependencies(
 }
 
 /**
- * Links to absolute paths (Java's into /etc) would leave the unpacked tree: those whose aim is in
- * the tree become relative, so that the tree can be moved.
+ * Absolute symlinks (such as Java's into /etc) point outside the tree. Makes them relative if the
+ * tree contains the target, so that the tree can be moved.
  */
 function keepLinksInside(root: string): void {
   for (const entry of readdirSync(root, { recursive: true, encoding: 'utf8' })) {

@@ -1,10 +1,10 @@
-/** Checks by ldd that an unpacked program finds every library it is linked to. */
+/** Uses ldd to check that an unpacked program's shared libraries are available. */
 import { TargetError } from '../../domain/errors.ts';
 import { libraryPath } from '../programs.ts';
 import { runProgram } from './run-program.ts';
 import type { ServerProgram } from '../recipe.ts';
 
-/** @throws {TargetError} `library-missing` naming the libraries that neither tree nor system have */
+/** @throws {TargetError} `library-missing` if a library is in neither the tree nor the system */
 export async function checkLibraries(root: string, program: ServerProgram): Promise<void> {
   const { files, libraryFolders = [] } = program.linkedFiles(root);
   const { LD_LIBRARY_PATH: path = '' } = libraryPath(root);

@@ -1,6 +1,6 @@
 /**
- * Keeps two installations from fetching the same at once. Only that: an unpacked tree appears by one
- * rename, so it would be right without the lock too.
+ * Prevents concurrent installations from downloading the same packages. Correctness does not depend
+ * on this lock, because a tree is installed by an atomic rename.
  */
 import { dirname } from 'node:path';
 import { TargetError } from '../../domain/errors.ts';
@@ -11,7 +11,7 @@ import { makeFolder } from '../../platform/files/make-folder.ts';
 const waitDeadlineMs = 15 * 60_000;
 const pollMs = 200;
 
-/** Runs `work` while holding the lock; takes it over from a process that is gone. */
+/** Runs `work` while holding the lock. Takes over the lock if its holder has exited. */
 export async function withInstallLock(
   file: string,
   report: (line: string) => void,

@@ -1,7 +1,7 @@
 /**
- * `lab install`: makes sure that each server can be started, and says which one will be. What is on
- * PATH is used; on Debian and Ubuntu the rest is unpacked into the user's cache; elsewhere it says
- * what to install. Never touches the system.
+ * `lab install`: ensures that each server can start, and reports which binary will be used. Prefers
+ * programs on PATH. Missing ones are unpacked into the user's cache on Debian and Ubuntu; elsewhere
+ * it prints installation instructions. Never modifies the system.
  */
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -24,15 +24,14 @@ export interface FoundServer {
 export interface InstallOptions {
   readonly env: Environment;
   readonly platform: NodeJS.Platform;
-  /** One line of progress. */
+  /** Prints one line of progress. */
   readonly report: (line: string) => void;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Returns what will be started for these recipes, after
- * unpacking what was missing. Quick when nothing is.
- * @throws {TargetError} when something is missing and cannot be had here; the hint says what to do
+ * Unpacks any missing programs and returns the servers for these recipes. Fast if none is missing.
+ * @throws {TargetError} with a hint, if a missing program cannot be installed here
  */
 export async function installServers(
   recipes: readonly LabRecipe[],
@@ -46,7 +45,7 @@ export async function installServers(
       join(cacheFolder(options.env), 'install.lock'),
       options.report,
       async () => {
-        // Asked again: another process may just have finished the same.
+        // Check again, because another process may have just installed them.
         await unpackAll(await findMissing(programs, options), options);
       },
     );
@@ -103,7 +102,7 @@ async function findMissing(
   return missing;
 }
 
-/** An unpacked program that does not run is removed. If the user's own does not, that is an error. */
+/** Removes a broken unpacked program. Throws if the user's own program is broken. */
 async function findWorking(
   env: Environment,
   program: ServerProgram,
@@ -155,7 +154,7 @@ async function unpackAll(
   }
 }
 
-/** Unpacks beside the final place and renames when complete: a tree is there whole or not at all. */
+/** Unpacks into a sibling folder and renames it, so that a tree is never incomplete. */
 async function unpackTree(
   program: ServerProgram,
   apt: Apt,
@@ -178,7 +177,7 @@ async function unpackTree(
 const draftPrefix = '.draft-';
 const oldMs = 3_600_000;
 
-/** What a killed installation left. Young ones may be at work. */
+/** Removes drafts left by killed installations. Recent drafts may still be in use. */
 function removeOldDrafts(folder: string): void {
   for (const name of readdirSync(folder).filter((each) => each.startsWith(draftPrefix))) {
     const draft = join(folder, name);

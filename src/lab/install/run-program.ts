@@ -1,4 +1,4 @@
-/** Runs a program of the system to its end and gives its output, or its last words. */
+/** Runs a system program to completion and captures its output. */
 import { execFile } from 'node:child_process';
 import { Interrupted, TargetError } from '../../domain/errors.ts';
 import { bytesToText } from '../../domain/text.ts';
@@ -10,9 +10,9 @@ export interface RunOptions {
 }
 
 /**
- * Runs `file` without a shell; returns stdout and stderr joined (some print their version on
- * stderr). Messages are in English, whatever the user's language: they are parsed.
- * @throws {TargetError} `program-failed` with the end of its output
+ * Runs `file` without a shell. Returns stdout followed by stderr, where some programs print their
+ * version. Uses the C locale because the output is parsed.
+ * @throws {TargetError} `program-failed` with the end of the output
  */
 export function runProgram(
   file: string,

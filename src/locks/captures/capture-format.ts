@@ -1,6 +1,6 @@
 /**
- * The file of `ls --save`: JSON Lines, a header, one line a lock, and an end line that shows that
- * nothing was cut off. It names targets as they may be printed, never a password.
+ * The `ls --save` format is JSON Lines: a header, one line per lock, and an end line to detect
+ * truncation. Targets are stored without passwords.
  */
 import { z } from 'zod';
 import type { CaptureEnd, CaptureFacts } from '../../domain/lock/capture.ts';

@@ -1,7 +1,4 @@
-/**
- * The shape of one lock in a capture, checked when somebody else's file is read. Every word is
- * escaped again: anybody may have written it.
- */
+/** The schema of a captured lock. Captures are untrusted, so every string is escaped again. */
 import { z } from 'zod';
 import type { Fence } from '../../domain/lock/fence.ts';
 import type { Holder, OwnerPlace, Waiter, Waiters } from '../../domain/lock/holder.ts';
@@ -15,9 +12,9 @@ import type {
 } from '../../domain/lock/lock.ts';
 import { parseText } from '../../domain/text.ts';
 
-/** A string of the file, made safe to print. */
+/** A string from the file, escaped for printing. */
 export const text = z.string().transform(parseText);
-/** 64-bit numbers travel as decimal strings. */
+/** 64-bit numbers are stored as decimal strings. */
 export const decimal = z
   .string()
   .regex(/^-?\d{1,20}$/, 'expected a decimal number in quotes')
@@ -95,7 +92,7 @@ const waiter: z.ZodType<Waiter> = z
     mode,
     note: text.exactOptional(),
   })
-  // JSON leaves out what is undefined.
+  // JSON omits undefined properties.
   .transform(({ owner, ...rest }) => ({ owner, ...rest }));
 
 const waiters: z.ZodType<Waiters> = z.discriminatedUnion('kind', [
@@ -126,7 +123,7 @@ const ref = z.object({
   holder: text.exactOptional(),
 });
 
-/** A capture is no ground for a release: what a backend would compare is not in it. */
+/** A placeholder: captures omit the data that a backend compares when releasing a lock. */
 const captured = JSON.stringify({ captured: true }) as IdentityRecord;
 
 const identity: z.ZodType<LockIdentity> = z
@@ -158,7 +155,7 @@ export const lockShape: z.ZodType<LockSnapshot> = z
   })
   .transform(({ identity: grant, ...rest }) => ({ identity: grant, ...rest }));
 
-/** The lock as it stands in a capture: of its identity only what `show` prints. */
+/** Serializes a lock for a capture, keeping only the part of its identity that `show` prints. */
 export function lockJson(lock: LockSnapshot): object {
   const { identity: grant, ...rest } = lock;
   return grant === undefined ? rest : { ...rest, identity: { expect: grant.expect } };

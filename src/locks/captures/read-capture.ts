@@ -1,6 +1,6 @@
 /**
- * Reads a capture line by line, so that one of a million locks needs no more memory than one of ten.
- * The file may come from anywhere: whatever is not a whole capture is one sentence with its place.
+ * Streams a capture in constant memory. The file is untrusted, and invalid input produces a
+ * one-sentence error with its location.
  */
 import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
@@ -19,22 +19,23 @@ import {
 export interface Capture {
   readonly header: CaptureFacts;
   /**
-   * The locks in the order they were listed. Once.
-   * @throws {InputFileError} `bad-capture` at the first line that is wrong, `capture-cut-off`
+   * The locks in listing order. Can be iterated once.
+   * @throws {InputFileError} `bad-capture` at the first invalid line
+   * @throws {UsageError} `capture-cut-off`
    */
   readonly locks: AsyncIterable<CapturedLock>;
-  /** What the listing went through; undefined until `locks` has ended. */
+  /** The listing's totals. Undefined until `locks` has ended. */
   end(): CaptureEnd | undefined;
 }
 
-/** A lock with ten thousand waiters is a line of megabytes. */
+/** A lock with ten thousand waiters produces a line of several megabytes. */
 const maxLineMib = 64;
 const anew = 'save a new capture with `fencepost ls --save FILE`';
 
 /**
- * Opens a capture and reads its header. A regular file that was cut off is refused at once.
- * @throws {UsageError} `unreadable-capture`
- * @throws {InputFileError} `not-a-capture`, `bad-capture`, `capture-cut-off`
+ * Opens a capture and reads its header. Rejects a truncated regular file immediately.
+ * @throws {UsageError} `unreadable-capture`, `not-a-capture`, `capture-cut-off`
+ * @throws {InputFileError} `bad-capture`
  */
 export async function openCapture(file: string): Promise<Capture> {
   const lines = captureLines(file);
@@ -119,7 +120,7 @@ function parseHeader(line: Line | undefined, file: string): CaptureFacts {
 
 const tailBytes = 1024 * 1024;
 
-/** Checks the last line of a regular file before anything is printed; a pipe shows it at its end. */
+/** Detects a truncated regular file before any output. A pipe can be checked only at its end. */
 async function checkEnd(file: string): Promise<void> {
   const found = await stat(file);
   if (!found.isFile()) return;

@@ -1,6 +1,5 @@
 /**
- * Writes a capture so that its name never stands for half of one: into a draft beside it, which is
- * on the disk before it gets its name.
+ * Writes a capture atomically: a draft in the same directory is synced and then moved into place.
  */
 import { link, open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import type { CaptureFacts, CaptureTally } from '../../domain/lock/capture.ts';
@@ -12,7 +11,7 @@ import { lockJson } from './lock-shape.ts';
 
 const batchChars = 65_536;
 
-/** One capture on its way to the disk: `lock` for each lock, then `finish`; `abandon` always. */
+/** Call `lock` for each lock, then `finish`. Always call `abandon` afterward. */
 export class CaptureWriter {
   readonly #file: string;
   readonly #draft: string;
@@ -30,8 +29,8 @@ export class CaptureWriter {
   }
 
   /**
-   * Opens a draft beside `file`, readable by its owner only: owner tokens stand in it.
-   * @param replace whether a file of that name may be there, and is replaced at the end
+   * Opens a draft next to `file`. Only its owner can read it, because it contains owner tokens.
+   * @param replace whether to overwrite an existing file
    * @throws {UsageError} `capture-exists`, `unwritable-capture`
    */
   static async create(file: string, replace: boolean): Promise<CaptureWriter> {
@@ -41,20 +40,23 @@ export class CaptureWriter {
     return new CaptureWriter(file, draft, replace, handle);
   }
 
-  /** Comes first. */
+  /** Writes the header. Must be called first. */
   begin(facts: CaptureFacts): void {
     const format = { format: captureFormat, schemaVersion: captureVersion };
     this.#batch += formatLine({ kind: 'header', ...format, ...facts });
   }
 
-  /** @param target its place among the targets of the header */
+  /** @param target an index into the header's targets */
   async lock(lock: LockSnapshot, target: number): Promise<void> {
     this.#locks += 1;
     this.#batch += formatLine({ kind: 'lock', target, lock: lockJson(lock) });
     if (this.#batch.length >= batchChars) await this.#flush();
   }
 
-  /** Gives the file its name. @throws {UsageError} `capture-exists`, `unwritable-capture` */
+  /**
+   * Moves the draft into place.
+   * @throws {UsageError} `capture-exists`, `unwritable-capture`
+   */
   async finish(tallies: readonly CaptureTally[]): Promise<void> {
     this.#batch += formatLine({ kind: 'end', locks: this.#locks, tallies });
     await this.#flush();
@@ -62,7 +64,7 @@ export class CaptureWriter {
     await nameDraft(this.#draft, this.#file, this.#replace);
   }
 
-  /** Closes and removes the draft. Idempotent; what `finish` named stays. */
+  /** Closes and removes the draft, but not a finished capture. Idempotent. */
   async abandon(): Promise<void> {
     await this.#handle.close();
     await rm(this.#draft, { force: true });
@@ -83,7 +85,7 @@ async function checkPlace(file: string, replace: boolean): Promise<void> {
   if (!found.isFile()) throw unwritable(file, 'not a regular file', undefined);
 }
 
-/** A link never replaces what came to stand there meanwhile; a rename does. */
+/** Unlike a rename, a hard link never overwrites a file created in the meantime. */
 async function nameDraft(draft: string, file: string, replace: boolean): Promise<void> {
   try {
     await link(draft, file);

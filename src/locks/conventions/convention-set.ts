@@ -1,7 +1,7 @@
 /**
- * The conventions that one adapter works with: a team's own first, then the built-in ones, most
- * specific first. What one of a team's own claims is not offered to the built-in ones. A context may
- * restrict them; whoever names one gets it all the same.
+ * A backend's conventions: custom ones first, then built-in ones, most specific first. A record
+ * that matches a custom convention is not tested against the built-in ones. A context may restrict
+ * the set, but a convention requested by ID is always available.
  */
 import { UsageError } from '../../domain/errors.ts';
 import { defaultLockPatterns, globMatcher } from '../../domain/glob.ts';
@@ -34,19 +34,19 @@ export function selectConventions<C extends ConventionInfo>(
 export class ConventionSet<C extends ConventionInfo> {
   readonly custom: readonly C[];
   readonly builtIn: readonly C[];
-  /** Those that records are read in. */
+  /** The enabled conventions. */
   readonly all: readonly C[];
-  /** Also those that are left out: whose helper a key is does not depend on what is looked for. */
+  /** Includes disabled conventions, whose auxiliary keys must still be recognized. */
   readonly every: readonly C[];
-  /** Globs over the names that make a plain record a lock. */
+  /** Globs for names that mark a plain record as a lock. */
   readonly lockPatterns: readonly string[];
-  /** Whether its name makes a plain record a lock. */
+  /** Whether a name marks a plain record as a lock. */
   readonly isLockName: LockNameTest;
 
   /**
-   * @param only globs over ids; undefined: all. What must never be released stays in, so that it
-   *   does not pass for something else.
-   * @param lockPatterns globs over names that make a plain record a lock
+   * @param only globs for the IDs to enable; all by default. Conventions that forbid release are
+   * always enabled, so that their records are not misidentified.
+   * @param lockPatterns globs for names that mark a plain record as a lock
    */
   constructor(
     custom: readonly C[],
@@ -70,10 +70,7 @@ export class ConventionSet<C extends ConventionInfo> {
     return patterns === undefined ? this.isLockName : lockNameTest(patterns);
   }
 
-  /**
-   * The convention that somebody named.
-   * @throws {UsageError} `unknown-convention`, with the nearest name or all of them
-   */
+  /** @throws {UsageError} `unknown-convention`, with the closest name or a list of all names */
   byId(id: ConventionId): C {
     const found = this.every.find((convention) => convention.id === id);
     if (found !== undefined) return found;

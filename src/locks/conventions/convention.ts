@@ -16,7 +16,7 @@ import type {
 import type { Text } from '../../domain/text.ts';
 import type { RenewalSchedule } from './renewal.ts';
 
-/** What a decoder says of a record. Leases come from the adapter, unless a holder's own differs. */
+/** A decoded record. The backend supplies the lease, unless a holder has its own. */
 export interface Decoded {
   readonly state: LockState;
   readonly mode: LockMode;
@@ -24,7 +24,7 @@ export interface Decoded {
   readonly waiters: Waiters;
   readonly fence: Fence;
   readonly heldForMs: Known<number>;
-  /** Where the layout keeps a lease of its own in the record; undefined: the adapter's word counts. */
+  /** A lease stored in the record itself. If undefined, the backend's value applies. */
   readonly lease?: Lease;
   readonly helpers: readonly Text[];
   readonly notes: readonly LockNote[];
@@ -40,19 +40,21 @@ export interface ConventionInfo {
   readonly title: string;
   /** The id of its `LockSystem`. */
   readonly system: string;
-  /** What its records look like, for people: `<name>/<lease id>`, empty. */
+  /** A readable description of its records, e.g. `<name>/<lease id>`, empty. */
   readonly recognises: string;
-  /** What a forced release tells its waiters; undefined: nothing, they poll or watch. */
+  /** How a forced release notifies waiters. Undefined if they poll or watch. */
   readonly wakes?: string;
-  /** The layout must never be force-released, with the reason. */
+  /** If set, the reason why these locks must never be force-released. */
   readonly forbidden?: string;
   /** Undefined: unknown, so the absence of renewals says nothing about the holder. */
   readonly renewal?: RenewalSchedule;
 }
 
 export interface Convention<R> extends ConventionInfo {
-  /** How sure this record is in this layout, or undefined: not at all. Must not throw on any bytes. */
+  /** Returns the match confidence, or undefined for no match. Must not throw on any input. */
   matches(record: R): Confidence | undefined;
-  /** Called only after `matches`, or when the caller forces this convention on a fitting type. */
+  /**
+   * Called only after `matches`, or when the caller forces this convention on a compatible type.
+   */
   decode(record: R): Decoded;
 }

@@ -1,4 +1,4 @@
-/** What a record's name says about whether it is a lock. Shared by all backends. */
+/** Heuristics for recognizing a lock by its name. Shared by all backends. */
 import { defaultLockPatterns, globMatcher } from '../../domain/glob.ts';
 import type { Text } from '../../domain/text.ts';
 import { unwrapString } from './serialized-string.ts';
@@ -22,7 +22,7 @@ const wholeWord = (words: string): RegExp => new RegExp(`^${anyOf(words)}s?$`);
 /** Every default lock name contains one of these. */
 export const lockStems: readonly string[] = ['lock', 'mutex', 'lease', 'leader'];
 const stem = new RegExp(lockStems.join('|'), 'i');
-/** The usual spellings, settled without splitting the name: a listing may test a million. */
+/** A fast path for common spellings, because a listing may test a million names. */
 const lockSegment = /^(?:locks?|mutex)[:/]|[:/](?:lock|mutex)$/;
 
 /**
@@ -45,7 +45,7 @@ const unrelatedWord = new RegExp(
 
 /** Any other word with a stem is ambiguous: `lease`, `leader`, `locked`, `lockport`. */
 const clearWord = /mutex|lock(?:file|key|name|id)?s?$/;
-/** These settle an ambiguous word: `scheduler:leader`, `job:7:locked`. */
+/** These resolve an ambiguous word: `scheduler:leader`, `job:7:locked`. */
 const workWord = wholeWord('job task cron scheduler migration import deploy worker election');
 /** Namespaces whose keys are often about locks: `stats:locks:acquired`. */
 const describingNamespace = wholeWord('stat metric feature flag setting');

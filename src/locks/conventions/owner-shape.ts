@@ -1,6 +1,6 @@
 /**
- * What an owner value looks like: random enough to name one holder, or a constant that every
- * holder writes alike; and whether it tells where its owner runs. A judgement from the outside.
+ * Heuristics for owner values: whether a value is random enough to identify one holder, and whether
+ * it contains the holder's host.
  */
 import type { OwnerPlace } from '../../domain/lock/holder.ts';
 import { known, unknown, type Known } from '../../domain/known.ts';
@@ -8,7 +8,7 @@ import type { LockNote } from '../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../domain/text.ts';
 import { payloadOf } from './serialized.ts';
 
-/** What a random token never is, and other layouts write for every holder alike. */
+/** Values that are not random tokens and may be the same for every holder. */
 const constants: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'is empty'],
   [/^[[{]/, 'is a document, not a token'],
@@ -18,7 +18,7 @@ const constants: readonly (readonly [RegExp, string])[] = [
 ];
 const anyConstant = new RegExp(constants.map(([shape]) => shape.source).join('|'), 'i');
 
-/** A number or a document: what a cache or a counter holds, and no token does. */
+/** Whether the value is a number or a document, as in a counter or cache entry. */
 export function looksLikeData(value: Text): boolean {
   return /^(?:[[{<]|[+-]?\d+(?:\.\d+)?$)/.test(value);
 }
@@ -70,8 +70,8 @@ function textWeakness(value: string): string | undefined {
 }
 
 /**
- * For layouts whose release compares the record itself (revisions, czxid): the owner value is only
- * a name, and other holders may write the same one.
+ * For conventions whose release compares record metadata (revisions, czxid). The owner value is
+ * only a name, which other holders may share.
  */
 export function sharedOwnerNote(compared: string): LockNote {
   return {
@@ -82,12 +82,12 @@ export function sharedOwnerNote(compared: string): LockNote {
 }
 
 /**
- * A UUID, or a run of twelve characters with the mix that generated ids have: four digits, or
- * capitals among small letters. Hyphens end a run: `app-7d4b9c6f5-x2x9z` names a pod, not a grant.
+ * Looks for a UUID, or a run of at least twelve characters with four digits or mixed case. Hyphens
+ * end a run: `app-7d4b9c6f5-x2x9z` names a pod, not a grant.
  */
 function hasRandomRun(value: string): boolean {
   if (value.length < 16) return false;
-  // Asked for each of a million values: what cannot match is not tried.
+  // This is a hot path, so skip the regular expression if it cannot match.
   if (value.includes('-') && uuid.test(value)) return true;
   return (value.match(longRun) ?? []).some(
     (run) => fourDigits.test(run) || (mixedCase.test(run) && (run.length >= 20 || /\d/.test(run))),
@@ -102,17 +102,17 @@ const mixedCase = /[A-Z].*[a-z].*[A-Z]|[a-z].*[A-Z].*[a-z]/;
 const address =
   /(?<![\d.])((?:\d{1,3}\.){3}\d{1,3})(?::(\d{1,5}))?(?![\d.])|@([A-Za-z][A-Za-z0-9.-]*)(?::|$)/;
 
-/** As documents call it: `{"host": "batch-7", …}`. */
+/** Matches a JSON field such as `{"host": "batch-7", …}`. */
 const hostField = /"(?:host|host_?name)"\s*:\s*"([^"\\]{1,253})"/i;
 
 const namesNoHost = unknown('the owner value contains no host name');
-/** `batch-7:1234` may name one: to say that it does not would be a guess. */
+/** For values such as `batch-7:1234`, which may or may not contain a host name. */
 const noHostSeen = unknown('no host name was recognized in the owner value');
 const tokenAlone = /^(?:[\w+/=]{12,}|[0-9a-f-]{32,})$/i;
 
-/** The host that the value names: an IPv4 address, `@host`, or the host of a document. */
+/** Extracts a host from an IPv4 address, `@host`, or a JSON host field. */
 export function placeInValue(value: Text): Known<OwnerPlace> {
-  // Most values are tokens: no need for the other expressions.
+  // Fast path: most values are plain tokens.
   if (tokenAlone.test(value)) return namesNoHost;
   const match = address.exec(value);
   const host = match?.[1] ?? match?.[3] ?? hostField.exec(value)?.[1];

@@ -1,30 +1,29 @@
 /**
- * What a time-based UUID (version 1) tells besides being unique: the moment it was made, by its
- * maker's clock, and the network address of the machine.
+ * Extracts the creation time (on the creator's clock) and MAC address from a version 1 UUID.
  * @see RFC 9562, section 5.1
  */
 import type { OwnerPlace } from '../../domain/lock/holder.ts';
 import { known, unknown, type Known } from '../../domain/known.ts';
 import { stringToText } from '../../domain/text.ts';
 
-/** Its clock starts on 15 October 1582 and counts steps of 100 ns. */
+/** UUID time counts 100 ns intervals since October 15, 1582. */
 const epochMs = Date.UTC(1582, 9, 15);
 const stepsPerMs = 10_000n;
 
 /**
- * 32 hex digits of a time-based UUID made between 2011 and 2039: version, variant and the upper bits
- * of the time. One of 8192 random values looks like one, instead of one of 64 without the time.
+ * Matches the 32 hex digits of a version 1 UUID from 2011 to 2039 by version, variant and high time
+ * bits. The time bits reduce false matches of random values from 1 in 64 to 1 in 8192.
  */
 export const timeUuidHex = /^[0-9a-f]{12}11[ef][0-9a-f][89ab][0-9a-f]{15}$/;
 
-/** When it was made, in epoch ms; undefined: it is none. */
+/** Returns the creation time in epoch ms, or undefined if this is not a version 1 UUID. */
 export function madeAtMs(hex: string): number | undefined {
   if (!timeUuidHex.test(hex)) return undefined;
   const steps = BigInt(`0x${hex.slice(13, 16)}${hex.slice(8, 12)}${hex.slice(0, 8)}`);
   return epochMs + Number(steps / stepsPerMs);
 }
 
-/** The machine, where the maker of the 32 digits found a network address: else there are random bits. */
+/** Returns the UUID's MAC address, unless its node field is random. */
 export function machineOf(hex: string): Known<OwnerPlace> {
   if (!/^[0-9a-f]{32}$/.test(hex)) return unknown('the owner value is not a UUID');
   const node = hex.slice(20).match(/[0-9a-f]{2}/g) ?? [];

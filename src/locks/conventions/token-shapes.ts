@@ -1,6 +1,6 @@
 /**
- * Shapes of owner tokens, told apart by length and alphabet. A shape says how a token was made, not
- * which library made it: several libraries share one.
+ * Classifies owner tokens by length and alphabet. A shape identifies how a token was generated, not
+ * the library, because several libraries share a shape.
  */
 import type { Text } from '../../domain/text.ts';
 import { timeUuidHex } from './time-uuid.ts';
@@ -33,7 +33,7 @@ const words = /^[A-Z]?[a-z]{2,}(?:[_-]?[A-Z][a-z]{3,}|[_-][a-z]{3,})*\d*$/;
 
 type Rule = readonly [shape: TokenShape, fits: (value: string) => boolean];
 
-/** Nearly every value of a long listing is settled by its length. */
+/** Length alone rules out most values in a large listing. */
 const rulesByLength = new Map<number, readonly Rule[]>([
   [16, [['alphanumeric-16', isRandomWord]]],
   [20, [['alphanumeric-20', isRandomWord]]],
@@ -56,10 +56,10 @@ const rulesByLength = new Map<number, readonly Rule[]>([
   [44, [['base64-32', (value) => base64Of32.test(value)]]],
 ]);
 
-/** The latest answer: one convention after another asks about the same value. */
+/** Caches the last result, because each convention tests the same value in turn. */
 let latest: { readonly value: string; readonly shape: TokenShape | undefined } | undefined;
 
-/** Undefined: none of these. */
+/** Returns undefined if no shape matches. */
 export function tokenShape(value: Text | undefined): TokenShape | undefined {
   if (value === undefined) return undefined;
   if (latest?.value !== value) {
@@ -69,7 +69,7 @@ export function tokenShape(value: Text | undefined): TokenShape | undefined {
   return latest.shape;
 }
 
-/** A `url-base64-16` token, whatever follows it. */
+/** Whether the value starts with a `url-base64-16` token. */
 export function beginsWithToken(value: Text): boolean {
   return urlBase64Head.test(value) && isMixed(value.slice(0, 22));
 }
@@ -78,7 +78,7 @@ function isRandomWord(value: string): boolean {
   return alphanumeric.test(value) && isMixed(value);
 }
 
-/** Capitals and small letters: a number, a word or a hex id is not. */
+/** Whether the value has mixed case. Excludes numbers, words and hex IDs. */
 function isMixed(value: string): boolean {
   return /[A-Z]/.test(value) && /[a-z]/.test(value) && !words.test(value);
 }

@@ -1,6 +1,6 @@
 /**
- * What applications tell of themselves (history format v1), as metrics. A series begins with the
- * first event that could have fed it: before that nobody knows, and 0 would be a claim.
+ * Metrics from application events (history format v1). A series starts at its first relevant event,
+ * because until then its value is unknown, not 0.
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { lossCodes } from '../../history/model/build-grants.ts';
@@ -13,18 +13,18 @@ type Invoke = Extract<RawEvent, { readonly kind: 'invoke' }>;
 type Complete = Extract<RawEvent, { readonly kind: 'complete' }>;
 type Notice = Extract<RawEvent, { readonly kind: 'notice' }>;
 
-/** What one worker believes of one lock. */
+/** A lock that a worker believes it holds. */
 interface Belief {
   readonly group: string;
   readonly lock: string;
   readonly sinceNs: bigint;
 }
 
-/** Operations and beliefs that are remembered; the oldest are forgotten first. */
+/** The limit on tracked operations and beliefs. The oldest are evicted first. */
 const maxRemembered = 20_000;
 const buckets = [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 1800];
 
-/** Codes that may be a label; an application may send any others. */
+/** Codes allowed as label values. Applications may send arbitrary codes. */
 const reasons: ReadonlySet<string> = new Set([...lossCodes, 'timeout', 'unreachable']);
 
 export class EventMetrics {
@@ -37,13 +37,13 @@ export class EventMetrics {
   readonly #holding = new Map<string, Belief>();
   /** Keys of `#holding` by lock. */
   readonly #holders = new Map<string, Set<string>>();
-  /** By group that was ever held in: one that nobody holds now is a counted 0. */
+  /** Has an entry for every group that was ever held, so that an idle group reports 0. */
   readonly #mostOf = new Map<string, number>();
-  /** Workers that were told of their loss, and have no new grant. */
+  /** Workers that were notified of a loss and have no new grant. */
   readonly #lost = new Map<string, true>();
   readonly #failedAcquire = new Map<string, true>();
 
-  /** @param hottest so many resources are told by name */
+  /** @param hottest the number of resources to export by name */
   constructor(registry: Registry, groups: LockGroups, hottest: number) {
     this.#hot = new HotResources(registry, hottest);
     this.#groups = groups;
@@ -57,7 +57,7 @@ export class EventMetrics {
     });
   }
 
-  /** Takes one line of a history. What cannot be read is counted, and stops nothing. */
+  /** Processes one history line. Invalid lines are counted and skipped. */
   line(text: string): void {
     if (text.trim() === '') return;
     const event = parseLine(text);
@@ -68,7 +68,7 @@ export class EventMetrics {
     else this.#lose(event);
   }
 
-  /** Brings the gauge up to now; called before each scrape. */
+  /** Updates the gauges. Called before each scrape. */
   refresh(): void {
     this.#hot.refresh();
     for (const [lock, { size }] of this.#holders) {

@@ -1,6 +1,5 @@
 /**
- * Resources that are most waited for, by the names that applications give their locks: a few beside the
- * groups, in which one busy account is lost.
+ * Exports the locks with the most wait time by name, because group metrics hide a single busy lock.
  */
 import { Gauge, type Registry } from 'prom-client';
 import { parseText } from '../../domain/text.ts';
@@ -12,7 +11,7 @@ interface Heat {
   heldS: number | undefined;
 }
 
-/** Names that are counted; whoever was not heard of for longest makes way. */
+/** The limit on tracked names. The least recently used is evicted first. */
 const maxCounted = 20_000;
 const longestName = 200;
 
@@ -21,7 +20,7 @@ export class HotResources {
   readonly #heats = new Map<string, Heat>();
   readonly #gauges: Readonly<Record<keyof Heat, Gauge>>;
 
-  /** @param most so many are told */
+  /** @param max the number of locks to export */
   constructor(registry: Registry, max: number) {
     this.#max = max;
     const gauge = (name: string, help: string): Gauge =>
@@ -55,7 +54,7 @@ export class HotResources {
     if (heat !== undefined) heat.heldS = (heat.heldS ?? 0) + seconds;
   }
 
-  /** Brings the gauges up to now; called before each scrape. */
+  /** Updates the gauges. Called before each scrape. */
   refresh(): void {
     for (const gauge of Object.values(this.#gauges)) gauge.reset();
     const hottest = [...this.#heats]

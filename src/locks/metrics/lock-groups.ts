@@ -1,28 +1,30 @@
 /**
- * The group that a lock is counted in. Names of locks have ids in them, and a time series for each
- * would bury Prometheus: ids become `*`, and there are never more groups than a fixed number.
+ * Groups locks to limit Prometheus label cardinality. IDs in lock names become `*`, and the number
+ * of groups is capped.
  */
 import { globMatcher } from '../../domain/glob.ts';
 import type { Text } from '../../domain/text.ts';
 
-/** Where locks are counted for which no group is left. */
+/** The group used once the limit is reached. */
 export const otherGroup = 'other';
 const maxGroups = 100;
 const maxChars = 120;
 
-/** Numbers, hashes and UUIDs: what tells one lock of a kind from the next. */
+/** Numbers, hashes and UUIDs, which distinguish locks of the same kind. */
 const id = /^(?:\d+|[0-9a-f]{8,}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|.*\d{4,}.*)$/i;
 
 export class LockGroups {
   readonly #named: readonly { readonly glob: string; readonly fits: (name: Text) => boolean }[];
   readonly #found = new Set<string>();
 
-  /** @param globs groups of the user's own: the first that fits names the group */
+  /** @param globs user-defined groups; the first matching glob is the group name */
   constructor(globs: readonly string[]) {
     this.#named = globs.map((glob) => ({ glob, fits: globMatcher([glob], 'exact') }));
   }
 
-  /** Never an owner token, and of bounded number and length. */
+  /**
+   * Returns the lock's group. Groups are bounded in number and length, and never an owner token.
+   */
   of(lock: Text): string {
     const named = this.#named.find(({ fits }) => fits(lock));
     if (named !== undefined) return named.glob;

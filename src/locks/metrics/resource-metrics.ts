@@ -1,4 +1,4 @@
-/** What the protected resource itself refused, as metrics: no application has to tell it. */
+/** Metrics for rejected writes, read from the protected resource without application events. */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { parseText } from '../../domain/text.ts';
 import type { LockGroups } from './lock-groups.ts';
@@ -30,9 +30,9 @@ export class ResourceMetrics {
     });
   }
 
-  /** Asks the resource; called before each scrape. One that is away leaves the counters as they were. */
+  /** Queries the resource before each scrape. If it is unreachable, the counters are unchanged. */
   refresh(): Promise<void> {
-    // Scrapes at the same time share an answer.
+    // Concurrent scrapes share one query.
     this.#asking ??= this.#request().finally(() => {
       this.#asking = undefined;
     });
@@ -44,7 +44,7 @@ export class ResourceMetrics {
     try {
       counts = await this.#count();
     } catch {
-      // Why is told where it is asked for by hand: `history --resource`.
+      // `history --resource` reports the cause.
       this.#up.set(0);
       return;
     }

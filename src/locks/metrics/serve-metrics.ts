@@ -1,4 +1,4 @@
-/** Serves metrics in the text format of Prometheus, and nothing else. */
+/** Serves metrics in the Prometheus text format. */
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { systemReason, UsageError } from '../../domain/errors.ts';
@@ -10,7 +10,7 @@ export interface MetricsServer {
 }
 
 export interface MetricsPlace {
-  /** Undefined: every address of this machine. */
+  /** If undefined, listens on all addresses. */
   readonly host: string | undefined;
   readonly port: number;
 }
@@ -18,8 +18,8 @@ export interface MetricsPlace {
 const textFormat = 'text/plain; version=0.0.4; charset=utf-8';
 
 /**
- * @param metrics the text of one scrape; a failure is answered with 500 and its message
- * @throws {UsageError} `metrics-address` when the address cannot be had
+ * @param metrics returns the text of one scrape; a failure produces HTTP 500 with its message
+ * @throws {UsageError} `metrics-address` if the address cannot be bound
  */
 export async function serveMetrics(
   place: MetricsPlace,

@@ -1,6 +1,6 @@
 /**
- * What a watch sees, as metrics of Prometheus. Labels are the target and the group of a lock, never
- * an owner. A signal that nothing fed has no series: 0 is only said of what was counted.
+ * Prometheus metrics for a watch. Labels are the target and lock group, never an owner. A value
+ * that was not measured has no series instead of being 0.
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { valueOf } from '../../domain/known.ts';
@@ -14,7 +14,7 @@ import type { LockGroups } from './lock-groups.ts';
 const byGroup = ['target', 'group'] as const;
 const byLock = ['target', 'lock'] as const;
 
-/** A release by an operator, as the audit log of this machine tells it. */
+/** An operator's release, from the local audit log. */
 export interface ForcedRelease {
   readonly target: string;
   readonly lock: LockSnapshot['ref']['name'];
@@ -22,16 +22,16 @@ export interface ForcedRelease {
 
 export interface WatchMetricsOptions {
   readonly groups: LockGroups;
-  /** Hot locks that are told by name, of each target. */
+  /** The number of busiest locks to export by name, per target. */
   readonly hottest: number;
-  /** Undefined where no audit log is. */
+  /** Returns undefined if there is no audit log. */
   readonly forcedReleases: () => Promise<readonly ForcedRelease[] | undefined>;
 }
 
 interface Latest {
   readonly memory: Memory;
   readonly up: boolean;
-  /** End of the last look, monotonic. */
+  /** End of the last poll, on the monotonic clock. */
   readonly lookedMs: number;
 }
 
@@ -47,7 +47,7 @@ export class WatchMetrics {
     this.#counters = countersIn(registry);
   }
 
-  /** Takes what one look at a target showed. */
+  /** Records the result of one poll. */
   take(
     poll: { readonly target: string; readonly endedMs: number },
     changes: readonly Change[],
@@ -59,25 +59,25 @@ export class WatchMetrics {
     this.#begin(target, memory);
   }
 
-  /** The target could not be asked (or can again). */
+  /** Records whether the target is reachable. */
   reachable(target: string, up: boolean): void {
     const before = this.#latest.get(target);
     if (before !== undefined) this.#latest.set(target, { ...before, up });
   }
 
-  /** Brings the gauges up to now; called before each scrape. */
+  /** Updates the gauges. Called before each scrape. */
   async refresh(nowMs: number): Promise<void> {
     for (const gauge of Object.values(this.#gauges)) gauge.reset();
     for (const [target, latest] of this.#latest) {
       this.#gauges.up.set({ target }, latest.up ? 1 : 0);
       this.#gauges.pollAge.set({ target }, seconds(nowMs - latest.lookedMs));
-      // What was seen before the target went away is no longer so.
+      // The state of an unreachable target is stale.
       if (latest.up) this.#describe(target, latest.memory, nowMs);
     }
     await this.#countForced();
   }
 
-  /** Every group that has been looked at has counters from then on. */
+  /** Initializes the counters of every observed group. */
   #begin(target: string, memory: Memory): void {
     for (const { snapshot } of memory.tracks.values()) {
       const labels = { target, group: this.#options.groups.of(snapshot.ref.name) };
@@ -131,12 +131,12 @@ export class WatchMetrics {
     setIf(lowest, labels, min(tracks.map(lowestShare)), (share) => share);
     const counts = tracks.map(({ snapshot }) => waiterCount(snapshot.waiters)).filter(isGiven);
     setIf(waiters, labels, counts.length === 0 ? undefined : sum(counts), (count) => count);
-    // As a float: exact to 2^53, and rules look at its direction only.
+    // A float is exact up to 2^53, and alert rules use only the direction of change.
     const tokens = tracks.map(({ snapshot }) => tokenOf(snapshot)).filter(isGiven);
     setIf(fence, labels, max(tokens.map(Number)), (token) => token);
   }
 
-  /** By waiters, then by hand-overs; one that has neither is not hot. */
+  /** Ranks locks by waiters, then by handovers. Omits locks with neither. */
   #describeHottest(target: string, tracks: readonly Track[]): void {
     const hot = tracks
       .map(({ snapshot, handOvers }) => ({

@@ -1,11 +1,11 @@
 /**
- * Which lines a recorder writes, and which it repeats at the top of a new file: the last word about
- * each lock, so that what is old and still true outlives the file that it stood in.
+ * Selects the lines that a recorder writes and those it repeats at the top of a new file, so that
+ * each lock's latest state survives rotation.
  */
 import type { ChangeKind } from '../watch/changes.ts';
 import { recordedKey, type KeptChange, type KeptLockChange } from './recording-format.ts';
 
-/** The grant that a lock has, or the end of its last one. */
+/** Changes that describe a lock's current grant or the end of its last one. */
 const lastWords: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'seen',
   'taken',
@@ -14,24 +14,23 @@ const lastWords: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'freed',
 ]);
 
-/** Locks of which the last word is kept; the longest silent are forgotten first. */
+/** The limit on tracked locks. The least recently changed is evicted first. */
 const maxLocks = 10_000;
 
 interface Carried {
-  /** Line of the grant. */
+  /** The grant's line. */
   grant: string | undefined;
-  /** Line of its renewal with the lowest TTL before it. */
+  /** The line of the renewal with the lowest remaining TTL. */
   renewal: string | undefined;
   lowestTtlMs: number;
 }
 
-/** What one recorder remembers of its own lines. */
 export class CarriedLines {
   readonly #locks = new Map<string, Carried>();
 
   /**
-   * Whether the change is worth a line. Of the renewals of one grant only those are that came
-   * later in their lease than any before: a lock is renewed a thousand times in a quiet night.
+   * Whether to record the change. Renewals are very frequent, so one is recorded only if it had
+   * less TTL remaining than any earlier renewal of the grant.
    */
   isNews(change: KeptChange): boolean {
     if (change.kind !== 'renewed') return true;
@@ -56,7 +55,7 @@ export class CarriedLines {
     }
   }
 
-  /** Lines to repeat, the longest silent first. */
+  /** Returns the lines to repeat, least recently changed lock first. */
   lines(): readonly string[] {
     return [...this.#locks.values()].flatMap(({ grant, renewal }) =>
       [grant, renewal].filter((line) => line !== undefined),

@@ -3,7 +3,7 @@ import { globMatcher } from '../../domain/glob.ts';
 import type { Text } from '../../domain/text.ts';
 import type { RecorderLines, Recording } from './read-recording.ts';
 
-/** A stretch of wall-clock time, RFC 3339. */
+/** A wall-clock interval, in RFC 3339. */
 export interface Stretch {
   readonly from: string;
   readonly to: string;
@@ -17,14 +17,14 @@ export interface RecordedGap extends Stretch {
 export interface Coverage {
   /** From the first poll of any recorder to the last; undefined if there were none. */
   readonly whole: Stretch | undefined;
-  /** Within it. */
+  /** The gaps within `whole`. */
   readonly gaps: readonly RecordedGap[];
 }
 
 interface Covered {
   readonly fromMs: number;
   readonly toMs: number;
-  /** Why it ended there. */
+  /** Why the coverage ended. */
   readonly reason: string;
 }
 
@@ -56,7 +56,7 @@ function coveredBy(recorder: RecorderLines): readonly Covered[] {
   const ends = stopped ? 'the recorder was stopped' : 'the recorder exited unexpectedly';
   const recorderGaps = [
     ...gaps.map(({ at, lostMs, reason }) => ({ toMs: Date.parse(at), lostMs, reason })),
-    // When they were written is not known: of the time before, nothing is sure.
+    // The times of the dropped lines are unknown, so earlier coverage is uncertain.
     ...dropped.map(({ at, lines, reason }) => ({
       ...{ toMs: Date.parse(at), lostMs: 0 },
       reason: `${lines} lines could not be written: ${reason}`,

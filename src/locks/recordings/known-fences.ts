@@ -1,13 +1,13 @@
 /**
- * The last tokens that a recording tells of one target, as a watch remembers them: a recorder that
- * starts again then sees what was put back while no recorder was running.
+ * Restores a target's last fencing tokens from a recording, so that a restarted recorder detects
+ * tokens that were rolled back while it was down.
  */
 import type { Text } from '../../domain/text.ts';
 import type { LastFence } from '../watch/observation.ts';
 import type { Recording } from './read-recording.ts';
 import { isSameTarget, type RecordedLockLine } from './recording-format.ts';
 
-/** By the key of `lockKey`. Times are put on this machine's monotonic clock. */
+/** The result is keyed by `lockKey`. Times are converted to the local monotonic clock. */
 export function knownFences(
   recording: Recording,
   target: string,

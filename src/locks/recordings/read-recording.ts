@@ -1,6 +1,6 @@
 /**
- * Reads a recording, the file before it first. Damage is passed over and counted: what one crash cut
- * off must not hide what the other recorders saw.
+ * Reads a recording, starting with its rotated file. Damaged lines are counted and skipped, so that
+ * one recorder's crash does not hide the others' data.
  */
 import { open, type FileHandle } from 'node:fs/promises';
 import { InputFileError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
@@ -15,31 +15,31 @@ import {
   type RecordingLine,
 } from './recording-format.ts';
 
-/** Lines of one recorder, in the order in which it wrote them. */
+/** One recorder's lines, in write order. */
 export interface RecorderLines {
   readonly recorder: string;
   readonly header: Extract<RecordingLine, { readonly kind: 'recorder' }>;
-  /** What it saw of the locks that were requested. */
+  /** The lines for the requested locks. */
   readonly locks: readonly RecordedLockLine[];
   readonly gaps: readonly Extract<RecordingLine, { readonly kind: 'gap' }>[];
   readonly dropped: readonly Extract<RecordingLine, { readonly kind: 'dropped' }>[];
-  /** First and last moment of which it wrote, RFC 3339. What it carried over from before is older. */
+  /** The recorded period, in RFC 3339. Lines carried over from a rotated file are older. */
   readonly firstAt: string;
   readonly lastAt: string;
   readonly stopped: boolean;
 }
 
 export interface Recording {
-  /** In the order of their beginnings. */
+  /** Sorted by start time. */
   readonly recorders: readonly RecorderLines[];
   /** Lines that could not be read. */
   readonly damaged: number;
-  /** The last line has no end: its writer was killed. */
+  /** The last line is unterminated because its writer was killed. */
   readonly cutOff: boolean;
 }
 
 /**
- * Reads what a recording tells of the locks that `wanted` picks.
+ * Reads a recording, keeping the locks that `wanted` selects.
  * @throws {UsageError} `unreadable-recording`, `not-a-recording`
  * @throws {InputFileError} `newer-recording`
  */
@@ -48,7 +48,7 @@ export async function readRecording(
   wanted: (line: RecordedLockLine) => boolean,
 ): Promise<Recording> {
   const reader = new RecordingReader(file, wanted);
-  // The newer one is opened first: were it renamed meanwhile, it would still be read, though twice.
+  // Open the newer file first. After a concurrent rotation, it is read twice instead of missed.
   const newer = await openFile(file);
   const older = await openFile(olderFile(file));
   try {
@@ -64,7 +64,7 @@ export async function readRecording(
   return reader.finish();
 }
 
-/** A lock with ten thousand waiters is a line of megabytes. */
+/** A lock with ten thousand waiters produces a line of several megabytes. */
 const maxLineMib = 16;
 const made = 'create a recording with `fencepost watch --record FILE`';
 
@@ -111,7 +111,7 @@ class RecordingReader {
     const recorders: RecorderLines[] = [];
     for (const [recorder, { header, lines }] of this.#recorders) {
       if (header === undefined) {
-        // Its header is in a file that made way, which its next file repeats: a hand cut it out.
+        // Every file repeats the header, so a missing one was removed manually.
         this.#damaged += lines.length;
         continue;
       }
@@ -146,7 +146,7 @@ class RecordingReader {
     return recordingLine.safeParse(value).data;
   }
 
-  /** The first line that can be read decides. */
+  /** The first parsable line determines the file type. */
   #checkKind(value: unknown): void {
     if (typeof value !== 'object' || value === null) {
       if (this.#number < 2) return;

@@ -1,4 +1,4 @@
-/** Past grants as a recording tells them, joined with those of which the server itself still knows. */
+/** Merges recorded grants with the grant history on the server. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { FenceRecord, SeenGrant } from '../../domain/lock/fence.ts';
 import { known, unknown, valueOf } from '../../domain/known.ts';
@@ -34,7 +34,7 @@ export function withRecorded(
   return records;
 }
 
-/** `3s of 30s before a renewal at …`, and that it was late. */
+/** Formats `3s of 30s before a renewal at …`, with a note if the renewal was late. */
 export function lowestSentence({ ttlMs, fullMs, at, late }: LowestTtl): string {
   const share = `${formatDuration(ttlMs)} of ${formatDuration(fullMs)}`;
   return `${share} before a renewal at ${at}${late ? ', under a third of the lease' : ''}`;
@@ -76,7 +76,7 @@ function completed(record: FenceRecord, hold: RecordedHold, flags: readonly stri
 
 function recordOf(hold: RecordedHold, flags: readonly string[]): FenceRecord {
   return {
-    // The recording keeps the number and not where the layout has it from.
+    // The recording stores the token but not its source.
     fence:
       hold.fence === undefined
         ? { kind: 'none' }

@@ -1,7 +1,4 @@
-/**
- * The grants of one lock as a recording tells them: each recorder's lines turned into holds, and holds
- * that several recorders saw joined into one.
- */
+/** Converts each recorder's lines into holds, and merges holds that several recorders saw. */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { ConventionId } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
@@ -10,13 +7,13 @@ import { nearEndShare } from '../watch/lease-track.ts';
 import type { RecorderLines, Recording } from './read-recording.ts';
 import { isSameTarget, type RecordedLockLine } from './recording-format.ts';
 
-/** The renewal of one grant that came latest in its lease. */
+/** The renewal of a grant with the least TTL remaining. */
 export interface LowestTtl {
   readonly at: string;
   readonly ttlMs: number;
-  /** Left after the renewal: the length of the lease, as far as known. */
+  /** The TTL after the renewal, which approximates the lease length. */
   readonly fullMs: number;
-  /** Under a third of the lease: its holder had little time left to notice that renewals fail. */
+  /** Less than a third of the lease remained, leaving little time to detect failed renewals. */
   readonly late: boolean;
 }
 
@@ -27,19 +24,19 @@ export interface RecordedHold {
   readonly fence: FencingToken | undefined;
   /** First poll that saw it, RFC 3339. */
   readonly seenAt: string;
-  /** Its grant fell between two polls; else it was there when the recorder began. */
+  /** True if granted between two polls, false if already held when the recorder started. */
   readonly sawGrant: boolean;
-  /** First poll that saw it no more, and what was left of its lease then. */
+  /** The first poll at which the hold was gone, and how it ended. */
   readonly end: { readonly at: string; readonly how: Ended; readonly by: EndedBy } | undefined;
   /** The hold was observed until this time without ending. */
   readonly watchedUntil: string;
   readonly lowest: LowestTtl | undefined;
 }
 
-/** What the poll saw instead: nobody, another owner, or another grant of the same one. */
+/** What the poll found instead: no holder, another owner, or a new grant to the same owner. */
 export type EndedBy = 'freed' | 'handed-over' | 'retaken';
 
-/** A token that fell, came again under another owner, or jumped. */
+/** A token that decreased, was reused by another owner, or jumped. */
 export type RecordedAnomaly = Extract<
   RecordedLockLine,
   { readonly kind: 'fence-fell' | 'fence-repeated' | 'fence-jumped' }
@@ -51,7 +48,7 @@ export interface RecordedLock {
   readonly anomalies: readonly RecordedAnomaly[];
 }
 
-/** What all recorders saw of the locks whose lines were read, joined. */
+/** Merges all recorders' observations of the selected locks. */
 export function recordedLock(recording: Recording): RecordedLock {
   const holds: RecordedHold[] = [];
   const anomalies: RecordedAnomaly[] = [];
@@ -67,7 +64,7 @@ function isAnomaly(line: RecordedLockLine): line is RecordedAnomaly {
   return 'oldFence' in line && line.kind.startsWith('fence-');
 }
 
-/** Several recorders tell the same anomaly; the earliest stays. */
+/** Keeps the earliest report of an anomaly that several recorders saw. */
 function distinct(anomalies: readonly RecordedAnomaly[]): readonly RecordedAnomaly[] {
   const first = new Map<string, RecordedAnomaly>();
   for (const one of [...anomalies].sort((a, b) => compareTimes(a.at, b.at))) {
@@ -112,7 +109,7 @@ class Holds {
     this.#open.delete(key(line, owner));
   }
 
-  /** Of a lock that several share the lease of the record is nobody's own. */
+  /** Ignores shared locks, where the record's lease belongs to no single holder. */
   renewed(line: Extract<RecordedLockLine, { readonly kind: 'renewed' }>): void {
     const holding = [...this.#open].filter(([of]) => of.startsWith(key(line, '')));
     const [only] = holding;
@@ -154,7 +151,7 @@ function addLine(holds: Holds, line: RecordedLockLine): void {
   }
 }
 
-/** Two recorders that saw one grant tell one hold: from the earlier sight, to the earlier end. */
+/** Merges two observations of one grant, using the earlier start and the earlier end. */
 function join(holds: RecordedHold[], hold: RecordedHold): void {
   const at = holds.findIndex((one) => isSame(one, hold));
   const found = holds[at];
@@ -169,7 +166,7 @@ function isSame(a: RecordedHold, b: RecordedHold): boolean {
     // After a counter reset, one owner can receive the same token again.
     return a.fence === b.fence && !endedBefore(a, b) && !endedBefore(b, a);
   }
-  // Without a token only their times tell: one owner may have held it twice.
+  // Without a token, compare times, because one owner may have held the lock twice.
   return meets(a, b) && meets(b, a);
 }
 
@@ -177,7 +174,7 @@ function endedBefore(a: RecordedHold, b: RecordedHold): boolean {
   return a.end !== undefined && a.end.at < b.seenAt;
 }
 
-/** Between the last word of a recorder that was killed and the first of the next. */
+/** The allowed gap between a killed recorder's last line and its successor's first. */
 const restartMs = 60_000;
 
 function meets(a: RecordedHold, b: RecordedHold): boolean {

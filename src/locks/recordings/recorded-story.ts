@@ -1,4 +1,4 @@
-/** One lock as its lock service had it, for a story that others tell too: who held it, and how it ended. */
+/** Converts a lock's recorded holds into events for a combined timeline. */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { Text } from '../../domain/text.ts';
 import { changeSentence } from '../watch/change-words.ts';
@@ -13,7 +13,7 @@ export interface SeenEvent {
   readonly flag: boolean;
 }
 
-/** @param nameOf what the story calls the holder of a grant */
+/** @param nameOf returns the display name of a grant's holder */
 export function recordedStory(
   { holds, anomalies }: RecordedLock,
   { gaps }: Coverage,

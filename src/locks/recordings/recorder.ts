@@ -1,7 +1,4 @@
-/**
- * One recorder: turns the changes of a watch into lines of a recording. What happened is on the disk
- * within a second, whatever becomes of this process then.
- */
+/** Writes a watch's changes to a recording. Each change is durable within a second. */
 import { randomBytes } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -18,7 +15,7 @@ import {
 } from './recording-format.ts';
 
 export interface RecorderOptions {
-  /** Of the file and the one before it together. */
+  /** The combined size limit of the current and rotated files. */
   readonly limitBytes?: number;
   /** Called once when lines cannot be written, and again when they can. */
   readonly onProblem?: (problem: string | undefined) => void;
@@ -33,7 +30,7 @@ interface LineFields {
 const flushEveryMs = 500;
 /** Heartbeat interval of a recorder that has no changes to write. */
 const aliveEveryMs = 30_000;
-/** Lines that wait for a disk that is full; more are dropped, the oldest first, and counted. */
+/** The limit on lines buffered while the disk is full. The oldest are dropped and counted. */
 const maxPending = 20_000;
 
 export class Recorder {
@@ -59,7 +56,7 @@ export class Recorder {
   }
 
   /**
-   * Begins to record into `file`, which may hold recordings already and may be another recorder's, too.
+   * Starts recording to `file`, which may already exist or be shared with other recorders.
    * @throws {UsageError} `not-a-recording`, `unwritable-recording`
    */
   static async open(
@@ -79,18 +76,18 @@ export class Recorder {
     return recorder;
   }
 
-  /** Takes what a poll showed. `at` is when it ended, RFC 3339. */
+  /** Records one poll's changes. `at` is the poll's end time, in RFC 3339. */
   add(changes: readonly Change[], at: string): void {
     for (const change of changes) {
       if (!isKept(change) || !this.#carried.isNews(change)) continue;
-      // This machine's monotonic time tells nobody else anything.
+      // Monotonic time is meaningless on other machines.
       const line = this.#push({ ...change, atMs: undefined });
       if (change.kind !== 'gap') this.#carried.keep(change, line);
     }
     if (performance.now() - this.#lastLineMs >= aliveEveryMs) this.#push({ kind: 'alive', at });
   }
 
-  /** Says that it stops, and waits until all is on the disk. Idempotent. */
+  /** Writes a `stopped` line and flushes to disk. Safe to call more than once. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#push({ kind: 'stopped', at: new Date().toISOString() });
@@ -111,7 +108,7 @@ export class Recorder {
     return line;
   }
 
-  /** Never rejects: a recorder goes on watching, and writes what it has when it can. */
+  /** Never rejects. After a failure, recording continues and the next flush retries. */
   #flush(): Promise<void> {
     this.#flushing = this.#flushing.then(async () => {
       try {
@@ -133,12 +130,12 @@ export class Recorder {
     }
     const lines = [...this.#pending];
     await this.#file.append(lines.join(''), () => this.#top(lines));
-    // Not by count: the oldest may have been dropped meanwhile.
+    // Remove by value, not by count, because the oldest lines may have been dropped meanwhile.
     const written = new Set(lines);
     this.#pending = this.#pending.filter((line) => !written.has(line));
   }
 
-  /** What stands before our lines in every file; without what stands there anyway. */
+  /** Returns the header and carried-over lines for a new file, except those already in `lines`. */
   #top(lines: readonly string[]): string {
     const header = {
       kind: 'recorder',
@@ -162,7 +159,7 @@ export class Recorder {
   }
 }
 
-/** Lines are never appended to a file of another kind. */
+/** Refuses to append to a file that is not a recording. */
 async function refuseForeign(file: string): Promise<void> {
   let start: string;
   try {
@@ -177,7 +174,7 @@ async function refuseForeign(file: string): Promise<void> {
     if (systemCode(cause, '') === 'ENOENT') return;
     throw unwritable(file, cause);
   }
-  // A first line that was cut off is still the begin of ours.
+  // Accept a truncated first line.
   if (firstChars.startsWith(start)) return;
   throw new UsageError(`"${file}" is not a fencepost recording`, {
     code: 'not-a-recording',

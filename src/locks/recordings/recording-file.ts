@@ -1,19 +1,19 @@
 /**
- * Appends to a recording that other recorders append to as well: whole lines, one writer at a time.
- * At half the limit the file is rotated to FILE.1, replacing the previous FILE.1.
+ * Appends whole lines to a shared recording, one writer at a time. At half the limit, the file is
+ * rotated to FILE.1, replacing the previous FILE.1.
  */
 import { open, rename, type FileHandle } from 'node:fs/promises';
 import { withFileLock } from '../../platform/files/file-lock.ts';
 import { appendLines } from '../../platform/jsonl.ts';
 import { recordingFormat } from './recording-format.ts';
 
-/** Both files together are never longer than this, unless one line alone is. */
+/** The combined size limit of both files, unless a single line exceeds it. */
 export const defaultLimitBytes = 64 * 1024 * 1024;
 
-/** Every file begins so, whoever wrote it. */
+/** The prefix of every recording file. */
 export const firstChars = `{"kind":"recorder","format":"${recordingFormat}"`;
 
-/** The file of before, as `readRecording` expects it. */
+/** Returns the rotated file's path. */
 export function olderFile(file: string): string {
   return `${file}.1`;
 }
@@ -21,7 +21,7 @@ export function olderFile(file: string): string {
 export class RecordingFile {
   readonly #file: string;
   readonly #halfBytes: number;
-  /** Inode of the file that our last lines went to. */
+  /** The inode of the file last written to. */
   #inode: bigint | undefined;
 
   constructor(file: string, limitBytes: number) {
@@ -30,9 +30,9 @@ export class RecordingFile {
   }
 
   /**
-   * Appends `lines`, on the disk when it returns. A line that somebody's crash cut off is closed first.
-   * @param top what shall stand in every file before our lines: a header and what is carried over
-   * @throws {Error} nothing, or a part of it, is written; doing it again is safe
+   * Appends `lines` and syncs them to disk. First terminates any line that a crash truncated.
+   * @param top returns the header and carried-over lines, written once per file
+   * @throws {Error} if the write failed or was partial; retrying is safe
    */
   async append(lines: string, top: () => string): Promise<void> {
     await withFileLock(`${this.#file}.lock`, async () => {

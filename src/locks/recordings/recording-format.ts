@@ -1,6 +1,6 @@
 /**
- * The file of `watch --record`: JSON Lines, appended by one recorder or several. Each line says whose
- * it is and which of its lines, so that files may be joined and a line that stands twice counts once.
+ * The `watch --record` format is JSON Lines, appended by one or more recorders. Each line has a
+ * recorder ID and sequence number, so files can be concatenated and duplicates ignored.
  */
 import { z } from 'zod';
 import { parseText } from '../../domain/text.ts';
@@ -9,23 +9,23 @@ import type { Change, LockChange } from '../watch/changes.ts';
 export const recordingFormat = 'fencepost-recording';
 export const recordingVersion = 1;
 
-/** What a recorder says of itself, at its start and at the top of every file it writes to. */
+/** A recorder's header, written at startup and after each rotation. */
 export interface RecorderFacts {
   /** Program and version. */
   readonly tool: string;
-  /** Targets as they may be printed. */
+  /** Target URLs without secrets. */
   readonly targets: readonly string[];
-  /** Glob over the names that it watches; left out, every lock. */
+  /** Glob for the watched names. Default: all locks. */
   readonly pattern?: string;
   /** Maximum interval between polls, if the recorder polls instead of receiving events. */
   readonly everyMs?: number;
 }
 
-/** Changes of a queue are not kept: they are many, and tell nothing of hands. */
+/** Queue changes are not recorded, because they are frequent and do not affect ownership. */
 export type KeptChange = Exclude<Change, { readonly kind: 'queue-grew' | 'queue-shrank' }>;
 export type KeptLockChange = Exclude<KeptChange, { readonly kind: 'gap' }>;
 
-/** A string of the file, made safe to print: anybody may have written it. */
+/** An untrusted string from the file, escaped for printing. */
 const text = z.string().transform(parseText);
 const at = z
   .string()
@@ -37,7 +37,7 @@ const decimal = z
   .transform(BigInt);
 const milliseconds = z.number();
 
-/** Of every line: which recorder wrote it, and its number there. */
+/** Fields common to all lines. `seq` is per recorder. */
 const line = { recorder: text, seq: z.int().nonnegative(), at };
 
 const header = z.object({
@@ -52,9 +52,9 @@ const header = z.object({
 });
 /** A heartbeat: the recorder observed no change since its last line. */
 const alive = z.object({ ...line, kind: z.literal('alive') });
-/** The recorder stopped in good order. */
+/** The recorder shut down cleanly. */
 const stopped = z.object({ ...line, kind: z.literal('stopped') });
-/** So many lines could not be written: the disk was full, or the file away. */
+/** Counts lines lost because the disk was full or the file was unavailable. */
 const dropped = z.object({ ...line, kind: z.literal('dropped'), lines: z.int(), reason: text });
 
 const gap = z.object({
@@ -74,7 +74,7 @@ const lock = {
 };
 const state = z.enum(['held', 'free', 'no-ttl', 'orphan-waiters', 'partial', 'split', 'unknown']);
 const ended = z.enum(['before-its-lease', 'lease-may-have-ended', 'unknown']);
-/** JSON leaves out what is undefined. */
+/** JSON omits undefined properties. */
 const maybe = <T>(value: z.ZodType<T>): z.ZodType<T | undefined> => value.optional();
 const token = maybe(decimal);
 const owners = z.array(text);
@@ -125,7 +125,7 @@ export const recordingLine = z.discriminatedUnion('kind', [
 export type RecordingLine = z.output<typeof recordingLine>;
 export type RecordedLockLine = z.output<(typeof lockChanges)[number]>;
 
-/** Whether this change belongs into a recording. */
+/** Whether this kind of change is recorded. */
 export function isKept(change: Change): change is KeptChange {
   return change.kind !== 'queue-grew' && change.kind !== 'queue-shrank';
 }
@@ -134,7 +134,7 @@ export function isLockLine(found: RecordingLine): found is RecordedLockLine {
   return 'lock' in found;
 }
 
-/** One lock of one target: two layouts may use one name. Text holds no line break. */
+/** Identifies a lock on a target. Two conventions may share a name. `Text` has no newlines. */
 export function recordedKey(found: Pick<LockChange, 'target' | 'lock' | 'convention'>): string {
   return `${found.target}\n${found.convention}\n${found.lock}`;
 }

@@ -1,4 +1,6 @@
-/** What every act on a server shares: it is recorded before and after, and the server looked at again. */
+/**
+ * Steps shared by all actions that modify a server: rechecking it, and logging before and after.
+ */
 import type { Backend } from '../backend.ts';
 import {
   exitCodes,
@@ -20,7 +22,7 @@ import {
 import type { Guard } from './guard.ts';
 import { clusterIdOf, type ReleasePlan } from './plan.ts';
 
-/** Of a result by itself, before anything was verified. */
+/** The exit code of each result before verification. */
 export const exitOfResult: Readonly<Record<ReleaseResult['outcome'], ExitCode>> = {
   released: exitCodes.ok,
   refused: exitCodes.refused,
@@ -41,7 +43,7 @@ export type LogResult =
   | { readonly kind: 'not-begun' }
   | { readonly kind: 'failed'; readonly reason: string };
 
-/** No record, no release (G20). A place: it is on the disk. */
+/** Logs the intent durably and returns its position. Refuses the release if that fails. */
 export async function recordIntent(
   log: AuditLog,
   facts: Pick<AuditEntry, 'lock' | 'clusterId'>,
@@ -50,7 +52,7 @@ export async function recordIntent(
     return await log.append({ kind: 'intent', ...facts });
   } catch (error) {
     if (error instanceof CopyFailed) {
-      // The file has an intent that wants its end.
+      // The intent was written locally, so it requires an outcome.
       const { lock, clusterId } = facts;
       const intent = placeWord(error.place);
       await recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome: 'refused' });
@@ -62,7 +64,7 @@ export async function recordIntent(
   }
 }
 
-/** The release is done: a log that fails now is told in the report, not thrown. */
+/** Returns a logging failure instead of throwing, because the release has already happened. */
 export async function recordOutcome(log: AuditLog, entry: AuditEntry): Promise<LogResult> {
   try {
     return { kind: 'line', place: await log.append(entry) };
@@ -77,7 +79,7 @@ export function refusal(reason: string, remedy: string): ReleaseResult {
   return { ...nothingSent, outcome: 'refused', reason, remedy };
 }
 
-/** @throws {GuardRefused} the first of the guards that refuse */
+/** @throws {GuardRefused} for the first refusing guard */
 export function requireUnrefused([first]: readonly Guard[]): void {
   if (first === undefined) return;
   const { name, text, remedy } = first;
@@ -88,7 +90,7 @@ export function requireUnrefused([first]: readonly Guard[]): void {
   });
 }
 
-/** The server may have changed its role while a person was reading; undefined: it is as planned. */
+/** Returns a refusal if the server changed while the operator was reviewing the plan. */
 export async function changedServer(
   backend: Backend,
   planned: ServerInfo,
@@ -101,7 +103,7 @@ export async function changedServer(
 }
 
 /**
- * Asks the server once. Whatever `step` throws besides an interruption is an outcome, too.
+ * Runs `step` once. Converts any error except an interruption into an outcome.
  * @throws {Interrupted} nothing was sent
  */
 export async function queryOnce(step: () => Promise<ReleaseResult>): Promise<ReleaseResult> {
@@ -115,7 +117,7 @@ export async function queryOnce(step: () => Promise<ReleaseResult>): Promise<Rel
   }
 }
 
-/** What the record of every act says of its plan. */
+/** Returns the plan fields that every action logs. */
 export function actFacts(
   {
     request,

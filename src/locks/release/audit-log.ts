@@ -1,7 +1,7 @@
 /**
- * The operator's own record of releases: JSON Lines, append-only, mode 0600, each line with the
- * SHA-256 of the line before. The chain shows accidents and edits, not what the file's owner
- * rewrote on purpose. Every line is on the disk (fsync) before the next thing happens.
+ * The operator's release log: append-only JSON Lines with mode 0600. Each line contains the SHA-256
+ * of the previous line. The chain detects accidents and edits, but not a deliberate rewrite by the
+ * file's owner. Each line is fsynced before the next step.
  */
 import { createHash } from 'node:crypto';
 import { open, readFile, type FileHandle } from 'node:fs/promises';
@@ -21,23 +21,23 @@ const lineShape = z.looseObject({
   lock: z.string(),
   clusterId: z.string().optional(),
   outcome: z.string().optional(),
-  /** Of an outcome: the line of its intent. Absent in logs of versions before it was written. */
+  /** For an outcome, the position of its intent. Absent in older logs. */
   intent: z.string().optional(),
   previous: z.string(),
 });
 
 export type AuditLine = z.output<typeof lineShape> & {
-  /** As `release` names it: the day and the number of the line on that day. */
+  /** The date and the line's number within that day, as `release` prints them. */
   readonly place: string;
 };
 
 export interface AuditChain {
   readonly lines: readonly AuditLine[];
-  /** Number of the first line that does not continue the one before; undefined: whole. */
+  /** The number of the first line that breaks the hash chain, or undefined if it is intact. */
   readonly brokenAt: number | undefined;
-  /** Lines in the file, unreadable ones too. */
+  /** The number of lines, including unreadable ones. */
   readonly count: number;
-  /** SHA-256 of the last line: kept elsewhere, it shows later that no line was taken off the end. */
+  /** SHA-256 of the last line. Store it elsewhere to detect later truncation. */
   readonly lastDigest: string;
 }
 
@@ -49,7 +49,7 @@ export interface AuditEntry {
   readonly [field: string]: unknown;
 }
 
-/** Where a line went: `log 2026-12-02#3` is the third line of that day. */
+/** A line's position: `log 2026-12-02#3` is the third line of that day. */
 export interface AuditPlace {
   readonly file: string;
   readonly day: string;
@@ -61,7 +61,7 @@ export function placeWord({ day, number }: Pick<AuditPlace, 'day' | 'number'>): 
   return `${day}#${number}`;
 }
 
-/** Default place of the log, by the XDG rules. */
+/** Returns the default log path, following the XDG specification. */
 export function auditLogFile(env: Readonly<Record<string, string | undefined>>): string {
   const given = env['XDG_STATE_HOME'] ?? '';
   const state = given === '' ? join(homedir(), '.local', 'state') : given;
@@ -77,10 +77,10 @@ const deleting: ReadonlySet<string> = new Set([
   'unknown',
 ]);
 
-/** How long a copy may take: a log server may be far. */
+/** The copy command's timeout, which allows for a remote log server. */
 const copyMs = 10_000;
 
-/** The line is in the file; the command that copies it did not take it. */
+/** The line was logged, but the copy command failed. */
 export class CopyFailed extends Error {
   readonly place: AuditPlace;
 
@@ -98,7 +98,7 @@ export class AuditLog {
   #tail: (Tail & { readonly version: string }) | undefined;
   /** Why nothing can be appended, or undefined. */
   readonly problem: string | undefined;
-  /** Number of the first line that does not continue the one before; undefined: whole. */
+  /** The number of the first line that breaks the hash chain, or undefined if it is intact. */
   readonly brokenAt: number | undefined;
 
   private constructor(
@@ -116,15 +116,15 @@ export class AuditLog {
   }
 
   /**
-   * Reads the log and tries to open it for appending. A log that cannot be written is a problem, not
-   * an error. Each line also goes to the command `copyTo`, where there is one.
+   * Reads the log and checks that it is writable. Sets `problem` instead of throwing. New lines are
+   * also sent to the command `copyTo`, if given.
    */
   static async open(file: string, copyTo?: string): Promise<AuditLog> {
     try {
       makeFolder(dirname(file), 0o700);
       const handle = await open(file, 'a+', 0o600);
       const isFile = (await handle.stat().finally(() => handle.close())).isFile();
-      // A device may have no end.
+      // Reading a device may never finish.
       if (!isFile) return new AuditLog(file, '', `${file} is not a regular file`, copyTo);
       return new AuditLog(file, await readFile(file, 'utf8'), undefined, copyTo);
     } catch (error) {
@@ -144,7 +144,7 @@ export class AuditLog {
     return last === undefined ? undefined : Math.max(0, Date.now() - Date.parse(last.at));
   }
 
-  /** Releases of any lock in the last so many milliseconds, by this machine's wall clock. */
+  /** Counts releases of any lock in the last `ms` milliseconds, by the local wall clock. */
   releasesWithin(ms: number): number {
     const since = Date.now() - ms;
     return this.#lines.filter(
@@ -154,13 +154,14 @@ export class AuditLog {
   }
 
   /**
-   * Appends one line and waits until it is on the disk, and copied. Several programs at once take turns.
-   * @throws {CopyFailed} it is written, and not copied @throws {Error} it cannot be written
+   * Appends one line and waits until it is synced and copied. Concurrent writers are serialized.
+   * @throws {CopyFailed} if the line was written but not copied
+   * @throws {Error} if it cannot be written
    */
   async append(entry: AuditEntry): Promise<AuditPlace> {
     const { line, ...place } = await this.#write(entry);
     if (this.#copyTo === undefined) return place;
-    // Not ended by Ctrl-C: an outcome is reported even then.
+    // Ignore Ctrl-C, because the outcome must still be reported.
     const failure = await tellCommand(this.#copyTo, line, copyMs, new AbortController().signal);
     if (failure === undefined) return place;
     throw new CopyFailed(place, failure);
@@ -170,7 +171,7 @@ export class AuditLog {
     return withFileLock(`${this.#file}.lock`, async () => {
       const handle = await open(this.#file, 'a+', 0o600);
       try {
-        // A file that was made by hand may be open to others.
+        // A manually created file may have broader permissions.
         await handle.chmod(0o600);
         return await this.#appendTo(handle, entry);
       } finally {
@@ -214,7 +215,7 @@ async function versionOf(handle: FileHandle, day: string): Promise<string> {
   return [ino, size, mtimeMs, day].join(' ');
 }
 
-/** Reads the text of a log. Lines that are no records are passed over: the chain tells of them. */
+/** Parses a log. Invalid lines are skipped and reported as a broken chain. */
 export function readChain(text: string): AuditChain {
   const lines: AuditLine[] = [];
   const perDay = new Map<string, number>();

@@ -1,6 +1,6 @@
 /**
- * The audit log as releases: each intent with the outcome that was recorded for it. Everything in
- * the file is escaped again, because anybody with write access may have put it there.
+ * Pairs each intent in the audit log with its outcome. The file is untrusted, so all text is
+ * escaped again.
  */
 import { z } from 'zod';
 import type { AuditRecord } from '../../domain/lock/audit-record.ts';
@@ -19,7 +19,7 @@ const intentShape = z.object({
   overrides: z.record(z.string(), z.string().transform(parseText)).catch({}),
 });
 
-/** All releases that were begun, oldest first: each at the line that `release` named. */
+/** Returns all started releases, oldest first, each with the position that `release` printed. */
 export function auditRecords(lines: readonly AuditLine[]): readonly AuditRecord[] {
   const records: AuditRecord[] = [];
   const indexByIntent = new Map<string, number>();

@@ -1,6 +1,6 @@
 /**
- * Cleaning of what a lock left behind: a plan under guards, then the same order as a release: look
- * again, intent on disk, one atomic step, a look at what is there now, outcome on disk.
+ * Removes a lock's expired entries. After a guarded plan, follows the same steps as a release:
+ * recheck, log the intent, remove atomically, verify, log the outcome.
  */
 import type { Backend } from '../backend.ts';
 import { GuardRefused, LockChanged, type ExitCode } from '../../domain/errors.ts';
@@ -47,14 +47,14 @@ export interface CleanPlan {
   readonly detail: LockDetail;
   readonly leftovers: Leftovers;
   readonly guards: readonly Guard[];
-  /** Guards that refuse after the overrides; empty: it may be executed. */
+  /** Guards that still refuse after overrides. The plan can be executed only if this is empty. */
   readonly refusedBy: readonly Guard[];
 }
 
 export interface CleanReport {
-  /** As of a release; `released` means that all of it is cleaned. */
+  /** `released` means that all entries were removed. */
   readonly result: ReleaseResult;
-  /** What was there right afterwards; undefined when nothing was removed. */
+  /** The state immediately afterward. Undefined if nothing was removed. */
   readonly seen: string | undefined;
   readonly log: LogResult;
   readonly exitCode: ExitCode;
@@ -64,10 +64,11 @@ export const cleanAtomicity =
   'one script or transaction: entries are removed only if all of them are unchanged';
 
 /**
- * Looks, and judges the guards.
- * @throws {GuardRefused} `nothing-kept` on a kind of lock service that keeps no such thing
- * @throws {LockChanged} `no-such-lock`, `nothing-left`, or `changed-hands`: other leftovers than `expect` names
- * @throws {UsageError} an override that means nothing
+ * Inspects the lock and evaluates the guards.
+ * @throws {GuardRefused} `nothing-kept` if this lock service never has leftovers
+ * @throws {LockChanged} `no-such-lock`, `nothing-left`, or `changed-hands` if the leftovers do not
+ * match `expect`
+ * @throws {UsageError} for an invalid override
  */
 export async function planClean(
   backend: Backend,
@@ -181,10 +182,10 @@ function previewOf({ removes, wakes }: Leftovers): ReleasePreview {
 }
 
 /**
- * Executes a plan that no guard refuses. Refusals and changes seen on the way are outcomes.
- * @throws {GuardRefused} a guard refuses
- * @throws {Interrupted} nothing was sent, and the log says so
- * @throws {TargetError | PermissionError} the server cannot be asked any more: nothing was sent
+ * Executes a plan that passed its guards. Later refusals and changes are returned as outcomes.
+ * @throws {GuardRefused} if a guard refuses
+ * @throws {Interrupted} nothing was sent, and the log records that
+ * @throws {TargetError | PermissionError} the recheck failed, and nothing was sent
  */
 export async function executeClean(
   backend: Backend,
@@ -231,7 +232,7 @@ export async function executeClean(
   return { result, seen, log: logged, exitCode: exitOfResult[result.outcome] };
 }
 
-/** `cleaned`, or the word of a release. */
+/** Maps a release outcome to its name for `clean`. */
 export function cleanWord({ outcome }: ReleaseResult): string {
   if (outcome === 'released') return 'cleaned';
   return outcome === 'changed-hands' ? 'changed' : outcome;
@@ -262,7 +263,7 @@ async function pollAgain(
   };
 }
 
-/** The proof: read again, none of what was cleaned is there. */
+/** Rereads the lock to verify that the entries are gone. */
 async function afterwards(
   backend: Backend,
   { detail, leftovers }: CleanPlan,
@@ -278,7 +279,7 @@ async function afterwards(
     const more = left.size > remaining ? '; more entries have expired, so run clean again' : '';
     return { seen: `read again: ${gone}; the lock is ${stateAfter(now)}${more}`, remaining };
   } catch (error) {
-    // It is done: a look that fails must not lose its outcome.
+    // A failed verification must not discard the outcome.
     return { seen: `the lock could not be read again: ${reasonOf(error)}`, remaining: 0 };
   }
 }

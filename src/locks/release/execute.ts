@@ -1,7 +1,7 @@
 /**
- * Carries a plan out, in this order: look again, intent on disk, the resource told of the floor, the
- * atomic release, a few seconds of verification, outcome on disk. Ctrl-C before the write touches nothing; after it the outcome
- * is still recorded.
+ * Executes a plan: recheck, log the intent, notify the resource of the fence floor, release
+ * atomically, verify for a few seconds, log the outcome. Ctrl-C before the write changes nothing.
+ * After the write, the outcome is still logged.
  */
 import type { Backend } from '../backend.ts';
 import { exitCodes, FencepostError, type ExitCode } from '../../domain/errors.ts';
@@ -32,16 +32,16 @@ export interface ExecuteOptions {
   readonly operator: Operator;
   readonly timeoutMs: number;
   readonly verifyMs: number;
-  /** Deadline of the command that is told of the floor. */
+  /** The timeout of the `--notify` command. */
   readonly notifyMs: number;
-  /** Told after each look of the verification. */
+  /** Called after each verification poll. */
   readonly onPoll?: OnPoll;
 }
 
 export interface ReleaseReport {
   readonly outcome: ReleaseOutcome;
   readonly result: ReleaseResult;
-  /** With `--notify`: whether the resource heard of the floor. */
+  /** With `--notify`, whether the resource was notified of the floor. */
   readonly notified: Notified | undefined;
   /** Undefined when nothing was sent, or nothing deleted. */
   readonly verification: Verification | undefined;
@@ -58,10 +58,10 @@ export const exitOf: Readonly<Record<ReleaseOutcome, ExitCode>> = {
 };
 
 /**
- * Executes a plan that no guard refuses. Refusals and changes seen on the way are outcomes.
- * @throws {GuardRefused} a guard refuses
- * @throws {Interrupted} before the write: nothing was touched, and the log says so
- * @throws {TargetError | PermissionError} the server cannot be asked any more: nothing was sent
+ * Executes a plan that passed its guards. Later refusals and changes are returned as outcomes.
+ * @throws {GuardRefused} if a guard refuses
+ * @throws {Interrupted} before the write; nothing was changed, and the log records that
+ * @throws {TargetError | PermissionError} the recheck failed, and nothing was sent
  */
 export async function executeRelease(
   backend: Backend,
@@ -104,7 +104,10 @@ export async function executeRelease(
 const notReportedRemedy =
   'fix the --notify command, or update the resource manually and omit --notify';
 
-/** Undefined: nobody asked for it. @throws {Interrupted} nothing was sent */
+/**
+ * Returns undefined if there is no `--notify` command or no floor to report.
+ * @throws {Interrupted} nothing was sent
+ */
 async function tellResource(
   plan: ReleasePlan,
   { notifyMs }: ExecuteOptions,
@@ -124,13 +127,13 @@ function withoutAct(result: ReleaseResult): ReleaseReport {
   return { outcome, result, notified: undefined, verification: undefined, log, exitCode };
 }
 
-/** An interrupted look at the result is no success: what it would have shown is not known. */
+/** An interrupted verification is not a success, because its result is unknown. */
 function exitCodeOf(outcome: ReleaseOutcome, signal: AbortSignal): ExitCode {
   const code = exitOf[outcome];
   return signal.aborted && code === exitCodes.ok ? exitCodes.interrupted : code;
 }
 
-/** The server may have changed its role, and the lock its owner, while a person was reading. */
+/** The server's role or the lock's owner may have changed while the operator reviewed the plan. */
 async function pollAgain(
   backend: Backend,
   plan: ReleasePlan,
@@ -169,8 +172,8 @@ function lateRenewal(
 }
 
 /**
- * A change that the server itself found, in the words of every other one: the grant of the plan, an
- * arrow, the grant that is there. A look that fails, or comes too late, leaves the server's words.
+ * Describes a change that the server detected in the usual format, `planned grant → current grant`.
+ * Keeps the server's description if the reread fails or no longer shows the change.
  */
 async function inWords(
   backend: Backend,
@@ -202,7 +205,7 @@ async function verify(
   try {
     return await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
   } catch (error) {
-    // The release is done: a look that fails must not lose its outcome.
+    // A failed verification must not discard the release's outcome.
     return { outcome: 'unknown', note: `the lock could not be read again: ${reasonOf(error)}` };
   }
 }
@@ -224,7 +227,7 @@ function auditFacts(plan: ReleasePlan, operator: Operator) {
     hold: request.holdMs,
     endSession: request.endSession,
     fenceFloor: request.fenceFloor,
-    // Only that it was asked for: a command line may hold a secret.
+    // Omit the command, which may contain a secret.
     notify: request.notify !== undefined,
   };
 }

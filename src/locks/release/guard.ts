@@ -1,7 +1,7 @@
 /**
- * Guards: conditions that refuse a release. HARD ones cannot be overridden, a different action is
- * needed; SOFT ones need a recorded reason; INFO ones only say something. What could not be found
- * out counts like a soft refusal.
+ * Guards are conditions that can refuse a release. Hard guards cannot be overridden. Overriding a
+ * soft guard requires a recorded reason. Info guards never block. An unknown result counts as a
+ * soft refusal.
  */
 import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
@@ -19,50 +19,53 @@ export interface Guard {
   readonly name: string;
   readonly level: GuardLevel;
   readonly state: GuardState;
-  /** What was seen, for people. */
+  /** A readable description of the finding. */
   readonly text: string;
-  /** What to do about it, when it is not ok. */
+  /** How to resolve a state other than `ok`. */
   readonly remedy?: string;
-  /** Hard, but all that is missing is the operator's own word: the remedy completes the command. */
+  /**
+   * Hard, but requires only the operator's consent. The remedy shows what to add to the command.
+   */
   readonly consent?: true;
-  /** Soft, and this kind of lock cannot provide the evidence. A dialogue's confirmation covers it. */
+  /**
+   * Soft, and this kind of lock cannot provide the evidence. Interactive confirmation covers it.
+   */
   readonly unverifiable?: true;
 }
 
-/** What the caller asked for, as far as guards look at it. */
+/** The parts of the request that guards check. */
 export interface ReleaseRequest {
-  /** To be carried out, not only planned. */
+  /** Whether to execute the plan. */
   readonly execute: boolean;
   /** Token of the grant that the operator saw. */
   readonly expect: string | undefined;
-  /** Somebody can be asked: the lock's name will be typed. */
+  /** The operator can be prompted to type the lock's name. */
   readonly interactive: boolean;
-  /** `--confirm NAME`, where nobody can be asked. */
+  /** `--confirm NAME`, for non-interactive use. */
   readonly confirm: string | undefined;
   readonly reason: string | undefined;
-  /** Name of the production context that is asked; undefined: it is none. */
+  /** The context's name, if it is a production context. */
   readonly production: string | undefined;
   readonly holdMs: number | undefined;
   readonly endSession: boolean;
   /** Key for a floor that the resource reads, outside the lock's own parent or prefix. */
   readonly fenceFloor: Text | undefined;
-  /** `--notify COMMAND`: to be told of the fence floor before anything is deleted. */
+  /** `--notify COMMAND`, which receives the fence floor before anything is deleted. */
   readonly notify: string | undefined;
 }
 
-/** Everything the guards look at. */
 export interface GuardInput {
   readonly probe: ServerInfo;
   readonly detail: LockDetail;
   readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness;
   readonly preview: ReleasePreview;
-  /** The operator's own record could take the place of this one (`--hold`). */
+  /** Whether `--hold` can replace the record with the operator's own. */
   readonly holdPossible: boolean;
   readonly request: ReleaseRequest;
-  /** How long a lease may have left before waiting for it is the better choice. */
+  /** If the lease expires within this time, waiting is better than releasing. */
   readonly soonMs: number;
-  /** Last release of this lock by this user, in ms ago. */
+  /** Milliseconds since this user last released this lock. */
   readonly lastReleaseAgoMs: number | undefined;
   /** Releases of any lock by this user in the last ten minutes. */
   readonly recentReleases: number;
@@ -70,7 +73,7 @@ export interface GuardInput {
   readonly auditProblem: string | undefined;
 }
 
-/** Whether this guard stands in the way unless it is overridden (or, hard, whatever is done). */
+/** Whether the guard blocks the release, before overrides are applied. */
 export function blocks(guard: Guard): boolean {
   return guard.level !== 'info' && (guard.state === 'refused' || guard.state === 'unknown');
 }

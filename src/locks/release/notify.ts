@@ -1,6 +1,6 @@
 /**
- * `--notify COMMAND`: tells a resource of the fence floor before the lock is let go. The command is
- * the operator's own; it gets one JSON document on stdin, and exit code 0 is its only yes.
+ * `--notify COMMAND` sends the fence floor to a resource before the release. The operator's command
+ * receives one JSON document on stdin and must exit with 0.
  */
 import { Interrupted } from '../../domain/errors.ts';
 import type { FencingToken } from '../../domain/lock/fence.ts';
@@ -10,7 +10,7 @@ import type { ReleasePreview } from '../../domain/lock/release.ts';
 import type { Text } from '../../domain/text.ts';
 import { tellCommand } from './tell-command.ts';
 
-/** What the command is told. Tokens are decimal strings in the JSON. */
+/** The command's input. Tokens are decimal strings in the JSON. */
 export interface FloorNotice {
   readonly lock: Text;
   readonly target: string;
@@ -25,12 +25,12 @@ export interface FloorNotice {
   readonly reason: string | undefined;
 }
 
-/** Whether the resource heard of it. */
+/** Whether the resource was notified. */
 export type Notified =
   | { readonly told: true; readonly floor: FencingToken }
   | { readonly told: false; readonly floor: FencingToken; readonly reason: string };
 
-/** Smallest token to accept after the release of this grant; undefined: it has no fence, or an unknown one. */
+/** Returns the smallest token to accept after the release, or undefined if no token is known. */
 export function floorAfter({ fence }: LockDetail, preview: ReleasePreview): bigint | undefined {
   if (fence.kind !== 'token') return undefined;
   const floors = [fence.token + 1n];
@@ -39,7 +39,7 @@ export function floorAfter({ fence }: LockDetail, preview: ReleasePreview): bigi
   return floors.reduce((highest, one) => (one > highest ? one : highest));
 }
 
-/** The notice of a plan, or undefined where there is no floor to tell. */
+/** Returns the plan's notice, or undefined if there is no floor. */
 export function floorNotice(
   detail: LockDetail,
   preview: ReleasePreview,
@@ -58,8 +58,8 @@ export function floorNotice(
 }
 
 /**
- * Tells it.
- * @throws {Interrupted} on Ctrl-C; the command and its children are ended, or not begun
+ * Sends the notice to the command.
+ * @throws {Interrupted} on Ctrl-C; the command and its children are killed or never started
  */
 export async function notify(
   command: string,

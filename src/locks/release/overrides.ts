@@ -1,4 +1,4 @@
-/** `--override GUARD=REASON`: takes soft guards out of the way, with a reason that is recorded. */
+/** `--override GUARD=REASON` bypasses a soft guard and records the reason. */
 import { UsageError } from '../../domain/errors.ts';
 import { nearestName } from '../../domain/nearest.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -9,7 +9,7 @@ import { isReason } from './reason.ts';
 /** Guard name to reason. */
 export type Overrides = ReadonlyMap<string, string>;
 
-/** @throws {UsageError} `bad-override` when there is no `=`, no reason, or no such guard to overrule */
+/** @throws {UsageError} `bad-override` for a missing `=` or reason, or an invalid guard name */
 export function parseOverrides(given: readonly string[]): Overrides {
   const overrides = new Map<string, string>();
   for (const text of given) {
@@ -57,7 +57,7 @@ export function checkOverrides(overrides: Overrides, guards: readonly Guard[]): 
   }
 }
 
-/** Guards that stand in the way after the overrides. */
+/** Returns the guards that still block after overrides. */
 export function standing(guards: readonly Guard[], overrides: Overrides): readonly Guard[] {
   return guards.filter(
     (guard) => blocks(guard) && (guard.level === 'hard' || !overrides.has(guard.name)),

@@ -1,4 +1,4 @@
-/** The plan of a release: everything is read, nothing is changed. */
+/** Plans a release without changing anything. */
 import type { Backend } from '../backend.ts';
 import { LockChanged, UsageError } from '../../domain/errors.ts';
 import { judgeLiveness, type Liveness } from '../../domain/lock/liveness.ts';
@@ -21,26 +21,26 @@ import { withPreflight } from './preflight.ts';
 
 export interface PlanRequest extends ReleaseRequest {
   readonly ref: LockRef;
-  /** Name of the context that is asked; undefined: the target was named by its URL. */
+  /** The context's name. Undefined if the target was specified by URL. */
   readonly context: string | undefined;
-  /** How long to watch the lease, or `off`. `auto` does not where overrides leave nothing to find out. */
+  /** How long to observe the lease. `auto` skips observation if overrides make it unnecessary. */
   readonly observe: number | 'auto' | 'off';
   readonly overrides: Overrides;
   /** A person will read the plan, give a reason and confirm. That covers unverifiable guards. */
   readonly dialogue?: boolean;
   /** Owner token of the operator's own record, with `holdMs`. */
   readonly holdOwner: OwnerToken;
-  /** A lease with less than this left is better waited for. */
+  /** If a lease expires within this time, waiting is better than releasing. */
   readonly soonMs: number;
 }
 
-/** What the audit log says: asked with the name that the server knows the lock by. */
+/** Queries on the audit log. Locks are identified by their names on the server. */
 export interface ReleaseMemory {
   /** Why the log cannot be written, or undefined. */
   readonly problem: string | undefined;
-  /** How long ago this lock was released from here; undefined: not remembered. */
+  /** The time since this lock's last logged release, or undefined if there is none. */
   lastReleaseAgoMs(lock: string, clusterId: string | undefined): number | undefined;
-  /** How many locks were released from here in so many milliseconds. */
+  /** Counts the releases logged in the last `ms` milliseconds. */
   releasesWithin(ms: number): number;
 }
 
@@ -53,7 +53,7 @@ export interface ReleasePlan {
   readonly liveness: Liveness;
   readonly preview: ReleasePreview;
   readonly guards: readonly Guard[];
-  /** Guards that refuse after the overrides; empty: it may be executed. */
+  /** Guards that still refuse after overrides. The plan can be executed only if this is empty. */
   readonly refusedBy: readonly Guard[];
   /** Guards that the dialogue's reason and confirmation cover. */
   readonly unverified: readonly Guard[];
@@ -71,10 +71,10 @@ export interface GrantReading extends Pick<ReleasePlan, 'request' | 'probe' | 'p
 }
 
 /**
- * Looks, watches, and judges the guards.
- * @throws {LockChanged} `already-gone` when nobody holds such a lock; `changed-hands` when it is not the
- *   grant that `expect` names: looking further would be about somebody else
- * @throws {UsageError} an override that means nothing
+ * Reads the lock, observes its lease and evaluates the guards.
+ * @throws {LockChanged} `already-gone` if the lock is not held, or `changed-hands` if the grant
+ * does not match `expect`
+ * @throws {UsageError} for an invalid override
  */
 export async function planRelease(
   backend: Backend,
@@ -208,7 +208,7 @@ export async function observe(
   return sample;
 }
 
-/** What the backend is told, from what the operator asked for. */
+/** Converts the operator's request to backend options. */
 export function releaseOptions(request: PlanRequest, timeoutMs: number): ReleaseOptions {
   const { holdMs, holdOwner, endSession, fenceFloor } = request;
   return {
@@ -223,12 +223,12 @@ export function clusterIdOf(probe: ServerInfo): string | undefined {
   return probe.clusterId.kind === 'unknown' ? undefined : probe.clusterId.value;
 }
 
-/** `pod-1 fence 12 (…) → pod-2 fence 13 (…)`: how every change of hands is told. */
+/** Formats a change of holder: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
 export function changeWords(before: LockDetail, after: LockDetail): string {
   return `${grantWords(before)} → ${grantWords(after)}`;
 }
 
-/** A grant in a few words: its owners, its fence where it has one, its token. */
+/** Formats a grant's owners, fencing token (if any) and `expect` token. */
 function grantWords(lock: LockDetail): string {
   const owners = (valueOf(lock.holders) ?? []).map(({ owner, holds }) => {
     const name = owner === '' ? 'unnamed owner' : owner;
@@ -264,11 +264,11 @@ function gone(
   });
 }
 
-/** A token of another form never named a grant here: a slip of the hand, not a change of hands. */
+/** A malformed token indicates a typo, not a change of holder. */
 function requireToken(given: string, seen: string): void {
   const form = (token: string): string => {
     const [kind = '', ...parts] = token.split('.');
-    // The last part is a digest, and has always the same length.
+    // The last part is a fixed-length digest.
     const digits = parts.pop()?.length ?? 0;
     return `${kind}.${parts.map((part) => (/^\d+$/.test(part) ? '#' : '?')).join('.')}.${digits}`;
   };

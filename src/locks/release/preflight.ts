@@ -1,4 +1,4 @@
-/** Adds the server's answer about the commands of a plan to its guards. */
+/** Applies the server's preflight result to a plan's guards. */
 import type { Preflight } from '../../domain/lock/release.ts';
 import type { Guard } from './guard.ts';
 

@@ -1,4 +1,4 @@
-/** What a read proves about a grant. A record that shows no comparable grant is not an absent one. */
+/** Determines whether a grant is present. A record with no comparable grant is not absent. */
 import type { Backend } from '../backend.ts';
 import { UsageError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';

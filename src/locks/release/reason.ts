@@ -1,4 +1,4 @@
-/** Whether it gives a reason: the `…` of a printed command, pasted as it was, gives none. */
+/** Rejects text without letters or digits, such as the `…` placeholder of a suggested command. */
 export function isReason(text: string): boolean {
   return /[\p{L}\p{N}]/u.test(text);
 }

@@ -1,4 +1,4 @@
-/** Commands of the operator's own that are told something: one line on stdin, exit code 0 is their only yes. */
+/** Runs an operator's command with one line on stdin. Only exit code 0 means success. */
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { formatDuration } from '../../domain/duration.ts';
@@ -10,9 +10,9 @@ type Child = ChildProcessByStdio<Writable, Readable, Readable>;
 const maxOutput = 4_096;
 
 /**
- * Runs the command by `sh -c` and waits for it; at the signal or the deadline it is ended with its
- * children. What it prints is kept for the reason of a failure only: stdout is ours.
- * @returns why it did not take the line; undefined: it did
+ * Runs the command with `sh -c`. Kills it and its children on abort or timeout. Its output is used
+ * only in the failure message and never reaches stdout.
+ * @returns the failure reason, or undefined on success
  */
 export async function tellCommand(
   command: string,
@@ -22,7 +22,7 @@ export async function tellCommand(
 ): Promise<string | undefined> {
   const child: Child = spawn('sh', ['-c', command], {
     stdio: ['pipe', 'pipe', 'pipe'],
-    // A group of its own, to be ended as a whole.
+    // Use a new process group, so that children can be killed too.
     detached: true,
   });
   const printed = lastWords(child);
@@ -31,12 +31,12 @@ export async function tellCommand(
   const stop = AbortSignal.any([signal, deadline]);
   const kill = (): void => {
     killGroup(child);
-    // A daemon that left the group may hold the other ends for ever.
+    // A daemon that left the group could keep the pipes open forever.
     child.stdout.destroy();
     child.stderr.destroy();
   };
   stop.addEventListener('abort', kill, { once: true });
-  // A command that does not read its input closes the pipe; its exit code says what that means.
+  // A command may close stdin without reading it. Only its exit code matters.
   child.stdin.on('error', () => undefined);
   child.stdin.end(`${line}\n`);
   const how = await ending;
@@ -47,7 +47,7 @@ export async function tellCommand(
   return said === '' ? why : `${why}: ${said}`;
 }
 
-/** How it failed; undefined: it exited with 0. */
+/** Resolves to the failure reason, or undefined for exit code 0. */
 function endOf(child: Child): Promise<string | undefined> {
   return new Promise((resolve) => {
     child.once('error', (error) => {
@@ -63,7 +63,7 @@ function endOf(child: Child): Promise<string | undefined> {
   });
 }
 
-/** The last line that it printed on either stream, escaped. */
+/** Tracks the last line printed on either stream, escaped. */
 function lastWords({ stdout, stderr }: Child): () => Text {
   let kept = Buffer.alloc(0);
   for (const stream of [stdout, stderr]) {
@@ -83,6 +83,6 @@ function killGroup({ pid }: Child): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // It has just ended by itself: that is what was wanted.
+    // The group has already exited.
   }
 }

@@ -1,4 +1,6 @@
-/** Looks for a while after a release: is it free, who has it now, did the old owner come back. */
+/**
+ * Polls after a release to check whether the lock is free, taken over, or back with its old owner.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Backend } from '../backend.ts';
 import { formatDuration } from '../../domain/duration.ts';
@@ -17,9 +19,9 @@ export type Verification = { readonly note: string } & (
       readonly higherFence: 'yes' | 'no' | 'unknown';
     }
   | { readonly outcome: 'came-back' }
-  /** Of several holders, those that held it before and were not released. */
+  /** Other holders, which were not released, still hold the lock. */
   | { readonly outcome: 'others-hold' }
-  /** Our own record stands in its place (`--hold`). */
+  /** The operator's record replaced it (`--hold`). */
   | { readonly outcome: 'held-by-us' }
   | { readonly outcome: 'unknown' }
 );
@@ -29,9 +31,9 @@ export type OnPoll = (seen: string, elapsedMs: number, totalMs: number) => void;
 const everyMs = 250;
 
 /**
- * Watches for the whole time: a renewal that re-creates the record may need up to its period. Ends
- * early when the old owner is back, or when interrupted: then with what was seen last.
- * @param onLook told after each look: what it saw, and how much of the time is over
+ * Polls for the full duration, because a renewal may recreate the record up to one period later.
+ * Returns early if the old owner is back, or with the last state seen if interrupted.
+ * @param onPoll called after each poll with the state and elapsed time
  */
 export async function verifyRelease(
   backend: Backend,
@@ -70,7 +72,7 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Undefined: nobody holds it. A failed look is not the end: the next one may succeed. */
+/** Returns undefined if the lock is free. A failed read returns `unknown`, so polling continues. */
 async function pollOnce(
   backend: Backend,
   before: LockDetail,
@@ -149,13 +151,13 @@ const fenceWords = {
   unknown: 'no fence to compare',
 } as const;
 
-/** Nobody, or somebody whom the layout does not name. */
+/** The lock is free, or its convention does not identify the holder. */
 function unnamed(now: LockDetail): Verification | undefined {
   if (isAbsent(now, undefined)) return undefined;
   return { outcome: 'unknown', note: 'a record exists, and its holder is unknown' };
 }
 
-/** The same owner in the same record; of several holders, the one that was released. */
+/** Whether the released owner holds the same record again. */
 function isBack(before: LockDetail, now: LockDetail, holder: Holder): boolean {
   const { holder: meant } = before.ref;
   if (meant !== undefined) {

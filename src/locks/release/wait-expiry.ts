@@ -1,4 +1,4 @@
-/** Waits until a lease ends by itself: the release that needs no guard, because nothing is deleted. */
+/** Waits for a lease to expire. No guards apply, because nothing is deleted. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Backend } from '../backend.ts';
 import { formatDuration } from '../../domain/duration.ts';
@@ -14,14 +14,14 @@ const marginMs = 2_000;
 
 export interface WaitedExpiry {
   readonly waitedMs: number;
-  /** What is there now: nobody, or the next grant's token. */
+  /** The next grant's token, or else the lock's state. */
   readonly now: string;
 }
 
 /**
- * Waits for the end of the grant that is there now, at most for the lease that it has left.
- * @throws {LockChanged} `lock-gone` when there is nothing to wait for
- * @throws {GuardRefused} `still-held` when the lease has no end, or was renewed meanwhile
+ * Waits for the current grant to end, at most for its remaining lease.
+ * @throws {LockChanged} `lock-gone` if the lock is not held
+ * @throws {GuardRefused} `still-held` if the lease never expires or was renewed
  */
 export async function waitForExpiry(
   backend: Backend,

@@ -1,12 +1,12 @@
-/** A change as one JSON object, field by field in this order: the form is a promise. */
+/** Serializes a change as JSON. The fields and their order are a stable interface. */
 import { schemaVersion, toJsonLine } from '../../platform/terminal/json.ts';
 import { changeSentence } from './change-words.ts';
 import type { Change } from './changes.ts';
 
-/** One line of JSON; `text` is the sentence for people. Fences are decimal strings. */
+/** Returns one JSON line. `text` is a readable description. Fencing tokens are decimal strings. */
 export function changeLine(change: Change): string {
   const { at, target, kind, ...facts } = change;
   const line = { schemaVersion, at, target, kind, text: changeSentence(change), ...facts };
-  // The monotonic clock of this machine means nothing to a reader.
+  // Local monotonic time is meaningless to consumers.
   return toJsonLine({ ...line, atMs: undefined });
 }

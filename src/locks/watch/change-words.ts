@@ -1,9 +1,9 @@
-/** The words for changes: one sentence a kind. Used by every output. */
+/** One sentence for each kind of change, shared by all outputs. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { Change, ChangeKind, Ended } from './changes.ts';
 
-/** What happened, without the name of the lock. */
+/** Describes the change without the lock's name. */
 export function changeSentence(change: Change): string {
   const sentence = say(change.kind, change);
   return change.kind !== 'gap' && change.afterGap
@@ -47,7 +47,7 @@ const sentences: { readonly [K in ChangeKind]: (change: ByKind[K]) => string } =
     `fencing token jumped from ${oldFence} to ${fence}${of(owner)}: too large an increase for the elapsed time`,
 };
 
-/** Every kind by its name in options and JSON. */
+/** The kind names used in options and JSON. */
 export const changeKinds: readonly string[] = Object.keys(sentences);
 
 function queueSentence(change: ByKind['queue-grew' | 'queue-shrank']): string {
@@ -59,7 +59,7 @@ function of(owner: string | undefined, before = ' of '): string {
   return owner === undefined ? '' : before + ownerName(owner);
 }
 
-/** An owner as it is told of. */
+/** Formats an owner for display. */
 export function ownerName(owner: string): string {
   return owner === '' ? '(empty)' : owner;
 }

@@ -1,7 +1,6 @@
 /**
- * What changed between two looks at the locks of a target: a pure function of what is remembered and
- * what is seen. It claims only what two looks can tell; what happened in between and left no trace
- * (a lock taken and let go) is not in it.
+ * Computes the changes between two polls of a target, as a pure function. Changes that leave no
+ * trace, such as an acquire and release between polls, are not reported.
  */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { Holder, Waiter, Waiters } from '../../domain/lock/holder.ts';
@@ -19,13 +18,13 @@ import {
 } from './observation.ts';
 
 /**
- * How a hold ended, as far as the time that was left tells: `before-its-lease` was released or
- * deleted, for it could not have run out; `lease-may-have-ended` could be either.
+ * How a hold ended, inferred from its remaining TTL. `before-its-lease`: released or deleted,
+ * because it could not have expired. `lease-may-have-ended`: it may also have expired.
  */
 export type Ended = 'before-its-lease' | 'lease-may-have-ended' | 'unknown';
 
 export type LockNews =
-  /** There at the first look, or a lock that had no holder before and has none. */
+  /** Present at the first poll, or a new lock without a holder. */
   | {
       readonly kind: 'seen';
       readonly state: LockState;
@@ -33,7 +32,7 @@ export type LockNews =
       readonly fence: FencingToken | undefined;
     }
   | { readonly kind: 'taken'; readonly owner: Text; readonly fence: FencingToken | undefined }
-  /** The same owner, another grant. */
+  /** A new grant to the same owner. */
   | {
       readonly kind: 'retaken';
       readonly owner: Text;
@@ -61,7 +60,7 @@ export type LockNews =
       readonly kind: 'queue-grew' | 'queue-shrank';
       readonly from: number;
       readonly to: number;
-      /** Who came, and who left without becoming the holder; empty where only a count is known. */
+      /** Waiters that joined, and that left without acquiring. Empty if only a count is known. */
       readonly appeared: readonly Text[];
       readonly vanished: readonly Text[];
     }
@@ -70,7 +69,7 @@ export type LockNews =
 
 interface ChangeBase {
   readonly target: string;
-  /** End of the look that saw it: this machine's monotonic clock, and its wall clock. */
+  /** The end of the poll, on the local monotonic and wall clocks. */
   readonly atMs: number;
   readonly at: string;
 }
@@ -78,11 +77,11 @@ interface ChangeBase {
 export type LockChange = ChangeBase & {
   readonly lock: Text;
   readonly convention: ConventionId;
-  /** The look before failed: this is the sum of what happened while nobody looked. */
+  /** The previous poll failed, so this is the net change over the gap. */
   readonly afterGap: boolean;
 } & LockNews;
 
-/** From `sinceMs` to `atMs` nobody looked. */
+/** A period in which the target was not observed. */
 export type GapChange = ChangeBase & {
   readonly kind: 'gap';
   readonly lostMs: number;
@@ -93,10 +92,10 @@ export type Change = LockChange | GapChange;
 
 export type ChangeKind = Change['kind'];
 
-/** Locks that are gone and whose last token is still remembered. */
+/** The maximum number of deleted locks whose last token is retained. */
 const rememberedGone = 10_000;
 
-/** The changes that a look shows, in the order of its locks, and what to remember for the next. */
+/** Returns a poll's changes in lock order, and the state for the next comparison. */
 export function comparePolls(
   memory: Memory,
   poll: Observation,
@@ -217,7 +216,7 @@ function nextSight(before: Track, lock: LockSnapshot, poll: Observation): Sight 
   return { track, news };
 }
 
-/** The record is gone: whoever held it no longer does. */
+/** Reports every holder of a deleted record as freed. */
 function goneNews(track: Track, poll: Observation): readonly LockNews[] {
   const ended = endOf(track, poll);
   return holdersOf(track.snapshot).map((holder) => ({
@@ -236,7 +235,7 @@ function grantNews(before: Track, lock: LockSnapshot, poll: Observation): readon
     return successor(before, lock, poll, from, to);
   }
   const [had, has] = [new Set(was.value.map(holderKey)), new Set(is.value.map(holderKey))];
-  // Of holders that are known in part only, one that is missing may still be there.
+  // A holder missing from a partial list may still hold the lock.
   const left = is.kind === 'known' ? was.value.filter((one) => !has.has(holderKey(one))) : [];
   const came = was.kind === 'known' ? is.value.filter((one) => !had.has(holderKey(one))) : [];
   const oldFence = tokenOf(before.snapshot);
@@ -265,7 +264,7 @@ function successor(
   return another ? [{ kind: 'retaken', owner, fence, oldFence }] : [];
 }
 
-/** One grant follows another only where the lock is for one holder at a time. */
+/** Only an exclusive lock has successive grants. */
 function isOnly(holders: readonly Holder[], lock: LockSnapshot): boolean {
   return holders.length === 1 && lock.mode === 'exclusive';
 }
@@ -278,7 +277,7 @@ function holdersOf(lock: LockSnapshot): readonly Holder[] {
   return valueOf(lock.holders) ?? [];
 }
 
-/** Longest time that a server may be ahead of what it told, besides the time between two looks. */
+/** Allowance for error in a reported TTL, in addition to the time between polls. */
 const slackMs = 1000;
 
 function endOf(before: Track, poll: Observation): Ended {
@@ -294,7 +293,7 @@ function leaseOf(
   poll: Observation,
   before: Track['lease'],
 ): { readonly track: Track['lease']; readonly news: readonly LeaseNews[] } {
-  // Not asked for in this look: what was seen before stands.
+  // This poll did not read the lease, so keep the previous state.
   if (lock.lease.kind === 'unknown') return { track: before, news: [] };
   if (lock.lease.kind !== 'ttl' || holdersOf(lock).length === 0) {
     return { track: undefined, news: [] };
@@ -313,7 +312,7 @@ function stateNews(before: LockSnapshot, lock: LockSnapshot): readonly LockNews[
   if (lock.state === 'no-ttl') {
     return [{ kind: 'no-ttl', owners: holdersOf(lock).map((holder) => holder.owner) }];
   }
-  // The changes of its holders tell these.
+  // Holder changes already cover these transitions.
   if (lock.state === 'free' || (before.state === 'free' && lock.state === 'held')) return [];
   return [{ kind: 'state', oldState: before.state, state: lock.state }];
 }
@@ -332,7 +331,7 @@ function queueNews(before: LockSnapshot, lock: LockSnapshot): readonly LockNews[
   return [{ kind: to > from ? 'queue-grew' : 'queue-shrank', from, to, appeared, vanished }];
 }
 
-/** Waiters of a lock, or undefined when the layout does not tell. */
+/** Returns the number of waiters, or undefined if it is unknown. */
 export function waiterCount(waiters: Waiters): number | undefined {
   if (waiters.kind === 'unknown') return undefined;
   return waiters.kind === 'exact' ? waiters.list.length : waiters.count;
@@ -343,7 +342,7 @@ function waiterNames(waiters: Waiters): ReadonlySet<Text> {
   return new Set(waiters.list.map(waiterName).filter((name) => name !== undefined));
 }
 
-/** The record is the waiter's own; an owner may wait more than once. */
+/** Prefers the record, which is unique. An owner may wait more than once. */
 function waiterName(waiter: Waiter): Text | undefined {
   return waiter.record ?? waiter.owner;
 }

@@ -1,9 +1,9 @@
-/** The words for what two captures show of a lock: from → to, as a change of hands is always told. */
+/** Describes the differences between two captures of a lock, as `from → to`. */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import { changeSentence, ownerName } from './change-words.ts';
 import type { ChangeKind, LockChange } from './changes.ts';
 
-/** What tells of hands, fences and states; how a lease went between two far looks tells nothing. */
+/** Holder, token and state changes. Lease changes between distant captures are meaningless. */
 const reported: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'taken',
   'retaken',

@@ -1,6 +1,6 @@
 /**
- * What a sequence of fencing tokens of one lock must not do: fall, come again under another owner,
- * or jump. A gap is no fault: between two looks a lock may be granted several times.
+ * Detects fencing tokens that decrease, are reused by another owner, or jump. Gaps are normal,
+ * because a lock may be granted several times between polls.
  */
 import type { FenceSource, FencingToken } from '../../domain/lock/fence.ts';
 import { valueOf } from '../../domain/known.ts';
@@ -12,15 +12,15 @@ export interface FenceNews {
   readonly kind: 'fence-fell' | 'fence-repeated' | 'fence-jumped';
   readonly fence: FencingToken;
   readonly owner: Text | undefined;
-  /** The token seen before, and whose it was. */
+  /** The previous token and its owner. */
   readonly oldFence: FencingToken;
   readonly oldOwner: Text | undefined;
 }
 
-/** No lock is granted more often than this: a counter that rose faster was set, not counted up. */
+/** A counter that rises faster than this was set, not incremented by grants. */
 const maxGrantsPerS = 1000n;
 
-/** Revisions and zxids also count what happens to other records: they may rise by any amount. */
+/** Revisions and zxids also count changes to other records, so they may rise by any amount. */
 const counts: Readonly<Record<FenceSource, boolean>> = {
   counter: true,
   attempt: true,
@@ -29,12 +29,12 @@ const counts: Readonly<Record<FenceSource, boolean>> = {
   czxid: false,
 };
 
-/** The token of the present grant, where the layout has one and it is known. */
+/** Returns the current grant's fencing token, if known. */
 export function tokenOf(lock: LockSnapshot): FencingToken | undefined {
   return lock.fence.kind === 'token' ? lock.fence.token : undefined;
 }
 
-/** What is wrong with the token seen, after the last one. Holders that share a lock have no order. */
+/** Compares the token with the previous one. Skips shared locks, whose holders are unordered. */
 export function fenceAnomalies(
   last: LastFence | undefined,
   lock: LockSnapshot,
@@ -55,8 +55,8 @@ export function fenceAnomalies(
 }
 
 /**
- * The token to compare the next look with. One that fell is told once, and the grants after it are
- * judged by it; a free lock keeps its token and whose it was.
+ * Returns the baseline for the next poll. A decreased token becomes the baseline, so it is reported
+ * once. A free lock keeps its last token and owner.
  */
 export function lastFence(
   before: LastFence | undefined,

@@ -1,7 +1,6 @@
 /**
- * Follows the locks of one target over time, as looks: a listing first, then whatever the server
- * tells of, and paced reading of the rest. A target that goes away is waited for, and the time in
- * which nobody looked is told with the next look.
+ * Follows a target's locks with an initial listing, server notifications and rate-limited rereads.
+ * Waits for an unreachable target to return, and reports the gap with the next poll.
  */
 import type { Backend, LockFollower, LockQuery } from '../backend.ts';
 import { FencepostError, PermissionError, TargetError } from '../../domain/errors.ts';
@@ -13,27 +12,27 @@ import type { Observation } from './observation.ts';
 
 export interface FollowOptions {
   readonly query: LockQuery;
-  /** Between two looks at a lock of which the server does not tell, in ms. */
+  /** The poll interval for locks without server notifications. */
   readonly everyMs: number;
-  /** No more locks than this are followed: memory does not grow beyond it. */
+  /** The maximum number of locks to follow, which bounds memory use. */
   readonly limit: number;
-  /** No more locks than this are read again in a second, if fewer than the adapter would read. */
+  /** Limits the reread rate, if lower than the backend's own limit. */
   readonly rereadsPerSecond?: number;
-  /** Keys (`lockKey`) of the locks that somebody looks at: they are read first. */
+  /** Keys (`lockKey`) of the locks on screen, which are read first. */
   readonly visible?: () => Iterable<string>;
-  /** The target went away (why), or is back (undefined). */
+  /** Called with the reason when the target fails, and with undefined when it recovers. */
   readonly onTrouble?: (reason: string | undefined) => void;
-  /** There are more locks than `limit`: the others are not followed. */
+  /** Called when locks are ignored because of `limit`. */
   readonly onLimit?: () => void;
 }
 
-/** For whom nothing is on a screen, and nobody said otherwise. */
+/** Defaults for a watch without a live screen. */
 export const followDefaults = { everyMs: 1000, limit: 10_000 } as const;
 
 /**
- * Looks without end. The first and some later ones are whole; the others hold only the locks that
- * were read again (`complete` false), and in `gone` those that were not there any more.
- * @throws {FencepostError} when the first look fails; later failures are waited out
+ * Polls indefinitely. The first poll and some later ones are full listings. The rest contain only
+ * reread locks (`complete` is false) and list deleted ones in `gone`.
+ * @throws {FencepostError} if the first poll fails; later failures are retried
  * @throws {Interrupted} when `signal` is aborted
  */
 export async function* follow(
@@ -76,14 +75,14 @@ function backOffMs(failures: number): number {
   return Math.min(5000, 250 * 2 ** (failures - 1));
 }
 
-/** What is told comes in bursts: looks are at least this far apart. */
+/** The minimum time between polls, because notifications arrive in bursts. */
 const quietMs = 200;
-/** Listing takes no more than one part in so many of the time. */
+/** Listings use at most 1/listShare of the time. */
 const listShare = 20;
-/** Where the server tells what is written, a listing is a precaution. */
+/** With server notifications, listings are only a periodic safety check. */
 const auditMs = 60_000;
 
-/** Decides what is looked at next. Any failure goes to the caller, who says when to begin again. */
+/** Schedules reads. Errors propagate to the caller, which decides when to retry. */
 class Pursuit {
   readonly #backend: Backend;
   readonly #options: FollowOptions;
@@ -105,7 +104,7 @@ class Pursuit {
     this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: max });
     this.#listener = new Listener(follower, {
       touched: (ref) => {
-        // A name that finds no room is found by the next listing.
+        // If there is no room for the name, the next listing finds it.
         if (this.#locks.touch(ref)) this.#wake.up();
       },
       lost: () => {
@@ -115,7 +114,7 @@ class Pursuit {
     });
   }
 
-  /** The next look is a whole one. */
+  /** Makes the next poll a full listing. */
   startAgain(): void {
     this.#whole = true;
   }
@@ -145,12 +144,12 @@ class Pursuit {
   }
 
   /**
-   * Lists. A listing that takes longer than the time between two looks goes on beside them, and then
-   * only finds names: what it read is old by then.
+   * Runs a listing. If it outlasts the poll interval, it continues in the background and is used
+   * only to discover names, because its data is stale by then.
    */
   async #list(): Promise<Observation | undefined> {
     const whole = this.#whole;
-    // Before the listing: what happens during it is told.
+    // Subscribe first, so that changes during the listing are reported.
     await this.#listener.start(this.#signal);
     this.#listAtMs = Infinity;
     const listing = listOnce(this.#backend, this.#options, this.#signal);
@@ -174,7 +173,7 @@ class Pursuit {
 
   #found(listed: Listed | FencepostError): void {
     this.#planNext(listed);
-    // The looks fail as well, and that is told.
+    // The rereads will also fail, and report the error.
     if (listed instanceof FencepostError) return;
     for (const lock of listed.locks) this.#locks.touch(lock.ref);
     this.#wake.up();
@@ -206,7 +205,7 @@ interface Listed {
   readonly complete: boolean;
 }
 
-/** Never rejects for what the target does. */
+/** Returns target errors instead of rejecting. */
 async function listOnce(
   backend: Backend,
   { query, limit, onLimit }: FollowOptions,

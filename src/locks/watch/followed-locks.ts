@@ -1,4 +1,4 @@
-/** The locks that are followed, when each was read last, and which are read next. Bounded. */
+/** A bounded set of followed locks, with their last read times and read order. */
 import type { ReportedByServer } from '../backend.ts';
 import type { LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
@@ -14,7 +14,7 @@ interface Touched {
   readonly touchedMs: number;
 }
 
-/** Read in one go: a page of every backend. */
+/** The batch size, which fits in one page on every backend. */
 const maxAtOnce = 500;
 
 export class FollowedLocks {
@@ -22,9 +22,9 @@ export class FollowedLocks {
   readonly #everyMs: number;
   readonly #perSecond: number;
   readonly #visible: () => Iterable<string>;
-  /** By key, those read longest ago first. */
+  /** By key, least recently read first. */
   readonly #locks = new Map<string, Followed>();
-  /** Two layouts may use one name. */
+  /** Two conventions may share a name. */
   readonly #keysOf = new Map<Text, readonly string[]>();
   readonly #touched = new Map<Text, Touched>();
   #tokens = 0;
@@ -46,7 +46,7 @@ export class FollowedLocks {
     return this.#locks.size >= this.#limit;
   }
 
-  /** Something happened to it, or a listing found it. False: there is no room to remember that. */
+  /** Marks a changed or newly found lock for rereading. Returns false if there is no room. */
   touch(ref: LockRef): boolean {
     const isNew = !this.#keysOf.has(ref.name);
     if (isNew && (this.full || this.#touched.size >= this.#limit)) return false;
@@ -55,8 +55,8 @@ export class FollowedLocks {
   }
 
   /**
-   * A listing that began at `startedMs` came to its end: what it did not show is gone, if it was
-   * whole. It may have read a lock before something happened to it: that is read again.
+   * Applies a finished listing. If it was complete, unlisted locks are removed. Locks touched since
+   * `startedMs` are reread, because the listing may have missed the change.
    */
   listed(locks: readonly LockSnapshot[], complete: boolean, startedMs: number): void {
     if (complete) {
@@ -72,7 +72,10 @@ export class FollowedLocks {
     for (const [key, { ref }] of this.#locks) if (!seen.has(key)) this.touch(ref);
   }
 
-  /** These were asked for, and this came back. @returns keys of those that are gone */
+  /**
+   * Applies the result of rereading `refs`.
+   * @returns the keys of the locks that no longer exist
+   */
   reread(refs: readonly LockRef[], locks: readonly LockSnapshot[]): readonly string[] {
     const found = new Set(locks.map(lockKey));
     const gone = refs
@@ -83,7 +86,7 @@ export class FollowedLocks {
     return gone;
   }
 
-  /** What is read next, as far as the rate allows: looked at first, then touched, then the oldest. */
+  /** Selects the next reads within the rate limit: visible locks, then touched, then the oldest. */
   choose(reported: ReportedByServer, nowMs: number): readonly LockRef[] {
     this.#fill(nowMs);
     const max = Math.min(maxAtOnce, Math.floor(this.#tokens));
@@ -99,14 +102,14 @@ export class FollowedLocks {
     return [...chosen.values()];
   }
 
-  /** In the order of their urgency; some come twice. */
+  /** Yields locks by priority, possibly with duplicates. */
   *#wanted(dueMs: number): Generator<LockRef> {
     for (const key of this.#visible()) {
       const lock = this.#locks.get(key);
       if (lock === undefined) continue;
       if (lock.readMs <= dueMs || this.#touched.has(lock.ref.name)) yield lock.ref;
     }
-    // Names of which the server tells may be nobody's locks: those known come first.
+    // A notified name may not be a lock, so known locks come first.
     const touched = [...this.#touched.values()].map(({ ref }) => ref);
     yield* touched.filter(({ name }) => this.#keysOf.has(name));
     yield* touched;
@@ -116,7 +119,7 @@ export class FollowedLocks {
     }
   }
 
-  /** When `choose` has something again, if nothing is touched until then. */
+  /** Returns the time at which `choose` next has work, unless a lock is touched earlier. */
   nextMs(reported: ReportedByServer, nowMs: number): number {
     const [oldest] = this.#locks.values();
     const dueMs =
@@ -145,7 +148,7 @@ export class FollowedLocks {
         const { name } = lock.ref;
         this.#keysOf.set(name, [...(this.#keysOf.get(name) ?? []), key]);
       }
-      // Put in again, so that the order stays that of reading.
+      // Reinsert to keep the map in read order.
       this.#locks.set(key, { ref: lock.ref, readMs });
     }
   }

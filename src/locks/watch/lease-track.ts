@@ -1,16 +1,15 @@
 /**
- * One lease over several looks: when it was renewed, how often that is usual, and whether a renewal
- * is overdue. Works on deadlines (time of the look plus time left): a renewal moves the deadline by
- * exactly the time since the renewal before, however seldom we look.
+ * Tracks a lease's renewals, their usual interval, and whether one is overdue. Uses deadlines (poll
+ * time plus TTL): a renewal moves the deadline by the time since the previous renewal, regardless
+ * of the poll interval.
  */
 
-/** One look at a time to live. */
 export interface TtlReading {
   readonly startedMs: number;
   readonly endedMs: number;
-  /** Left, by the server's count. */
+  /** The remaining time, as reported by the server. */
   readonly ttlMs: number;
-  /** Granted length, where the server tells. */
+  /** The granted lease length, if the server reports it. */
   readonly grantedMs: number | undefined;
   /** Identifies the server or raft term that counted it. TTLs are comparable only within one. */
   readonly epoch: string;
@@ -18,9 +17,9 @@ export interface TtlReading {
 
 export interface LeaseTrack {
   readonly epoch: string;
-  /** Earliest deadline that any look since the last renewal gives. */
+  /** The earliest deadline from any poll since the last renewal. */
   readonly deadlineMs: number;
-  /** Longest time to live seen or granted: the length of the lease as far as known. */
+  /** The longest TTL seen or granted, which approximates the lease length. */
   readonly fullMs: number;
   /** Lowest time to live seen since the last renewal. */
   readonly lowMs: number;
@@ -29,7 +28,7 @@ export interface LeaseTrack {
   /** Times between the last renewals, newest last, at most four. */
   readonly everyMs: readonly number[];
   readonly renewals: number;
-  /** Said once, until the next renewal. */
+  /** Each warning is reported once until the next renewal. */
   readonly saidMissed: boolean;
   readonly saidNearEnd: boolean;
 }
@@ -40,19 +39,19 @@ export type LeaseNews =
       readonly ttlMs: number;
       /** Lowest time to live that was seen before this renewal. */
       readonly lowestTtlMs: number;
-      /** Since the renewal before, where one was seen. */
+      /** The time since the previous renewal, if one was seen. */
       readonly everyMs: number | undefined;
     }
   | {
       readonly kind: 'renewal-missed';
       readonly ttlMs: number;
       readonly sinceMs: number;
-      /** Longest of the usual times between two renewals. */
+      /** The longest recent renewal interval. */
       readonly everyMs: number;
     }
   | { readonly kind: 'ttl-near-end'; readonly ttlMs: number; readonly fullMs: number };
 
-/** The first look at a lease. A lease that is already near its end is told at once. */
+/** Starts tracking a lease. Reports immediately if it is already near expiry. */
 export function firstReading(reading: TtlReading): {
   readonly track: LeaseTrack;
   readonly news: readonly LeaseNews[];
@@ -71,7 +70,7 @@ export function firstReading(reading: TtlReading): {
   return warned(track, reading);
 }
 
-/** The next look at the same grant. */
+/** Processes another reading of the same grant. */
 export function nextReading(
   before: LeaseTrack,
   reading: TtlReading,
@@ -87,7 +86,7 @@ export function nextReading(
     return warned({ ...before, deadlineMs: earliest, fullMs, lowMs }, reading);
   }
   const lowestTtlMs = before.lowMs;
-  // The first renewal seen tells no time between two: the lease may have begun at another length.
+  // The first renewal gives no interval, because the initial lease may have had another length.
   const everyMs = before.renewals === 0 ? undefined : movedMs;
   const track: LeaseTrack = {
     epoch: reading.epoch,
@@ -107,12 +106,12 @@ export function nextReading(
   };
 }
 
-/** What a look that failed in between leaves: no cadence is derived across a gap. */
+/** Resets the renewal intervals after a failed poll. */
 export function acrossGap(track: LeaseTrack): LeaseTrack {
   return { ...track, everyMs: [], saidMissed: false };
 }
 
-/** A third of a lease is what a holder has left to notice that its renewals fail. */
+/** A holder needs the last third of its lease to detect failed renewals. */
 export const nearEndShare = 1 / 3;
 
 /** Renewals this much later than usual are missed, not merely late. */
@@ -148,8 +147,8 @@ const wholeSecond = 1000;
 const networkMs = 50;
 
 /**
- * How far a deadline may seem to move without a renewal: the look took a while, the network jitters,
- * and some servers (etcd) count whole seconds.
+ * The apparent deadline movement that is possible without a renewal, from poll duration, network
+ * jitter and rounding to whole seconds (etcd).
  */
 function jitterMs({ startedMs, endedMs, ttlMs }: TtlReading): number {
   const rounding = ttlMs % wholeSecond === 0 ? wholeSecond : 0;

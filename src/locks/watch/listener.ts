@@ -1,8 +1,8 @@
-/** Keeps a backend's follower listening: opened before a whole look, and again after it was lost. */
+/** Maintains a backend's change subscription. Subscribes before a full listing and after a loss. */
 import type { LockFollower, ReportedByServer } from '../backend.ts';
 import type { LockRef } from '../../domain/lock/lock.ts';
 
-/** A server that drops its listeners is not asked again at once. */
+/** The minimum time between subscription attempts. */
 const againMs = 1000;
 
 export class Listener {
@@ -20,7 +20,7 @@ export class Listener {
     this.#on = on;
   }
 
-  /** What the server tells at present. */
+  /** The changes that the server currently reports. */
   get told(): ReportedByServer {
     return this.#reported;
   }
@@ -29,7 +29,10 @@ export class Listener {
     return this.#follower;
   }
 
-  /** Listens from here on, if it does not. @throws {FencepostError} when the server is away */
+  /**
+   * Subscribes, unless already subscribed.
+   * @throws {FencepostError} if the server is unreachable
+   */
   async start(signal: AbortSignal): Promise<void> {
     if (this.#follower === undefined || this.#end !== undefined) return;
     if (performance.now() < this.#againAtMs) return;
@@ -48,7 +51,7 @@ export class Listener {
         },
         AbortSignal.any([signal, end.signal]),
       );
-      // It may have been lost by now.
+      // The subscription may already have been lost.
       if (this.#end === end) this.#reported = reported;
     } catch (error) {
       this.stop();

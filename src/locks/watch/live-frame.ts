@@ -1,4 +1,6 @@
-/** One frame of the live screen: the lines of a terminal of a given size. Pure: no clock, no terminal. */
+/**
+ * Renders one frame of the live screen for a terminal size. Does not access the clock or terminal.
+ */
 import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { printable } from '../../platform/terminal/escape.ts';
@@ -33,15 +35,15 @@ export interface FrameInput {
   readonly columns: number;
   readonly rows: number;
   readonly paint: Paint;
-  /** As they may be printed. */
+  /** Target URLs without secrets. */
   readonly targets: readonly string[];
-  /** Why a target is away, by its place. */
+  /** Why each unavailable target failed, by target index. */
   readonly troubles: ReadonlyMap<number, string>;
-  /** Things to know besides, e.g. that not all locks are followed. */
+  /** Additional notices, e.g. that not all locks are followed. */
   readonly notes: readonly string[];
-  /** All that fit the filter, in order. */
+  /** The locks that match the filter, sorted. */
   readonly locks: readonly LiveLock[];
-  /** How many there are without the filter; undefined before the first look. */
+  /** The unfiltered lock count. Undefined before the first poll. */
   readonly total: number | undefined;
   readonly events: readonly LiveEvent[];
   readonly order: SortOrder;
@@ -52,17 +54,17 @@ export interface FrameInput {
   readonly selected: LiveLock | undefined;
   /** First lock shown. */
   readonly from: number;
-  /** Monotonic, as the looks. */
+  /** On the same monotonic clock as the polls. */
   readonly nowMs: number;
 }
 
 const eventLines = 5;
-/** On a narrower terminal only the lines of events tell what happened. */
+/** Narrower terminals omit the LAST column and show changes only as events. */
 const roomForLast = 78;
 /** Heading, hot locks, column titles, and the line of keys. */
 const fixedLines = 4;
 
-/** How many locks have a line, with so many events: locks take the lines that no event needs. */
+/** Returns the number of lock rows. Locks use the lines not needed for events. */
 export function lockLines(rows: number, events: number): number {
   return Math.max(1, rows - fixedLines - Math.min(events, eventLines));
 }
@@ -204,7 +206,7 @@ function recentAlarm({ last }: LiveLock, nowMs: number): Alarm {
   return last === undefined || nowMs - last.atMs >= markedForMs ? 'quiet' : alarmOf(last);
 }
 
-/** Whole seconds, counted down between the looks. */
+/** Whole seconds, counted down between polls. */
 function ttlCell(lock: LiveLock, nowMs: number): string {
   if (lock.track.lease === undefined) return leaseWord(lock.track.snapshot);
   return formatDuration(Math.round(leftMs(lock, nowMs) / 1000) * 1000).replace(/^0ms$/, '0s');

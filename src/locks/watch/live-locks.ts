@@ -1,17 +1,17 @@
 /**
- * What a live screen knows: every lock of every target as last seen, what happened to it last, and
- * the latest events. Plain data that looks are fed into; bounded by the number of locks followed.
+ * The live screen's state: each lock's latest snapshot and change, and recent events. Polls update
+ * it, and its size is bounded by the number of locks followed.
  */
 import { waiterCount, type Change, type ChangeKind, type LockChange } from './changes.ts';
 import { nothingSeen, type Memory, type Track } from './observation.ts';
 import { needsAttention } from '../../domain/lock/diagnosis.ts';
 
-/** How much a change wants to be looked at. */
+/** The severity of a change. */
 export type Alarm = 'bad' | 'notable' | 'quiet';
 
 /** One lock on the screen. */
 export interface LiveLock {
-  /** Place of its target among the targets. */
+  /** The target's index. */
   readonly target: number;
   /** `lockKey`. */
   readonly key: string;
@@ -20,7 +20,7 @@ export interface LiveLock {
 }
 
 export interface LiveEvent {
-  /** Place of its target among the targets. */
+  /** The target's index. */
   readonly target: number;
   readonly change: Change;
   readonly alarm: Alarm;
@@ -44,11 +44,11 @@ export function alarmOf({ kind }: { readonly kind: ChangeKind }): Alarm {
   return alarms[kind] ?? 'quiet';
 }
 
-/** A change is marked on its lock for so long. */
+/** How long a lock is marked after a change. */
 export const markedForMs = 5000;
 const keptEvents = 100;
 
-/** Of little news one by one: a lease that is renewed, and what was there at the first look. */
+/** Routine changes, which are not shown as events. */
 const untold: ReadonlySet<ChangeKind> = new Set<ChangeKind>(['seen', 'renewed']);
 
 interface TargetLocks {
@@ -96,7 +96,7 @@ export class LiveLocks {
     for (const key of locks.last.keys()) if (!memory.tracks.has(key)) locks.last.delete(key);
   }
 
-  /** In no order. */
+  /** The order is unspecified. */
   *all(): Generator<LiveLock> {
     for (const [target, { memory, last }] of this.#targets.entries()) {
       for (const [key, track] of memory.tracks) yield { target, key, track, last: last.get(key) };
@@ -117,7 +117,7 @@ export const sortOrders: readonly SortOrder[] = [
   'hand-overs',
 ];
 
-/** What is left of the lease now, counted down from the last look; Infinity where nothing ends it. */
+/** Estimates the remaining TTL from the last poll. Returns Infinity if there is no TTL. */
 export function leftMs({ track }: LiveLock, nowMs: number): number {
   const { lease } = track;
   return lease === undefined ? Infinity : Math.max(0, lease.deadlineMs - nowMs);
@@ -127,7 +127,7 @@ export function waitersOf({ track }: LiveLock): number {
   return waiterCount(track.snapshot.waiters) ?? 0;
 }
 
-/** Bad news of a moment ago first, then what needs a person, then notable news. */
+/** Ranks recent warnings first, then locks that need attention, then notable changes. */
 function urgency({ track, last }: LiveLock, nowMs: number): number {
   const recent = last !== undefined && nowMs - last.atMs < markedForMs ? alarmOf(last) : 'quiet';
   if (recent === 'bad') return 3;
@@ -135,7 +135,7 @@ function urgency({ track, last }: LiveLock, nowMs: number): number {
   return recent === 'notable' ? 1 : 0;
 }
 
-/** The locks whose name holds `filter`, in order. */
+/** Returns the locks whose name contains `filter`, sorted. */
 export function arranged(
   locks: Iterable<LiveLock>,
   { order, filter, nowMs }: { order: SortOrder; filter: string; nowMs: number },
@@ -157,7 +157,7 @@ function rankOf(lock: LiveLock, order: SortOrder, nowMs: number): number {
     case 'name':
       return 0;
     case 'ttl':
-      // Whole seconds: two leases that end together do not change places at every look.
+      // Use whole seconds, so that similar leases do not swap places on every poll.
       return Math.floor(leftMs(lock, nowMs) / 1000);
     case 'waiters':
       return -waitersOf(lock);
@@ -171,7 +171,7 @@ function byName(a: LiveLock, b: LiveLock): number {
   return x < y ? -1 : x > y ? 1 : a.target - b.target || (a.key < b.key ? -1 : 1);
 }
 
-/** The few locks that most wait for, and that change hands most. */
+/** Returns the locks with the most waiters and the most handovers. */
 export function hottest(
   locks: readonly LiveLock[],
   max: number,
@@ -184,7 +184,7 @@ export function hottest(
   return { byWaiters: top(waitersOf), byHandOvers: top(({ track }) => track.handOvers) };
 }
 
-/** Same lock, also after the next look. */
+/** Compares lock identity across polls. */
 export function isSame(a: LiveLock | undefined, b: LiveLock): boolean {
   return a?.target === b.target && a.key === b.key;
 }

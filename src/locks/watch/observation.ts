@@ -1,37 +1,34 @@
-/**
- * One look at the locks of a target, all or some, and what is remembered of the looks before it. Plain data: how
- * the looks are made is another file's matter.
- */
+/** Data types for a full or partial poll of a target, and the state retained between polls. */
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import type { LeaseTrack } from './lease-track.ts';
 
-/** What one look at a target saw. */
+/** The result of one poll. */
 export interface Observation {
-  /** Target as it may be printed. */
+  /** The target URL without secrets. */
   readonly target: string;
-  /** When the look began and ended, in milliseconds of this machine's monotonic clock. */
+  /** The poll's start and end on the local monotonic clock. */
   readonly startedMs: number;
   readonly endedMs: number;
-  /** When it ended by this machine's wall clock, RFC 3339. */
+  /** The poll's end on the local wall clock, in RFC 3339. */
   readonly at: string;
   readonly locks: readonly LockSnapshot[];
-  /** False: a lock that is missing here may still be there (it was not looked at, or not readable). */
+  /** If false, an unlisted lock may still exist, because it was skipped or unreadable. */
   readonly complete: boolean;
-  /** Keys (`lockKey`) of locks that were looked for and are not there; for looks at a part. */
+  /** For a partial poll, the keys (`lockKey`) of queried locks that no longer exist. */
   readonly gone?: readonly string[];
-  /** Set when looks in between failed: what happened meanwhile nobody saw. */
+  /** Set if the preceding polls failed, so changes may have been missed. */
   readonly gap?: { readonly sinceMs: number; readonly reason: string };
 }
 
-/** What is remembered of one lock. */
+/** The tracked state of one lock. */
 export interface Track {
   readonly snapshot: LockSnapshot;
-  /** The look in which `snapshot` was taken. */
+  /** The poll in which `snapshot` was taken. */
   readonly startedMs: number;
   readonly endedMs: number;
-  /** First look that saw this holder, and whether its grant fell between two looks. */
+  /** The first poll that saw this holder, and whether its grant fell between two polls. */
   readonly heldSinceMs: number;
   readonly sawGrant: boolean;
   /** Undefined unless the lease has a time to live. */
@@ -41,26 +38,26 @@ export interface Track {
   readonly handOvers: number;
 }
 
-/** The last token seen of a lock, and whose it was. */
+/** A lock's last observed token and its owner. */
 export interface LastFence {
   readonly token: FencingToken;
   readonly owner: Text | undefined;
   readonly seenMs: number;
 }
 
-/** All that is remembered of one target. */
+/** The tracked state of one target. */
 export interface Memory {
-  /** False before the first look. */
+  /** False before the first poll. */
   readonly begun: boolean;
   readonly tracks: ReadonlyMap<string, Track>;
-  /** Tokens of locks that are gone, oldest first and bounded: a lock often comes back. */
+  /** Tokens of deleted locks, which often reappear. Bounded, oldest first. */
   readonly gone: ReadonlyMap<string, LastFence>;
 }
 
-/** Before the first look. */
+/** The state before the first poll. */
 export const nothingSeen: Memory = { begun: false, tracks: new Map(), gone: new Map() };
 
-/** Two layouts may use one name: they are two locks. Text holds no line break. */
+/** One name under two conventions is two locks. `Text` has no newlines. */
 export function lockKey(lock: LockSnapshot): string {
   return `${lock.recognition.convention}\n${lock.ref.name}`;
 }

@@ -1,10 +1,10 @@
-/** Follows several targets at once and tells what changes: what the screen, the lines and the recorder share. */
+/** Follows several targets and reports changes to the live screen, line output and recorder. */
 import type { Backend } from '../backend.ts';
 import { comparePolls, type Change } from './changes.ts';
 import { follow, type FollowOptions } from './follow.ts';
 import { nothingSeen, type Memory, type Observation } from './observation.ts';
 
-/** One look at one target, what it shows to have changed, and all that is known afterwards. */
+/** One poll of a target, its changes and the resulting state. */
 export interface Watched {
   readonly backend: Backend;
   readonly look: Observation;
@@ -13,14 +13,14 @@ export interface Watched {
 }
 
 export interface WatchOneOptions extends FollowOptions {
-  /** What is known of the target before the first look, as from a recording. */
+  /** The initial state, e.g. from a recording. */
   readonly remembered?: Memory;
 }
 
 /**
- * The looks at all targets as they come, without end; the next look at a target waits until the
- * last one was taken. Options may differ by target.
- * @throws {FencepostError} when the first look at a target fails
+ * Yields polls of all targets indefinitely. A target is not polled again until the caller has
+ * consumed its last result. Options may differ by target.
+ * @throws {FencepostError} if a target's first poll fails
  * @throws {Interrupted} when `signal` is aborted
  */
 export async function* watchLocks(
@@ -41,7 +41,7 @@ export async function* watchLocks(
     }
   } finally {
     for (const turn of next.values()) turn.catch(() => undefined);
-    // Not awaited: a look under way ends with the signal, or when its target is closed.
+    // Not awaited: a pending poll ends on abort, or when its target is closed.
     for (const stream of polls) void stream.return(undefined);
   }
 }

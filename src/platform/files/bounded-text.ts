@@ -1,19 +1,19 @@
-/** Reads a whole file that people or programs wrote, up to a limit: a device or a pipe may have no end. */
+/** Reads a whole file up to a size limit, because a device or pipe may never end. */
 import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 
 const mebibyte = 2 ** 20;
-/** What a person writes. */
+/** The limit for hand-written files. */
 export const writtenByHand = mebibyte;
-/** What a program writes for us: an audit, a plan, the report of a run, the log of releases. */
+/** The limit for generated files: audits, plans, run reports and the release log. */
 export const writtenByPrograms = 256 * mebibyte;
 
 const pieceBytes = 64 * 1024;
 
 /**
- * UTF-8, or UTF-16 that says so by its first two bytes, as Windows writes it.
- * @throws {Error} the system's, or one whose `code` says what the file is: larger than the limit, or no text
+ * Reads UTF-8, or UTF-16 with a byte order mark as written on Windows.
+ * @throws {Error} a system error, or one whose `code` says that the file is too large or not text
  */
 export async function readText(file: string, maxBytes: number): Promise<string> {
   const handle = await open(file, 'r');
@@ -73,7 +73,7 @@ function decoded(bytes: Buffer): string {
   if (mark === 0xfffe) return new TextDecoder('utf-16le').decode(bytes);
   if (mark === 0xfeff) return new TextDecoder('utf-16be').decode(bytes);
   if (isUtf8(bytes)) return new TextDecoder().decode(bytes);
-  // Guessed letters would be read as other names of locks, or of people.
+  // Guessing the encoding could silently change lock or user names.
   for (let line = 1, from = 0; ; line += 1) {
     const end = bytes.indexOf(newline, from);
     const wrong = !isUtf8(bytes.subarray(from, end < 0 ? bytes.length : end));

@@ -4,19 +4,22 @@ import { generate } from 'selfsigned';
 /** PEM. */
 export interface IssuedCertificate {
   readonly ca: string;
-  /** For 127.0.0.1, ::1 and localhost; good for servers and for clients. */
+  /** Valid for 127.0.0.1, ::1 and localhost, as a server or client certificate. */
   readonly cert: string;
   readonly key: string;
 }
 
 const day = 24 * 60 * 60 * 1000;
 
-/** Valid for a month: no lab and no run lives that long. @param name of the authority */
+/**
+ * The certificates are valid for 30 days, longer than any lab or run.
+ * @param name the authority's name
+ */
 export async function issueCertificate(name: string): Promise<IssuedCertificate> {
   const shared = {
     keyType: 'ec',
     algorithm: 'sha256',
-    // Yesterday: containers and hosts do not always agree on the time.
+    // Backdated to allow for clock skew between containers and hosts.
     notBeforeDate: new Date(Date.now() - day),
     notAfterDate: new Date(Date.now() + 30 * day),
   } as const;

@@ -1,12 +1,12 @@
 /**
- * Exclusive lock files, for writers of one file on one machine: taken by exclusive creation, given
- * back by removal, and taken over at once from a process that died with it.
+ * Lock files for writers on one machine. A lock is acquired by exclusive creation and released by
+ * removal. A dead process's lock is taken over immediately.
  */
 import { link, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** A lock file that does not say whose it is (a crash between creation and writing) is dead by then. */
+/** The age at which a lock file with no local owner (e.g. empty after a crash) is stale. */
 const namelessMs = 10_000;
 const noRoom: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO']);
 
@@ -26,8 +26,8 @@ export class FileLockTimeout extends Error {
 }
 
 /**
- * Runs `work` while holding `file`.
- * @throws {Error} when it cannot be created, or (`EBUSY`) another living process keeps it for `timeoutMs`
+ * Runs `work` while holding the lock `file`.
+ * @throws {Error} if it cannot be created, or `EBUSY` if a live process holds it for `timeoutMs`
  */
 export async function withFileLock<T>(
   file: string,
@@ -63,13 +63,13 @@ async function tryAcquire(file: string, owner: string): Promise<boolean> {
     return true;
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false;
-    // On a full disk the file is created and then has no room for its name.
+    // On a full disk, the file is created but the owner cannot be written.
     if (noRoom.has(codeOf(error))) await rm(file, { force: true });
     throw error;
   }
 }
 
-/** Content of a lock file whose process is dead; undefined: it is alive, or the file is gone. */
+/** Returns the content of a stale lock file, or undefined if it is live or missing. */
 async function staleOwner(file: string, isStale: typeof isOwnerDead): Promise<string | undefined> {
   try {
     const content = await readFile(file, 'utf8');
@@ -103,7 +103,7 @@ async function removeStale(file: string, owner: string): Promise<void> {
     if ((await readFile(aside, 'utf8')) !== owner) await link(aside, file);
     await rm(aside, { force: true });
   } catch (error) {
-    // Another was quicker: the next attempt to take it tells.
+    // Another process won the race. The caller retries.
     if (codeOf(error) !== 'ENOENT' && codeOf(error) !== 'EEXIST') throw error;
   }
 }

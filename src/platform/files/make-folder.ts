@@ -1,15 +1,15 @@
 /**
- * Makes a folder with those above it. Node's own way (`recursive`) never returns where a folder is there
- * and the system will not have another in it, as under /proc.
+ * Creates a folder and its parents. Node's `recursive` option hangs if the parent exists but cannot
+ * contain new folders, as under /proc.
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { systemCode, UsageError } from '../../domain/errors.ts';
 
 /**
- * A folder that is there already stays as it is.
- * @param mode of each folder that is made
- * @throws {UsageError} `bad-folder` where no folder can be; another error of the system as it is
+ * Leaves existing folders unchanged.
+ * @param mode the mode of each new folder
+ * @throws {UsageError} `bad-folder` if the file system does not allow it; other errors propagate
  */
 export function makeFolder(folder: string, mode = 0o777): void {
   const missing: string[] = [];
@@ -21,7 +21,7 @@ function makeOne(folder: string, mode: number): void {
   try {
     mkdirSync(folder, { mode });
   } catch (error) {
-    // Another process was faster.
+    // Another process created it first.
     if (systemCode(error, '') === 'EEXIST' && existsSync(folder)) return;
     if (systemCode(error, '') !== 'ENOENT') throw error;
     throw new UsageError(`the folder "${folder}" cannot be created on this file system`, {

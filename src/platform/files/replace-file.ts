@@ -1,6 +1,6 @@
 /**
- * Changes a small file that people write: under a lock file, so that no change of another process is
- * lost, and by renaming a finished draft, so that the file is never half written.
+ * Updates a small hand-written file. A lock file prevents lost updates, and an atomic rename
+ * prevents partial writes.
  */
 import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -10,9 +10,9 @@ import { withFileLock } from './file-lock.ts';
 import { makeFolder } from './make-folder.ts';
 
 /**
- * Replaces the text of `file` by what `change` makes of it (undefined: there is no such file yet).
- * The new file is readable by its owner only. A symbolic link stays one: its file is replaced.
- * @throws {Error} with the system's code when it cannot be read or written; then it is as before
+ * Replaces the file's text with the result of `change`, which receives undefined if the file does
+ * not exist. Only the owner can read the new file. For a symlink, replaces its target.
+ * @throws {Error} the system error if reading or writing fails; the file is then unchanged
  */
 export async function replaceFile(
   file: string,

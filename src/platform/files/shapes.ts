@@ -11,7 +11,7 @@ import type { Path, Problem } from './yaml-source.ts';
 export const spanShape = unitShape(parseSpan);
 /** `500ms`, `30s`; in milliseconds. */
 export const durationShape = unitShape(parseDuration);
-/** The same, of what somebody waits for. */
+/** A duration that is used as a wait time. */
 export const waitShape = unitShape(parseWait);
 
 function unitShape<T>(parse: (text: string) => T): z.ZodType<T, string | number> {
@@ -63,7 +63,7 @@ export function entriesOf(value: unknown): readonly (readonly [string, unknown])
   return Object.entries(value);
 }
 
-/** A message about a word that is not among the known ones. */
+/** Describes an unknown value and suggests known ones. */
 export function unknownWord(
   word: string,
   known: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * YAML files that people write: YAML 1.2 without its surprises, and the place of every value, so
- * that each error can name line and column.
+ * Parses hand-written YAML 1.2 and rejects ambiguous syntax. Tracks each value's line and column
+ * for error messages.
  */
 import { isMap, isScalar, LineCounter, parseDocument, type Document, type Pair } from 'yaml';
 import { InputFileError, type SourcePosition } from '../../domain/errors.ts';
@@ -8,19 +8,18 @@ import { yamlErrors } from './yaml-errors.ts';
 
 export type Path = readonly PropertyKey[];
 
-/** What differs between the files that fencepost reads. */
+/** Settings for one file format. */
 export interface FileKind {
   /** Code of its errors, such as `bad-scenario`. */
   readonly code: string;
   /** What an error means for the command: `nothing was run`. */
   readonly consequence: string;
-  /** Words that would surprise a YAML 1.1 reader and are meant, by their key. */
+  /** By key, values that are allowed although YAML 1.1 reads them differently. */
   readonly meant?: Readonly<Record<string, string>>;
 }
 
-/** One thing wrong with the file. */
 export interface Problem {
-  /** Where in the document; the nearest existing parent is taken. */
+  /** The location in the document. Falls back to the nearest existing parent. */
   readonly path: Path;
   /** Points to the key of the last path part instead of its value. */
   readonly atKey?: boolean;
@@ -37,9 +36,9 @@ export interface YamlSource {
 const maxBytes = 256 * 1024;
 
 /**
- * Reads one document.
- * @throws {InputFileError} for what is not YAML, duplicate keys, anchors, tags, and plain words that
- *   YAML 1.1 and 1.2 read differently
+ * Parses one document.
+ * @throws {InputFileError} for invalid YAML, duplicate keys, anchors, tags, and plain scalars that
+ * YAML 1.1 and 1.2 read differently
  */
 export function readYaml(text: string, file: string, kind: FileKind): YamlSource {
   const start: SourcePosition = { file, line: 1, column: 1 };
@@ -95,7 +94,9 @@ function startOf(node: unknown): number {
   return Array.isArray(range) && typeof range[0] === 'number' ? range[0] : 0;
 }
 
-/** One error that tells all: the first is the headline, the others follow line by line. */
+/**
+ * Combines problems into one error. The first is the headline, and the rest follow one per line.
+ */
 export function joinErrors(
   problems: readonly {
     readonly position: SourcePosition;
@@ -125,7 +126,7 @@ export function joinErrors(
   });
 }
 
-/** Throws what is wrong with a file, all of it in one error; nothing when nothing is. */
+/** Throws one error that lists all problems, if there are any. */
 export function throwProblems(
   problems: readonly Problem[],
   source: YamlSource,

@@ -1,15 +1,15 @@
 /**
- * Facts about processes from the operating system, never from the process itself: /proc on Linux,
- * `ps` elsewhere. One interface, so that nothing else knows the platform.
+ * A portable interface to process state. Reads /proc on Linux and `ps` elsewhere, and never relies
+ * on the process itself.
  */
 import { execFile } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
 import { promisify } from 'node:util';
 
-/** A process that cannot be confused with a later one of the same number. */
+/** Identifies a process even if its pid is later reused. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Start time in the platform's own words; compare for equality only. */
+  /** The start time in a platform-specific format. Compare only for equality. */
   readonly startTime: string;
 }
 
@@ -24,13 +24,12 @@ export interface ProcessFacts extends ProcessIdentity {
 export interface ProcessReader {
   /** `/proc` or `ps`: the source named in evidence. */
   readonly source: string;
-  /** Undefined when there is no such process (a zombie still is one). */
+  /** Returns undefined if the process does not exist. Zombies are returned. */
   read(pid: number): Promise<ProcessFacts | undefined>;
   /** Every process of the group, by pid. Empty when the group is gone. */
   readGroup(pgid: number): Promise<readonly ProcessFacts[]>;
 }
 
-/** The reader of this platform. */
 export function openProcessReader(platform: NodeJS.Platform = process.platform): ProcessReader {
   return platform === 'linux' ? procReader : psReader;
 }
@@ -149,8 +148,8 @@ function parseCpuTime(text: string): number {
 }
 
 /**
- * Sends a signal to a process group, if its leader is still the process we mean.
- * @returns false when the leader is gone or its number belongs to another process
+ * Signals a process group if its leader's identity still matches.
+ * @returns false if the leader has exited or its pid was reused
  */
 export async function signalGroup(
   group: ProcessIdentity,

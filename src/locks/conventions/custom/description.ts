@@ -1,30 +1,30 @@
-/** What a team says of its own locks; the functions beside this file make conventions of it. */
+/** The user's description of a custom convention. */
 import type { Confidence, ConventionId } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Template } from './template.ts';
 
-/** Capture that stands for the whole key, in templates of its helpers and messages. */
+/** The placeholder for the whole key, in templates for auxiliary keys and messages. */
 export const wholeKey = 'key';
 
 export interface CustomDescription {
   readonly id: ConventionId;
   readonly title: string;
-  /** Keys (etcd names, ZooKeeper paths) in this layout. */
+  /** Matches this convention's keys (etcd names, ZooKeeper paths). */
   readonly key: Template;
   readonly owner: OwnerSource;
   readonly confidence: Confidence;
-  /** Why it must never be force-released; undefined: it may. */
+  /** If set, the reason why these locks must never be force-released. */
   readonly neverRelease: string | undefined;
-  /** What a plan of a forced release says. */
+  /** Shown in the release plan. */
   readonly warnings: readonly string[];
 }
 
-/** Where the owner stands in the record, and how it reads. */
+/** The location and format of the owner in a record. */
 export interface OwnerSource {
-  /** A field of the hash; undefined: the value (data). */
+  /** A hash field. If undefined, the record's value is used. */
   readonly field: Text | undefined;
-  /** Way to a string or number in a JSON document; undefined: all of it. */
+  /** The path to a string or number in a JSON document. If undefined, the whole value is used. */
   readonly json: readonly string[] | undefined;
-  /** Captures `owner`, `host`, `pid` and `thread`; undefined: all of it is the owner. */
+  /** Captures `owner`, `host`, `pid` and `thread`. If undefined, the whole text is the owner. */
   readonly pattern: Template | undefined;
 }

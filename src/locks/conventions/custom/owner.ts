@@ -1,4 +1,4 @@
-/** Reads the owner out of a record as a team describes it. Never throws, whatever the bytes. */
+/** Extracts the owner from a custom convention's record. Never throws on any input. */
 import type { Holder, OwnerPlace } from '../../../domain/lock/holder.ts';
 import { known, mapKnown, type Known } from '../../../domain/known.ts';
 import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
@@ -7,10 +7,10 @@ import { placeInValue } from '../owner-shape.ts';
 import type { OwnerSource } from './description.ts';
 import { matchTemplate, type Captures } from './template.ts';
 
-/** What a pattern may capture; `any…` names what is of no interest. */
+/** Placeholders allowed in an owner pattern. Those named `any…` are ignored. */
 export const ownerCaptures: readonly string[] = ['owner', 'host', 'pid', 'thread'];
 
-/** Undefined when the value is not as the description says. */
+/** Returns undefined if the value does not match the description. */
 export function readOwner(
   source: OwnerSource,
   value: Text,
@@ -23,7 +23,7 @@ export function readOwner(
   return { owner: captures.get('owner') ?? text, place: placeIn(captures) ?? placeInValue(text) };
 }
 
-/** Names holders and waiters anew by what `valueAt` gives of their records; an empty one names nobody. */
+/** Sets the owners of holders and waiters from their records' values. Ignores empty values. */
 export function withOwners(
   decoded: Decoded,
   source: OwnerSource,
@@ -69,7 +69,7 @@ function parseJson(value: Text): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(textToBytes(value)));
   } catch {
-    // Not JSON: then it is not in this layout.
+    // Not JSON, so the convention does not match.
     return undefined;
   }
 }

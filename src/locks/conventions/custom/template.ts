@@ -1,14 +1,14 @@
 /**
- * Templates of keys and values, `acme:<name>:lock`: literal text and named captures. Deliberately
- * no regular expressions: keys are attacker-controlled, and a template is matched in one pass
- * without going back, whatever it says.
+ * Key and value templates with literal text and named captures, such as `acme:<name>:lock`. Keys
+ * are attacker-controlled, so templates match in one pass without the backtracking of regular
+ * expressions.
  */
 import { parseText, type Text } from '../../../domain/text.ts';
 
 export interface Template {
-  /** As it was written. */
+  /** The original text. */
   readonly source: string;
-  /** Never two captures without text between them. */
+  /** Captures are never adjacent. */
   readonly parts: readonly TemplatePart[];
   /** Names of the captures, in order. */
   readonly captures: readonly string[];
@@ -18,14 +18,14 @@ type TemplatePart = { readonly text: string } | { readonly capture: string };
 
 export type Captures = ReadonlyMap<string, Text>;
 
-/** A template, or what is wrong with it. */
+/** A template or a parse error. */
 export type ParsedTemplate =
   { readonly ok: true; readonly template: Template } | { readonly ok: false; readonly why: string };
 
 const pieces = /\\<|<([^<>]*)>|[<>]|[^<>\\]+|\\/g;
 const captureName = /^[a-z][a-z0-9-]{0,30}$/;
 
-/** Reads `text`; `\<` is a literal `<`. A capture is a small word in angle brackets. */
+/** Parses a template. A capture is a lowercase word in angle brackets. `\<` is a literal `<`. */
 export function parseTemplate(text: string): ParsedTemplate {
   const parts: TemplatePart[] = [];
   let literal = '';
@@ -69,8 +69,8 @@ function bad(why: string): ParsedTemplate {
 }
 
 /**
- * The captures of `text`, or undefined when it does not fit. Each takes one character or more, as
- * few as it can; the last takes the rest.
+ * Returns the captures, or undefined if `text` does not match. Captures are non-empty and
+ * non-greedy, except that the last takes the rest.
  */
 export function matchTemplate({ parts }: Template, text: Text): Captures | undefined {
   const found = new Map<string, Text>();
@@ -96,7 +96,7 @@ export function matchTemplate({ parts }: Template, text: Text): Captures | undef
   return found.set(open, parseText(text.slice(at)));
 }
 
-/** Where the literal begins: here, at the end, or at its next place after one character or more. */
+/** Finds the literal at `at`, at the end of the text, or at its next occurrence after `at`. */
 function startOf(
   text: Text,
   literal: string,
@@ -112,7 +112,7 @@ function startOf(
   return start === -1 ? undefined : start;
 }
 
-/** The text with every capture filled in; undefined when one is not among `captures`. */
+/** Substitutes the captures. Returns undefined if one is missing. */
 export function fillTemplate({ parts }: Template, captures: Captures): Text | undefined {
   let out = '';
   for (const part of parts) {

@@ -29,7 +29,7 @@ import {
   writableSide,
 } from './server.ts';
 
-/** A guard without an answer does not apply to what was asked for. */
+/** A guard returns undefined if it does not apply to the request. */
 const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   rightCluster,
   writableSide,
@@ -58,7 +58,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   clockUnused,
 ];
 
-/** Guards that a recorded reason can take out of the way, at least while they are only unknown. */
+/** Guards that can be overridden with a reason, at least when their state is unknown. */
 export const overridable: readonly string[] = [
   'right-cluster',
   'writable-side',

@@ -1,10 +1,10 @@
-/** Guards about what a dead holder or waiter left behind. */
+/** Guards for cleaning up after dead holders and waiters. */
 import type { Leftovers } from '../../../domain/lock/lock.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
-/** G5. Compared here, and entry by entry by the server in the step that removes them. */
+/** The server also compares each entry when it removes them. */
 export function sameLeftovers({ identity }: Leftovers, { request }: GuardInput): Guard {
   const name = 'same-leftovers';
   return request.expect === undefined
@@ -12,7 +12,7 @@ export function sameLeftovers({ identity }: Leftovers, { request }: GuardInput):
     : { name, level: 'hard', state: 'ok', text: 'the expired entries are unchanged' };
 }
 
-/** Only what is past its time is ever taken away, by the clock of the server that keeps it. */
+/** Only entries that have expired by the server's clock are removed. */
 export function timesPassed({ removes }: Leftovers): Guard {
   const base = { name: 'times-passed', level: 'hard', state: 'ok' } as const;
   return removes.length === 0
@@ -20,7 +20,7 @@ export function timesPassed({ removes }: Leftovers): Guard {
     : { ...base, text: `all ${removes.length} entries have expired by the server's clock` };
 }
 
-/** What is cleaned is beside the lock: a holder keeps it. */
+/** Cleaning never removes the current holder. */
 export function holderKept({ detail }: GuardInput): Guard {
   const base = { name: 'holder-kept', level: 'info', state: 'ok' } as const;
   return (valueOf(detail.holders) ?? []).length === 0

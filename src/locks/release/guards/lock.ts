@@ -1,9 +1,8 @@
-/** Guards about the record: is it a lock, this very grant, and what else goes with it. */
+/** Guards that check the record's format, the grant's identity and the release's side effects. */
 import { valueOf } from '../../../domain/known.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
-/** G4. */
 export function formatRecognised({
   detail,
   preview,
@@ -36,7 +35,7 @@ export function formatRecognised({
   };
 }
 
-/** G5. Compared here, and again by the server in the step that deletes. */
+/** The server repeats this comparison atomically with the delete. */
 export function sameGrant({ detail, request }: GuardInput): Guard {
   const base = { name: 'same-grant', level: 'hard' } as const;
   const seen = detail.identity?.expect;
@@ -59,7 +58,6 @@ export function sameGrant({ detail, request }: GuardInput): Guard {
       };
 }
 
-/** G6. */
 export function ownerDistinct({ detail }: GuardInput): Guard {
   const base = { name: 'owner-distinct', level: 'soft' } as const;
   const weak = detail.notes.find((note) => note.code === 'weak-owner');
@@ -73,7 +71,6 @@ export function ownerDistinct({ detail }: GuardInput): Guard {
       };
 }
 
-/** G11. */
 export function blastRadius({ preview }: GuardInput): Guard {
   const base = { name: 'blast-radius', level: 'soft' } as const;
   const falls = preview.alsoFalls;
@@ -94,7 +91,6 @@ export function blastRadius({ preview }: GuardInput): Guard {
       };
 }
 
-/** G12. */
 export function singleHold({ detail }: GuardInput): Guard {
   const base = { name: 'single-hold', level: 'soft' } as const;
   const { holder } = detail.ref;
@@ -124,7 +120,6 @@ function onceWords(others: number): string {
   return `this holder acquired it once; ${others} other${others === 1 ? ' stays' : 's stay'}`;
 }
 
-/** G13. */
 export function nextInLine({ preview, detail, request, holdPossible }: GuardInput): Guard {
   const base = { name: 'next-in-line', level: 'info' } as const;
   const { next } = preview;

@@ -1,14 +1,14 @@
-/** Part of G5: what is acted on must have been seen before, and is named by its token. */
+/** Requires the operator to identify the inspected state by its `--expect` token. */
 import type { Guard, ReleaseRequest } from '../guard.ts';
 
 /** The subject of the check, such as `the grant`. */
 export interface Seen {
   readonly what: string;
-  /** Its `expect` token as it is now. */
+  /** Its current `expect` token. */
   readonly token: string;
 }
 
-/** Without `--expect`: on a terminal, outside production, the plan that was just shown is enough. */
+/** Handles a missing `--expect`. On a terminal outside production, the displayed plan is enough. */
 export function namedBefore(
   name: string,
   { what, token }: Seen,

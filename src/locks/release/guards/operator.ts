@@ -1,4 +1,4 @@
-/** Guards about the operator and the record of what is done. */
+/** Guards for operator input and the audit log. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { LockDetail } from '../../../domain/lock/lock.ts';
@@ -8,12 +8,12 @@ import type { Guard, GuardInput, ReleaseRequest } from '../guard.ts';
 import { floorAfter } from '../notify.ts';
 import { isReason } from '../reason.ts';
 
-/** For so long a release is remembered: by `not-again`, and by the count of `not-many`. */
+/** The window in which `not-again` and `not-many` count releases. */
 export const quietMs = 10 * 60_000;
-/** So many in that time are no longer one stuck lock. */
+/** This many releases in the window suggest a wider problem. */
 const many = 5;
 
-/** G14. Whether the resource refuses older tokens cannot be seen from here. */
+/** Cannot verify that the resource actually rejects older tokens. */
 export function fenceRaised({ detail, preview, request }: GuardInput): Guard {
   const base = { name: 'fence', level: 'soft' } as const;
   if (request.fenceFloor !== undefined) return floorWritten(request.fenceFloor, detail, preview);
@@ -36,7 +36,7 @@ function nothingRaised({ fence }: LockDetail, { notify }: ReleaseRequest): strin
   return notify === undefined ? `${until} (send one with --notify COMMAND)` : until;
 }
 
-/** G14, where the resource has an ear of its own. */
+/** Checks that `--notify` can send the resource a fence floor. */
 export function resourceReported({ detail, preview, request }: GuardInput): Guard | undefined {
   if (request.notify === undefined) return undefined;
   const base = { name: 'notify', level: 'hard' } as const;
@@ -68,7 +68,7 @@ export function resourceReported({ detail, preview, request }: GuardInput): Guar
   };
 }
 
-/** A floor that was asked for is written in the step that deletes, or nothing is done. */
+/** A requested floor must be written atomically with the delete, or the release is refused. */
 function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): Guard {
   const base = { name: 'fence', level: 'hard' } as const;
   if (key === ref.name || key.startsWith(`${ref.name}/`)) {
@@ -100,7 +100,6 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
   };
 }
 
-/** G15. */
 export function ownerRequested({ request, preview }: GuardInput): Guard {
   const base = { name: 'owner-asked', level: 'info' } as const;
   if (request.endSession || preview.endsSession === true) {
@@ -141,7 +140,6 @@ export function sessionEnds({ request, preview }: GuardInput): Guard | undefined
     : undefined;
 }
 
-/** G16. */
 export function notAgain({ lastReleaseAgoMs }: GuardInput): Guard {
   const base = { name: 'not-again', level: 'soft' } as const;
   return lastReleaseAgoMs !== undefined && lastReleaseAgoMs < quietMs
@@ -154,7 +152,7 @@ export function notAgain({ lastReleaseAgoMs }: GuardInput): Guard {
     : { ...base, state: 'ok', text: 'no release of this lock was logged in the last 10 minutes' };
 }
 
-/** G16. A series of releases suggests an outage with a common cause. */
+/** A series of releases suggests an outage with a common cause. */
 export function notMany({ recentReleases }: GuardInput): Guard {
   const base = { name: 'not-many', level: 'soft' } as const;
   return recentReleases >= many
@@ -172,7 +170,7 @@ export function notMany({ recentReleases }: GuardInput): Guard {
       };
 }
 
-/** G17. Elsewhere a reason is welcome, and recorded. */
+/** Outside production, a reason is optional but still recorded. */
 export function reasonGiven({ request }: GuardInput): Guard | undefined {
   const { production, reason } = request;
   if (production === undefined) return undefined;
@@ -188,7 +186,6 @@ export function reasonGiven({ request }: GuardInput): Guard | undefined {
       };
 }
 
-/** G18. */
 export function nameConfirmed({ request, detail }: GuardInput): Guard {
   const base = { name: 'name-confirmed', level: 'hard' } as const;
   const { name } = detail.ref;
@@ -205,7 +202,7 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
   if (request.interactive)
     return { ...base, state: 'ok', text: 'you will be asked to type the lock name to confirm' };
   const remedy = 'add --confirm with the exact name';
-  // Consent belongs to the act: a plan without it is still a plan.
+  // Only execution requires confirmation, not planning.
   return request.execute
     ? {
         ...base,
@@ -217,7 +214,6 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
     : { ...base, state: 'warn', text: 'without a terminal, --execute requires --confirm', remedy };
 }
 
-/** G20. */
 export function auditWritable({ auditProblem }: GuardInput): Guard {
   const base = { name: 'audit-record', level: 'hard' } as const;
   return auditProblem === undefined

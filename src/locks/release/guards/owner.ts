@@ -1,4 +1,4 @@
-/** Guards about the owner: does it still live, and would the lease end by itself. */
+/** Guards that check whether the owner is alive and whether the lease expires soon. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
@@ -7,13 +7,11 @@ import type { OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { watchedLease } from '../../../domain/lock/lock-now.ts';
 import { blocks, type Guard, type GuardInput } from '../guard.ts';
 
-/** A lease with less than this left is better waited for than broken. */
+/** If a lease expires within this time, waiting is better than releasing. */
 export const soonMs = 10_000;
 
-/** What the guards see of the lease. */
 type LeaseInput = Pick<GuardInput, 'detail' | 'sample' | 'soonMs'>;
 
-/** G7. */
 export function expiresSoon(input: LeaseInput): Guard {
   const base = { name: 'expires-soon', level: 'soft' } as const;
   const { lease } = input.detail;
@@ -40,7 +38,7 @@ export function expiresSoon(input: LeaseInput): Guard {
   };
 }
 
-/** Milliseconds until it frees itself, where that is worth waiting for; undefined: it is not. */
+/** Returns the ms until expiry, or undefined if waiting is not worthwhile. */
 export function freesItselfIn(input: LeaseInput): number | undefined {
   const leftMs = leftOf(input);
   const soon = leftMs !== undefined && leftMs <= input.soonMs;
@@ -53,7 +51,7 @@ function leftOf({ detail }: LeaseInput): number | undefined {
   return watched.kind === 'ttl' ? watched.ttlMs : detail.lease.ttlMs;
 }
 
-/** Whether watching the lease could take a guard out of the way that no override does. */
+/** Whether observing the lease could clear a guard that is not overridden. */
 export function watchingHelps(
   input: Omit<LeaseInput, 'sample'>,
   overrides: ReadonlyMap<string, string>,
@@ -64,7 +62,7 @@ export function watchingHelps(
   );
 }
 
-/** G8. A renewal shows a live holder. Silence counts only once a known renewal point has passed. */
+/** A renewal proves a live holder. Silence counts only after a known renewal point has passed. */
 export function noRenewal({ sample }: Pick<LeaseInput, 'sample'>): Guard {
   const base = { name: 'no-renewal', level: 'soft' } as const;
   if (sample === undefined) {
@@ -130,7 +128,7 @@ function silenceGuard(sample: RenewalSample): Guard {
 
 const checkProcess = 'confirm that the holder’s process has stopped, then override this guard';
 
-/** G9. One guard for all that points to a living owner besides renewal. */
+/** Covers all evidence of a live owner other than renewals. */
 export function ownerGone({ detail, liveness, preview }: GuardInput): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
   const relevant = detail.evidence.filter((item) => item.name !== 'idle-time');
@@ -145,7 +143,7 @@ export function ownerGone({ detail, liveness, preview }: GuardInput): Guard {
   }
   const dead = relevant.find((item) => item.points === 'dead' || item.points === 'likely-dead');
   if (dead !== undefined) return { ...base, state: 'ok', text: sentence(dead) };
-  // A node that held until its session ends has a connection that could have been checked.
+  // A session-bound node has a connection that could have been checked.
   const observable = detail.lease.kind === 'session' && preview.endsSession !== true;
   return { ...base, state: 'unknown', ...missingEvidence(relevant, observable) };
 }
@@ -170,7 +168,6 @@ function sentence(item: OwnerEvidence): string {
   return finding.kind === 'unknown' ? finding.reason : `${finding.value} (${item.source})`;
 }
 
-/** G10. */
 export function stuckThread({ request }: GuardInput): Guard {
   const base = { name: 'stuck-work', level: 'info' } as const;
   return request.reason === undefined

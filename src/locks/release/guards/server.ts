@@ -1,13 +1,13 @@
-/** Guards about the server: is it the right one, the writable one, a healthy one, and may we write. */
+/** Guards for the server's identity, role and health, and the account's permissions. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 
-/** G1. Shown back, and compared again right before the write. */
+/** Displays the server's identity, which is compared again just before the write. */
 export function rightCluster({ probe, detail }: GuardInput): Guard {
   const base = { name: 'right-cluster', level: 'hard' } as const;
   const id = probe.clusterId;
-  // In a cluster the lock's own node, not the one that was probed.
+  // In a cluster, use the lock's own node, not the probed one.
   const { endpoint } = detail.server;
   if (id.kind === 'unknown') {
     return {
@@ -21,7 +21,7 @@ export function rightCluster({ probe, detail }: GuardInput): Guard {
   return { ...base, state: 'ok', text: `${endpoint}, id ${id.value}` };
 }
 
-/** G2. A replica or a member without a leader must not be written to. */
+/** A replica or a member without a leader must not be written to. */
 export function writableSide({ probe, detail }: GuardInput): Guard {
   const base = { name: 'writable-side', level: 'hard' } as const;
   if (detail.server.replicaOf !== undefined) {
@@ -48,7 +48,6 @@ export function writableSide({ probe, detail }: GuardInput): Guard {
     : { ...base, state: 'ok', text: `${role.value}: accepts writes` };
 }
 
-/** G3. */
 export function clusterHealthy({ probe }: GuardInput): Guard {
   const base = { name: 'cluster-healthy', level: 'soft' } as const;
   const health = probe.healthy;
@@ -65,7 +64,7 @@ export function clusterHealthy({ probe }: GuardInput): Guard {
     : { ...base, state: 'refused', text: health.value.reason, ...remedyOf(health.value) };
 }
 
-/** The account, as far as it can be known before trying. */
+/** Checks the permissions that can be determined in advance. */
 export function accountMayRelease({ probe, request }: GuardInput): Guard {
   const base = { name: 'account-may-release', level: 'hard' } as const;
   const wanted = [probe.capabilities.release];
@@ -79,10 +78,10 @@ export function accountMayRelease({ probe, request }: GuardInput): Guard {
   return { ...base, state: 'ok', text: 'this account has permission to release the lock' };
 }
 
-/** Beyond this a wall clock is worth a word; half of a round trip is the error of the comparison. */
+/** Larger clock offsets produce a warning. The measurement error is half a round trip. */
 const clockSlackMs = 2_000;
 
-/** G19. Every deadline here is a monotonic one, or the server's own. */
+/** Informational, because every deadline uses the monotonic clock or the server's clock. */
 export function clockUnused({ probe }: GuardInput): Guard {
   const base = { name: 'clock', level: 'info' } as const;
   const offsetMs = valueOf(probe.clockOffsetMs);
