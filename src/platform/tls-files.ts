@@ -1,4 +1,4 @@
-/** Certificates and keys that a target names, for every connection that this program makes. */
+/** Loads a target's TLS certificates and keys. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { systemCode, systemReason, UsageError } from '../domain/errors.ts';
@@ -12,8 +12,8 @@ export interface TlsFiles {
 }
 
 /**
- * Reads and checks them at once, so that a wrong one is reported before anything is sent.
- * @throws {UsageError} `bad-tls-file`, naming the file and what is wrong with it
+ * Reads and validates the files, so that an invalid one is reported before anything is sent.
+ * @throws {UsageError} `bad-tls-file`, with the file and the reason
  */
 export function readTlsFiles({ caFile, certFile, keyFile }: TlsOptions): TlsFiles {
   const ca = caFile === undefined ? {} : { ca: read('ca', caFile, toCertificate).bytes };
@@ -60,13 +60,13 @@ function read<T>(
   }
 }
 
-/** A device may have no end. */
+/** Rejects devices, because reading one may never finish. */
 function bytesOf(file: string): Buffer {
   if (statSync(file).isCharacterDevice()) throw new Error('it is a device');
   return readFileSync(file);
 }
 
-/** TLS leaves out in silence what is not in PEM form. */
+/** Requires PEM, because Node's TLS silently ignores other formats. */
 function toCertificate(bytes: Buffer): X509Certificate {
   if (!bytes.includes('-----BEGIN')) throw new Error('not in PEM format');
   return new X509Certificate(bytes);

@@ -1,4 +1,4 @@
-/** A target's TLS settings as Node's `tls.connect` takes them. */
+/** Converts a target's TLS settings to `tls.connect` options. */
 import type { ConnectionOptions } from 'node:tls';
 import { readTlsFiles } from './tls-files.ts';
 import type { TlsOptions } from '../domain/target.ts';

@@ -1,6 +1,6 @@
 /**
- * Where a request or reply begins and ends on the wire, so that a proxy can drop exactly one.
- * Splitters keep the bytes of an unfinished frame; they never change or reorder bytes.
+ * Finds request and reply boundaries, so that a proxy can drop exactly one frame. Splitters buffer
+ * incomplete frames, and never change or reorder bytes.
  */
 
 /** One request as a proxy receives it. */
@@ -12,7 +12,7 @@ export interface RequestFrame {
 }
 
 export interface FrameSplitter {
-  /** The frames that this chunk finished, each with all its bytes. */
+  /** Returns the frames that this chunk completes. */
   push(chunk: Uint8Array): readonly Buffer[];
 }
 
@@ -20,20 +20,20 @@ export interface Framing {
   readonly id: string;
   splitter(): FrameSplitter;
   /**
-   * Key by which a reply finds its request; equal keys pair in order. Undefined: a frame that
-   * answers nothing (push message, watch event).
+   * The key that matches a reply to its request. Equal keys pair in order. Undefined for an
+   * unsolicited frame, such as a push message or watch event.
    */
   pairKey(frame: Buffer, direction: 'to-server' | 'to-worker'): string | undefined;
-  /** Whether this reply only names another server: what was asked was not done. */
+  /** Whether the reply is a redirect, which means that the request was not executed. */
   sendsElsewhere?(reply: Buffer): boolean;
   /**
-   * Clients of this protocol take replies in order: once one is missing, every later reply on that
-   * connection would be taken for another's, so none may pass.
+   * Clients match replies by order. After one is dropped, all later replies on the connection must
+   * be dropped too, or they would match the wrong requests.
    */
   readonly inOrder: boolean;
 }
 
-/** Splits by a function that finds the end of the first frame, or undefined if it is not all there. */
+/** @param frameEnd returns the end of the first frame, or undefined if it is incomplete */
 export function splitterBy(frameEnd: (bytes: Buffer) => number | undefined): FrameSplitter {
   let rest: Buffer = Buffer.alloc(0);
   return {
@@ -74,7 +74,7 @@ export const linesFraming: Framing = {
   inOrder: false,
 };
 
-/** Bytes as they come, for protocols whose frames we cannot read: cuts and delays only. */
+/** Treats each chunk as a frame, for opaque protocols. Supports only cuts and delays. */
 export const rawFraming: Framing = {
   id: 'raw',
   splitter: () => ({ push: (chunk) => [Buffer.from(chunk)] }),

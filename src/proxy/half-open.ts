@@ -1,6 +1,6 @@
-/** Connections of a proxy whose server's side is ended while the worker's stays open. */
+/** Half-open proxy connections: the server side is closed, and the worker side stays open. */
 interface Halvable {
-  /** @returns whether there was a server's side to end */
+  /** @returns whether the server side was open */
   halve(): boolean;
   readonly isHalf: boolean;
   destroy(): void;
@@ -10,12 +10,12 @@ export class Halves {
   readonly #connections: ReadonlySet<Halvable>;
   #closed = 0;
 
-  /** @param connections those that are open, whenever it is asked */
+  /** @param connections the live set of open connections */
   constructor(connections: ReadonlySet<Halvable>) {
     this.#connections = connections;
   }
 
-  /** @returns how many */
+  /** @returns the number of connections made half-open */
   make(): number {
     return [...this.#connections].filter((one) => one.halve()).length;
   }

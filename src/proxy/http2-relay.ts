@@ -1,8 +1,8 @@
 /**
- * A worker's proxy for gRPC (etcd). Splicing TCP would break HPACK and flow control, so it speaks
- * HTTP/2 on both sides and passes messages on one by one: a message is a frame to be counted,
- * delayed, or dropped, and the connection lives on when one is. Headers and trailers travel with
- * the messages they belong to. Meant for the small messages of lock traffic: it does not push back.
+ * A worker's proxy for gRPC (etcd). Dropping TCP bytes would break HPACK and flow control, so it
+ * terminates HTTP/2 on both sides. Each message is a frame that can be counted, delayed or dropped
+ * without closing the connection. Headers and trailers are forwarded with their messages. There is
+ * no backpressure, because lock messages are small.
  */
 import {
   connect,
@@ -31,7 +31,7 @@ export interface Http2RelayOptions extends Pick<
   TcpProxyOptions,
   'name' | 'upstream' | 'tls' | 'workerTls' | 'originNs'
 > {
-  /** Which operation a request message carries out; undefined for handshakes, watches, reads. */
+  /** Classifies a request. Returns undefined for handshakes, watches and reads. */
   readonly requestAction: (request: RequestFrame) => RequestAction | undefined;
   /** Decodes and gates the messages of a call that no fault dropped. */
   readonly tap?: (output: TapOutput, path: string) => Tap;
@@ -46,7 +46,8 @@ export async function startHttp2Relay(
   const halves = new Halves(sessions);
   const { workerTls } = options;
   const server = workerTls === undefined ? createServer() : createSecureServer({ ...workerTls });
-  // A session does not let its socket be destroyed. It begins in the event that accepts the socket.
+  // `session.socket` cannot be destroyed, so keep the raw socket. Its session starts in the same
+  // event.
   let socket: Socket;
   server.prependListener(
     workerTls === undefined ? 'connection' : 'secureConnection',
@@ -89,14 +90,14 @@ export async function startHttp2Relay(
   };
 }
 
-/** One connection of the worker, and ours to the server for it. */
+/** A worker connection and its upstream connection. */
 class RelaySession {
   readonly client: Socket;
   readonly #worker: ServerHttp2Session;
   readonly #server: ClientHttp2Session;
-  /** Something was cut from it: its two ends no longer agree on what was said. */
+  /** A cut dropped data, so the two ends are out of sync. */
   outOfStep = false;
-  /** The worker is not to learn of anything any more. */
+  /** Nothing more is forwarded to the worker. */
   halved = false;
 
   constructor(
@@ -110,7 +111,7 @@ class RelaySession {
     const { upstream, tls } = options;
     const scheme = tls === undefined ? 'http' : 'https';
     this.#server = connect(`${scheme}://${displayEndpoint(upstream)}`, tls ?? {});
-    // The close that follows is what counts.
+    // Errors are handled by the `close` event that follows.
     worker.on('error', () => undefined);
     this.#server.on('error', () => undefined);
     worker.on('close', () => {
@@ -156,7 +157,7 @@ class RelaySession {
     return displayEndpoint({ host: socket.localAddress, port: socket.localPort ?? 0 });
   }
 
-  /** As `ProxyConnection.halve`. */
+  /** See `ProxyConnection.halve`. */
   halve(): boolean {
     if (this.halved || this.#server.destroyed) return false;
     this.halved = true;
@@ -164,7 +165,7 @@ class RelaySession {
     return true;
   }
 
-  /** Only the worker's side of it is open. */
+  /** Whether only the worker side is open. */
   get isHalf(): boolean {
     return this.halved && !this.#worker.destroyed;
   }
@@ -175,7 +176,7 @@ class RelaySession {
   }
 }
 
-/** A delay holds up the end of a connection, too. */
+/** A delay also applies to closing a connection. */
 function afterDelay(delayMs: number, act: () => void): void {
   if (delayMs === 0) act();
   else setTimeout(act, delayMs);
@@ -183,7 +184,7 @@ function afterDelay(delayMs: number, act: () => void): void {
 
 const grpcError = { text: 'error', status: 'rejected' } as const;
 
-/** One gRPC call: messages up and down, in order, each judged by the faults. */
+/** Relays the messages of one gRPC call in order, and applies faults to each. */
 class RelayCall {
   readonly #worker: ServerHttp2Stream;
   readonly #server: ClientHttp2Stream;
@@ -195,7 +196,7 @@ class RelayCall {
     'to-server': Promise.resolve(),
     'to-worker': Promise.resolve(),
   };
-  /** A reply of this call was taken away: the call says nothing more to the worker. */
+  /** A message was dropped, so the call sends nothing more to the worker. */
   #mute = false;
   #trailers: IncomingHttpHeaders | undefined;
 
@@ -245,7 +246,7 @@ class RelayCall {
     const exchange = cut ? undefined : this.#faults.request(action);
     if (exchange === undefined) {
       this.#drop('to-server', message.length, cut);
-      // The server must not answer to a call without its message.
+      // Cancel the call, so that the server does not reply to an empty request.
       this.#mute = true;
       this.#server.close(constants.NGHTTP2_CANCEL);
       return;
@@ -266,7 +267,7 @@ class RelayCall {
   #takeReplies(): void {
     const splitter = grpcSplitter();
     this.#server.on('response', (headers, flags) => {
-      // A refusal has no message: the status comes in the headers, which end the call.
+      // An error response has no message: its headers carry the status and end the call.
       const whole = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
       if (whole) this.#refusal(headers);
       else
@@ -317,7 +318,7 @@ class RelayCall {
     );
   }
 
-  /** Passes something on, unless a cut or a drop forbids it. */
+  /** Forwards to the worker, unless a cut or a drop applies. */
   #toWorker(bytes: number, send: () => unknown): void {
     const cut = this.#faults.isCut('to-worker');
     if (cut || this.#session.halved) this.#mute = true;
@@ -335,13 +336,13 @@ class RelayCall {
     });
   }
 
-  /** A dropped message ends one call; a cut concerns the whole connection. */
+  /** A dropped message ends one call. A cut affects the whole connection. */
   #drop(direction: Direction, bytes: number, cut: boolean): void {
     this.#faults.dropped(direction, bytes);
     if (cut) this.#session.outOfStep = true;
   }
 
-  /** Each after its own delay, in the order in which they came. */
+  /** Runs actions in arrival order, each after its own delay. */
   #inOrder(direction: Direction, act: () => unknown): void {
     const due = performance.now() + this.#faults.delayMs(direction);
     this.#order[direction] = this.#order[direction].then(async () => {

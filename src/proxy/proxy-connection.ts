@@ -1,4 +1,4 @@
-/** One connection of a worker through its proxy: frames paired, judged, delayed, forwarded. */
+/** One proxied worker connection. Pairs frames, applies faults and forwards the rest. */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
@@ -18,7 +18,7 @@ export class ProxyConnection {
     'to-server': Promise.resolve(),
     'to-worker': Promise.resolve(),
   };
-  /** A reply is missing and the worker takes replies in order: none may pass any more. */
+  /** A reply was dropped and the worker matches replies by order, so drop all later ones. */
   #mute = false;
   #outOfStep = false;
   #halved = false;
@@ -32,7 +32,7 @@ export class ProxyConnection {
       toServer: (bytes) => this.#write('to-server', bytes),
       toClient: (bytes) => this.#write('to-worker', bytes),
     });
-    // Nothing is taken from the worker, so nothing is counted, before there is a server to send to.
+    // Do not read or count worker bytes until the upstream connection is open.
     worker.pause();
     worker.setNoDelay(true);
     const { upstream, tls } = options;
@@ -52,12 +52,15 @@ export class ProxyConnection {
     });
   }
 
-  /** Bytes were lost on it: its two ends no longer agree on what was said. */
+  /** Whether bytes were dropped, leaving the two ends out of sync. */
   get outOfStep(): boolean {
     return this.#outOfStep;
   }
 
-  /** The server's side is ended, and the worker does not know. @returns whether there was one */
+  /**
+   * Closes the server side without notifying the worker.
+   * @returns whether it was open
+   */
   halve(): boolean {
     if (this.#halved || this.#server.destroyed) return false;
     this.#halved = true;
@@ -65,12 +68,12 @@ export class ProxyConnection {
     return true;
   }
 
-  /** Only the worker's side of it is open. */
+  /** Whether only the worker side is open. */
   get isHalf(): boolean {
     return this.#halved && !this.#worker.destroyed;
   }
 
-  /** Our end of the connection to the server. */
+  /** The local address of the upstream connection. */
   get upstreamAddress(): Endpoint | undefined {
     const { localAddress: host, localPort: port } = this.#server;
     return host === undefined || port === undefined ? undefined : { host, port };
@@ -99,7 +102,7 @@ export class ProxyConnection {
       this.#faults.received(direction, chunk.length, frames.length);
       frames.forEach(take);
     });
-    // The close that follows is what counts; a worker that was killed resets its connections.
+    // A killed worker resets its connections. The `close` event that follows handles it.
     source.on('error', () => undefined);
     source.on('close', () => {
       void this.#passOnClose(direction);
@@ -107,8 +110,8 @@ export class ProxyConnection {
   }
 
   /**
-   * A cut hides the end of a connection, too: the other side learns of it when the cut heals. Under a
-   * delay it closes slowly.
+   * Propagates a close after any configured delay. During a cut, the peer sees the close only when
+   * the cut heals.
    */
   async #passOnClose(direction: Direction): Promise<void> {
     const due = performance.now() + this.#faults.delayMs(direction);
@@ -122,7 +125,7 @@ export class ProxyConnection {
     }
     const target = direction === 'to-server' ? this.#server : this.#worker;
     target.end();
-    // Paused, it would never see the other side's end.
+    // A paused socket would never see the peer's EOF.
     target.resume();
   }
 
@@ -161,7 +164,7 @@ export class ProxyConnection {
     this.#faults.dropped(direction, frame.length);
   }
 
-  /** Frames of one direction leave in the order they came, each after its own delay. */
+  /** Forwards the frames of one direction in arrival order, each after its own delay. */
   #forward(direction: Direction, frame: Buffer, sent?: () => void): void {
     const delayMs = this.#faults.delayMs(direction);
     const due = performance.now() + delayMs;
@@ -188,7 +191,7 @@ export class ProxyConnection {
   }
 }
 
-/** @param due by `performance.now()` */
+/** @param due a `performance.now()` time */
 async function waitUntil(due: number): Promise<void> {
   const leftMs = due - performance.now();
   if (leftMs > 0) await sleep(leftMs);

@@ -1,6 +1,6 @@
 /**
- * What a proxy does to frames, and the count of it: armed drops, cuts, delays. Transport apart,
- * so that every kind of proxy judges and proves in the same way.
+ * The drops, cuts, delays and counters of a proxy. They are independent of the transport, so that
+ * all proxies apply and prove faults in the same way.
  */
 import type { Evidence } from '../domain/lock/evidence.ts';
 import type {
@@ -12,18 +12,18 @@ import type {
   DropRule,
 } from './proxy.ts';
 
-/** One request and what became of its reply. */
+/** One request and its reply. */
 export interface Exchange {
-  /** Set once the request was really written to the server. */
+  /** Set once the request has been written to the server. */
   requestBytesForwarded: number;
-  /** Set when the reply must not pass. */
+  /** Set if the reply must be dropped. */
   readonly drop: Armed | undefined;
 }
 
 interface Armed {
   readonly rule: DropRule;
   left: number;
-  /** Disarmed: it is for nothing any more. */
+  /** The rule has been disarmed. */
   over: boolean;
   readonly settle: (hit: Dropped | undefined) => void;
 }
@@ -127,8 +127,8 @@ export class ProxyFaults {
   }
 
   /**
-   * Judges one request frame.
-   * @returns its exchange, or undefined when the request itself must be dropped
+   * Applies the drop rules to a request.
+   * @returns its exchange, or undefined if the request must be dropped
    */
   request(action: RequestAction | undefined): Exchange | undefined {
     const hit = this.#match(action);
@@ -143,7 +143,10 @@ export class ProxyFaults {
     return undefined;
   }
 
-  /** Judges one reply frame. @returns whether it may pass */
+  /**
+   * Applies the drop rules to a reply.
+   * @returns whether to forward it
+   */
   reply(bytes: number, exchange: Exchange | undefined): boolean {
     if (exchange?.drop === undefined) return true;
     this.#dropped(exchange.drop, {
@@ -156,7 +159,7 @@ export class ProxyFaults {
     return false;
   }
 
-  /** The reply to a request that was not carried out here: a rule that waited for it waits on. */
+  /** Handles a redirect. The request was not executed, so a rule that matched it is rearmed. */
   sentElsewhere(exchange: Exchange | undefined): boolean {
     const armed = exchange?.drop;
     if (armed === undefined || armed.over) return true;
@@ -165,20 +168,20 @@ export class ProxyFaults {
     return true;
   }
 
-  /** Past faults and, while one is on, the cut as it stands. */
+  /** Evidence of past faults, and of the active cut so far. */
   evidence(): readonly Evidence[] {
     return this.#state.cut === undefined
       ? [...this.#state.past]
       : [...this.#state.past, this.#cutEvidence(this.#state.cut)];
   }
 
-  /** Settles what is still armed. */
+  /** Ends the cut and disarms all rules. */
   close(): void {
     this.#endCut();
     for (const armed of [...this.#state.armed]) this.#disarm(armed);
   }
 
-  /** The first armed rule that this request is the nth match of; it leaves the list. */
+  /** Removes and returns the first armed rule for which this request is the nth match. */
   #match(action: RequestAction | undefined): Armed | undefined {
     for (const armed of this.#state.armed) {
       const wanted = armed.rule.action;
@@ -217,8 +220,9 @@ export class ProxyFaults {
   }
 
   /**
-   * A cut that nothing ran into proves nothing. The open way must have lost nothing; when replies
-   * are cut, requests must have passed (the reverse cannot be asked: no request, no reply).
+   * A cut is proven only if it dropped traffic and the open direction lost none. If only replies
+   * are cut, requests must have passed. The reverse is not required, because dropped requests get
+   * no reply.
    */
   #cutEvidence(cut: Cut): Evidence {
     const since = (direction: Direction): { forwarded: number; dropped: number } => ({

@@ -1,7 +1,7 @@
 /**
- * Proxies: one per worker and server endpoint. They know where requests and replies begin and end,
- * so that exactly one can be dropped, and count every byte, so that what they did can be proven.
- * This file is the contract; tcp-proxy.ts implements it for byte streams split by a `Framing`.
+ * Proxy interfaces. There is one proxy per worker and server endpoint. A proxy parses frames so
+ * that it can drop exactly one, and counts bytes to prove its faults. tcp-proxy.ts implements this
+ * for byte streams split by a `Framing`.
  */
 import type { ConnectionOptions } from 'node:tls';
 import type { Evidence } from '../domain/lock/evidence.ts';
@@ -22,19 +22,19 @@ export interface DirectionCounters {
 }
 
 /**
- * Drops exactly one request or reply. Where clients take replies in order (Redis, ZooKeeper), later
- * replies on that same connection are held back too, or one would pass for the missing one; the
- * worker's next connection is untouched.
+ * Drops exactly one request or reply. If clients match replies by order (Redis, ZooKeeper), later
+ * replies on that connection are dropped too, so that none is mistaken for the missing one. New
+ * connections are unaffected.
  */
 export interface DropRule {
   /** A dropped request never reaches the server; a dropped reply's request did. */
   readonly what: 'request' | 'reply';
   /**
-   * Only exchanges whose request is this action, as the protocol's `wire` classifies it. A reply that
-   * sends the worker to another server is never the one: the request is asked again there.
+   * Matches only requests that the protocol's `wire` classifies as this action. A redirect is never
+   * dropped, because the worker resends the request to the other server.
    */
   readonly action: 'acquire' | 'confirm' | 'renew' | 'release' | 'write' | undefined;
-  /** 1: the first that matches after arming. */
+  /** Which match to drop, counted from 1 after arming. */
   readonly nth: number;
 }
 
@@ -51,14 +51,14 @@ export interface Dropped {
 }
 
 export interface ArmedDrop {
-  /** Settles when the rule hit; undefined after `disarm` or close. */
+  /** Resolves when the rule fires, or with undefined after `disarm` or close. */
   readonly hit: Promise<Dropped | undefined>;
   disarm(): void;
 }
 
 export interface WorkerProxy {
   readonly name: string;
-  /** What the worker connects to. */
+  /** The address that the worker connects to. */
   readonly endpoint: Endpoint;
   readonly upstream: Endpoint;
   arm(rule: DropRule): ArmedDrop;
@@ -67,27 +67,25 @@ export interface WorkerProxy {
   /** Adds a delay to every frame of one direction; 0 ends it. Order is kept. */
   delay(direction: Direction, delayMs: number): void;
   /**
-   * Ends the server's side of every connection that is open now; the worker's side stays open, and
-   * takes what is written to it, until `closeHalves`. New connections are whole.
-   * @returns how many there were
+   * Closes the server side of every open connection. The worker side stays open and accepts writes
+   * until `closeHalves`. New connections are unaffected.
+   * @returns the number of connections affected
    */
   halve(): number;
-  /** How many halves are open, and how many were closed here; the worker may leave them by itself. */
+  /** Counts half-open connections. `closed` excludes those that the worker closed itself. */
   halves(): { readonly open: number; readonly closed: number };
   closeHalves(): void;
-  /**
-   * Ends cuts and delays. Connections that lost bytes are closed: they are out of step.
-   */
+  /** Ends cuts and delays. Closes connections that lost bytes, because they are out of sync. */
   heal(): void;
   counters(direction: Direction): DirectionCounters;
-  /** Local addresses of our connections to the server: what the server must see as its clients. */
+  /** Local addresses of the upstream connections, which the server should list as its clients. */
   upstreamAddresses(): readonly string[];
-  /** What was done so far, as proof; one entry per dropped frame, cut and delay. */
+  /** The evidence so far: one entry per dropped frame, cut and delay. */
   evidence(): readonly Evidence[];
   close(): Promise<void>;
 }
 
-/** A proxy to the lock service. Our probes meet the same faults, but connect to a second port. */
+/** A proxy to the lock service. Probes use a second port with the same faults. */
 export interface ServiceProxy extends WorkerProxy {
   readonly probeEndpoint: Endpoint;
   /** Bytes received on the worker's own connections. `counters` includes the probes. */
@@ -98,15 +96,15 @@ export interface TcpProxyOptions {
   /** For evidence, e.g. `A to redis`. */
   readonly name: string;
   readonly upstream: Endpoint;
-  /** Speak TLS to the server; undefined: clear text. */
+  /** TLS to the server. Undefined means plaintext. */
   readonly tls: ConnectionOptions | undefined;
-  /** Speak TLS to the worker; undefined: clear text, on loopback. */
+  /** TLS to the worker. Undefined means plaintext on loopback. */
   readonly workerTls?: Pick<WorkerTls, 'cert' | 'key'> | undefined;
   readonly framing: Framing;
   /** Decodes and gates the frames of a connection that no fault dropped. */
   readonly tap?: (output: TapOutput) => Tap;
-  /** Which operation a request frame carries out; undefined for handshakes, pings, reads. */
+  /** Classifies a request. Returns undefined for handshakes, pings and reads. */
   readonly requestAction: (frame: Uint8Array) => RequestAction | undefined;
-  /** Monotonic ns at which the run began: times in evidence count from there. */
+  /** Start of the run in monotonic ns. Evidence times are relative to it. */
   readonly originNs: bigint;
 }

@@ -1,6 +1,6 @@
 /**
- * TLS between workers and their proxies, where the service has it: a worker speaks to its proxies as it
- * would to the service, and trusts the authority of its run.
+ * If the service uses TLS, workers also use TLS to their proxies, and trust a CA created for the
+ * run.
  */
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -8,20 +8,23 @@ import type { Target } from '../domain/target.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 
 export interface WorkerTls {
-  /** PEM file of the authority, for the workers. */
+  /** PEM file of the CA, for the workers. */
   readonly caFile: string;
-  /** What the proxies show; the key is on no disk. */
+  /** The proxies' certificate. Its key is never written to disk. */
   readonly cert: string;
   readonly key: string;
 }
 
-/** @param folder takes the file @returns undefined where the service speaks clear text */
+/**
+ * @param folder where to write the CA file
+ * @returns undefined if the service does not use TLS
+ */
 export async function issueWorkerTls(
   { tls }: Target,
   folder: string,
 ): Promise<WorkerTls | undefined> {
   if (tls === undefined) return undefined;
-  // Loaded only here: few runs need it.
+  // Loaded lazily, because few runs need it.
   const { issueCertificate } = await import('../platform/files/certificates.ts');
   const { ca, cert, key } = await issueCertificate('fencepost run');
   const caFile = join(resolve(folder), 'workers-ca.pem');

@@ -1,4 +1,4 @@
-/** Verdicts over histories: as a table with the shortest witnesses, as JSON and as JUnit XML. */
+/** Renders history verdicts as a table with minimal witnesses, as JSON and as JUnit XML. */
 import type { JudgedHistory, JudgedResult } from '../domain/run/check-report.ts';
 import type { Verdict } from '../domain/run/verdict.ts';
 import { escapeXml, printable } from '../platform/terminal/escape.ts';
@@ -7,7 +7,7 @@ import type { Paint } from '../platform/terminal/paint.ts';
 import { verdictWords } from './run/words.ts';
 import { ColumnLayout, type Column } from '../platform/terminal/table.ts';
 
-/** Histories hold other programs' bytes: made harmless, on one line. */
+/** Histories contain untrusted text, so escape it and join its lines. */
 function clean(text: string): string {
   return printable(text).replaceAll('\n', ' ');
 }
@@ -25,7 +25,7 @@ interface Row {
   readonly note: string;
 }
 
-/** Every line for a terminal, without line breaks. */
+/** Returns the terminal output, one string per line. */
 export function renderCheck(
   histories: readonly JudgedHistory[],
   paint: Paint,
@@ -56,7 +56,7 @@ function table(history: JudgedHistory, paint: Paint, fitTo: number | undefined):
   return [layout.heading(), ...rows.map((row) => layout.line(row))];
 }
 
-/** What was not exercised on many locks is one row an invariant. */
+/** With several locks, unexercised results are merged into one row per invariant. */
 function rowsOf({ results, locks }: JudgedHistory): readonly Row[] {
   const rows: Row[] = [];
   const idle = new Map<string, number>();
@@ -92,12 +92,14 @@ function witnesses({ results }: JudgedHistory, paint: Paint): readonly string[] 
     ]);
 }
 
-/** JSON of all histories. */
 export function checkJson(histories: readonly JudgedHistory[]): string {
   return toJsonText({ schemaVersion, histories });
 }
 
-/** One suite a history, one case a result. What was not named and not exercised is skipped. */
+/**
+ * One suite per history, one case per result. An unexercised invariant is skipped unless it was
+ * requested.
+ */
 export function checkJunit(histories: readonly JudgedHistory[]): string {
   const all = histories.flatMap(({ results }) => results);
   const suites = histories.map(
@@ -124,7 +126,7 @@ function problemOf({ verdict, named }: JudgedResult): 'failure' | 'error' | 'ski
   return verdict === 'not-exercised' && !named ? 'skipped' : 'error';
 }
 
-/** Without the skipped ones: the schema has these counts of a suite, and not of all suites. */
+/** Omits `skipped`, which the JUnit schema does not allow on <testsuites>. */
 function counts(results: readonly JudgedResult[]): string {
   return `tests="${results.length}" failures="${countOf(results, 'failure')}" errors="${countOf(results, 'error')}"`;
 }

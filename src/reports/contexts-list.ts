@@ -1,8 +1,7 @@
-/** The table of contexts, and their JSON. No password is in either, only where each one is. */
+/** Renders contexts as a table or JSON. Shows the source of each password, never its value. */
 import type { OwnerLink } from '../domain/lock/owner-link.ts';
 import type { Column } from '../platform/terminal/table.ts';
 
-/** One context as it is listed. */
 export interface ListedContext {
   readonly name: string;
   readonly current: boolean;
@@ -18,7 +17,7 @@ export interface ListedContext {
   readonly lockNames: readonly { readonly resources: string; readonly lock: string }[];
   readonly production: boolean;
   readonly chaosAllowed: boolean;
-  /** What faults may do to its servers; the commands themselves are not shown. */
+  /** The names of the fault commands of each server. The command lines are not shown. */
   readonly servers: readonly { readonly name: string; readonly commands: readonly string[] }[];
 }
 
@@ -40,7 +39,7 @@ export const contextColumns: readonly Column<ListedContext>[] = [
   },
 ];
 
-/** Fields in this order; what a context does not restrict is left out. */
+/** Fixes the field order. Unset restrictions are omitted. */
 export function contextJson(one: ListedContext): object {
   const { name, current, target, password, release, conventions, patterns } = one;
   const { fenceKeys, ownerLinks, lockNames, production, chaosAllowed, servers } = one;

@@ -18,11 +18,11 @@ import { formatDuration } from '../domain/duration.ts';
 import { displayWidth } from '../platform/terminal/width.ts';
 
 const width = 1200;
-/** Left and right edge of the plot; page.js knows them too. */
+/** Left and right edges of the plot. Keep in sync with page.js. */
 const [left, right] = [170, 1190];
 const top = 34;
 const laneHeight = 76;
-/** From the line of the marks to the second line of labels. */
+/** Vertical distance between the two rows of labels. */
 const rowHeight = 15;
 const charWidth = 6.6;
 const colours = 6;
@@ -38,7 +38,7 @@ interface Place {
 
 const laneOrder: readonly PictureLane['kind'][] = ['worker', 'service', 'resource'];
 
-/** What all pictures of a page refer to; once, where it is never folded away. */
+/** Shared SVG definitions. Emit them once per page, outside any collapsible section. */
 export const pictureDefinitions = `<svg width="0" height="0" style="position:absolute" aria-hidden="true"><defs>
 <pattern id="hatch" width="8" height="8" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><line class="hatch" x1="0" y1="0" x2="0" y2="8"/></pattern>
 <marker id="head" viewBox="0 0 10 10" refX="9" refY="5" markerWidth="7" markerHeight="7" orient="auto"><path class="head" d="M0 0L10 5L0 10z"/></marker>
@@ -112,7 +112,7 @@ function laneSvg({ kind, title }: PictureLane, y: number): string {
   return `<line class="lane" x1="0" y1="${y + laneHeight}" x2="${width}" y2="${y + laneHeight}"/><text class="title" x="10" y="${y + 26}">${name}<title>${escapeXml(title)}</title></text><text class="kind" x="10" y="${y + 42}">${kindWords[kind]}</text>`;
 }
 
-/** Long names end alike less often than they begin alike. */
+/** Keeps the end, because long names often share a prefix. */
 function shortened(title: string): string {
   return title.length <= longestTitle ? title : `…${title.slice(1 - longestTitle)}`;
 }
@@ -182,7 +182,7 @@ function labelAttributes(spot: LabelSpot | undefined): string {
 function arrowSvg({ from, to, text, about }: PictureArrow, place: Place): string {
   const [y1, y2] = [place.y(from.lane) + markY - 6, place.y(to.lane) + markY - 6];
   const [x1, x2] = [place.x(from.atMs), place.x(to.atMs)];
-  // Within a lane it arches over what lies between.
+  // An arrow within one lane arches over the marks in between.
   const middle = y1 === y2 ? y1 - 34 : (y1 + y2) / 2;
   const x = round((x1 + x2) / 2);
   const anchor = x > (left + right) / 2 ? 'end' : 'start';

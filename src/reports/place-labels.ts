@@ -1,6 +1,6 @@
 /**
- * Finds room for the labels of marks. The page's script uses the same code when somebody zooms, so
- * the function stands alone: it may refer to nothing outside itself.
+ * Places the labels of marks. The page's script embeds the function for zooming, so it must not
+ * refer to anything outside itself.
  */
 
 /** A mark of a lane, with the width of its label in pixels. */
@@ -12,13 +12,16 @@ export interface LabelledMark {
   readonly rank: number;
 }
 
-/** Beside its mark, on the mark's line or (`row` 1) the one below; undefined: no room. */
+/** A position beside the mark, on its line (`row` 0) or the line below. */
 export interface LabelSpot {
   readonly anchor: 'start' | 'end';
   readonly row: 0 | 1;
 }
 
-/** One spot for each mark, none over another label or mark, none beyond `left` or `right`. */
+/**
+ * Returns a spot for each label, or undefined if it would overlap another label or mark, or cross
+ * `left` or `right`.
+ */
 export function placeLabels(
   marks: readonly LabelledMark[],
   left: number,

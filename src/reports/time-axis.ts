@@ -67,7 +67,7 @@ function idlePeriods(picture: RunPicture): readonly Omit<AxisSegment, 'position'
 }
 
 /**
- * The labelled times between two positions. The page's script embeds this function, so it must not
+ * The labeled times between two positions. The page's script embeds this function, so it must not
  * refer to anything outside itself.
  */
 export function axisTicks(

@@ -1,8 +1,8 @@
-/** What makes text safe to print, and safe to paste into a shell. */
+/** Escapes text for terminals, shells, XML and Markdown. */
 
 /**
- * Disarms text that is not a server's `Text`: error messages of libraries, command line arguments.
- * Line breaks stay; any other control, format or separator character becomes an escape.
+ * Escapes text that is not already a `Text`, such as library errors and command line arguments.
+ * Keeps line breaks, and escapes all other control, format and separator characters.
  */
 export function printable(text: string): string {
   return text.replace(/[^\P{C}\n]|[\p{Zl}\p{Zp}]/gu, (char) => {

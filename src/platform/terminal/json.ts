@@ -1,6 +1,6 @@
-/** JSON as every command prints it: 64-bit numbers as decimal strings, versioned. */
+/** The JSON output of all commands. It is versioned, and 64-bit numbers are decimal strings. */
 
-/** Raised when a field changes its meaning or goes away; new fields do not raise it. */
+/** Incremented when a field changes meaning or is removed, but not when one is added. */
 export const schemaVersion = 1;
 
 /** One line of JSON, without a line break. `undefined` fields are left out. */
@@ -8,7 +8,7 @@ export function toJsonLine(value: unknown): string {
   return JSON.stringify(value, decimalStrings);
 }
 
-/** JSON for people: two spaces a level. */
+/** JSON indented by two spaces. */
 export function toJsonText(value: unknown): string {
   return JSON.stringify(value, decimalStrings, 2);
 }

@@ -1,4 +1,4 @@
-/** Colours by meaning, not by name, so that a report says what a word is and not how it looks. */
+/** Semantic colors for reports. */
 
 export interface Paint {
   heading(text: string): string;
@@ -10,13 +10,13 @@ export interface Paint {
 
 const same = (text: string): string => text;
 
-/** No colour: pipes, files, NO_COLOR. */
+/** No color, for pipes, files and NO_COLOR. */
 export const plainPaint: Paint = { heading: same, good: same, warn: same, bad: same, faint: same };
 
-/** Terminal colours; chalk is loaded only here. */
+/** Terminal colors. Loads chalk lazily. */
 export async function colorPaint(): Promise<Paint> {
   const { Chalk } = await import('chalk');
-  // The caller has decided that colour is wanted; chalk's own detection would decide again.
+  // The caller has already chosen color, so skip chalk's detection.
   const chalk = new Chalk({ level: 1 });
   return {
     heading: (text) => chalk.bold(text),

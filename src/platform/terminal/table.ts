@@ -1,37 +1,37 @@
 /**
- * Tables: whole ones by cli-table3, and endless ones row by row. The second kind exists because
- * cli-table3 needs all rows first, and about 250 µs for each.
+ * Renders complete tables with cli-table3, and streams unbounded ones row by row. cli-table3 cannot
+ * stream, and takes about 250 µs per row.
  */
 import { directionEnd, displayWidth, fitCells, fitMiddle, padCells } from './width.ts';
 
 export interface Column<Row> {
   readonly title: string;
   cell(row: Row): string;
-  /** Colours a cell after it has been padded. */
+  /** Colors a cell after it has been padded. */
   paint?(padded: string, row: Row): string;
-  /** May be cut to fit a narrow terminal, down to this many cells. */
+  /** Allows truncation on a narrow terminal, down to this many cells. */
   readonly shrinkTo?: number;
-  /** Cut only where those of a lower rank have no more to give; 0 unless said. */
+  /** Columns of a lower rank are truncated first. Default: 0. */
   readonly cutRank?: number;
-  /** Where it is cut; at its end unless said. */
+  /** Where to truncate. Default: `end`. */
   readonly cut?: 'middle' | 'end';
-  /** Left out where even the least widths do not fit: the lowest number goes first. */
+  /** Allows hiding the column if the minimum widths do not fit. The lowest rank goes first. */
   readonly dropRank?: number;
 }
 
 const gap = '  ';
 
-/** Where nothing is cut, a longer cell pushes its own row out of place, and not every other one. */
+/** Maximum column width without truncation. A longer cell misaligns only its own row. */
 const widestPadded = 120;
 
-/** Widths are those of the first page; a longer cell further down pushes its own line only. */
+/** The first page sets the widths. A longer cell on a later page affects only its own row. */
 export class ColumnLayout<Row> {
   #columns: readonly Column<Row>[];
   #dropped: readonly string[] = [];
   readonly #fitTo: number | undefined;
   #widths: number[];
 
-  /** `fitTo` is the terminal's width; undefined never cuts anything. */
+  /** `fitTo` is the terminal width. Undefined disables truncation. */
   constructor(columns: readonly Column<Row>[], firstPage: readonly Row[], fitTo?: number) {
     this.#columns = columns;
     this.#fitTo = fitTo;
@@ -40,7 +40,7 @@ export class ColumnLayout<Row> {
     this.#widenFor(firstPage);
   }
 
-  /** Titles of the columns that had to be left out. */
+  /** Titles of the hidden columns. */
   get dropped(): readonly string[] {
     return this.#dropped;
   }
@@ -73,7 +73,7 @@ export class ColumnLayout<Row> {
     );
   }
 
-  /** Leaves columns out, those of the lowest rank first, until the least widths fit. */
+  /** Hides columns, lowest rank first, until the minimum widths fit. */
   #drop(page: readonly Row[]): void {
     if (this.#fitTo === undefined) return;
     const needed = new Map(
@@ -107,7 +107,7 @@ export class ColumnLayout<Row> {
     return cells.join(gap).trimEnd();
   }
 
-  /** Takes cells one at a time, of the lowest rank from the widest column, until the line fits. */
+  /** Narrows the widest column of the lowest rank, one cell at a time, until the line fits. */
   #shrink(fitTo: number): void {
     const gaps = gap.length * (this.#columns.length - 1);
     let excess = this.#widths.reduce((sum, width) => sum + width, gaps) - fitTo;
@@ -143,7 +143,7 @@ function minWidth<Row>(column: Column<Row>, page: readonly Row[]): number {
   return column.shrinkTo === undefined ? widest : Math.min(widest, floorOf(column));
 }
 
-/** A title is never cut: it would push the others out of their places. */
+/** A column is never narrower than its title, so that the headings stay aligned. */
 function floorOf<Row>({ shrinkTo = 0, title }: Column<Row>): number {
   return Math.max(shrinkTo, displayWidth(title));
 }

@@ -4,20 +4,20 @@
  */
 import { stripVTControlCharacters } from 'node:util';
 
-/** One cell a character: ASCII, Latin letters, and the dashes and dots that our own words use. */
+/** One cell per character: ASCII, Latin letters, and the punctuation used in messages. */
 const plain = /^[\x20-\x7e\u00a1-\u00ac\u00ae-\u02ff\u2010-\u2027\u2265]*$/;
 const wide =
   /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\u1100-\u115f\u3000-\u303f\u3130-\u33ff\uac00-\ud7a3\uff01-\uff60\uffe0-\uffe6]/u;
-/** Drawn as one picture of two cells, however many code points it has. */
+/** An emoji takes two cells, regardless of its number of code points. */
 const picture = /[\p{Emoji_Presentation}\p{Regional_Indicator}]/u;
-/** Marks drawn over the letter before, vowels of a Hangul syllable. */
+/** Zero width: combining marks, format characters and Hangul vowels. */
 const zero = /[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u;
 const half = /[\uff61-\uffdc]/u;
 const rightToLeft =
   /[\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
 let segmenter: Intl.Segmenter | undefined;
 
-/** Made at the first text that needs it: that alone takes some milliseconds. */
+/** Creates the segmenter lazily, because that takes several milliseconds. */
 function graphemesOf(text: string): Intl.Segments {
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
   return segmenter.segment(text);
@@ -44,8 +44,8 @@ function cellsOfChar(char: string): number {
 }
 
 /**
- * What ends a run of right-to-left letters, or nothing. A terminal that reorders such runs would draw
- * the digits of the next column inside of it; the mark takes no cell.
+ * Returns a zero-width left-to-right mark if the text has right-to-left letters. Without it, a
+ * terminal may reorder the next column's digits into this text.
  */
 export function directionEnd(text: string): string {
   return !plain.test(text) && rightToLeft.test(text) ? '\u200e' : '';
@@ -69,7 +69,7 @@ export function fitCells(text: string, cells: number): string {
   return `${kept}…`;
 }
 
-/** Takes out the middle of text that is too long: names often differ at their ends only. */
+/** Truncates the middle of long text, because names often differ only at their ends. */
 export function fitMiddle(text: string, cells: number): string {
   if (displayWidth(text) <= cells) return text;
   const all = [...graphemesOf(text)].map(({ segment }) => segment);
@@ -78,7 +78,7 @@ export function fitMiddle(text: string, cells: number): string {
   return `${head.join('')}…${tail.reverse().join('')}`;
 }
 
-/** As many of the first graphemes as fit. */
+/** Returns the longest prefix that fits. */
 function taken(parts: readonly string[], cells: number): string[] {
   const kept: string[] = [];
   let left = cells;
@@ -91,12 +91,12 @@ function taken(parts: readonly string[], cells: number): string[] {
 }
 
 /**
- * Breaks a line at spaces so that it fits a terminal; what follows its first row stands `indent` cells in.
- * A longer word has a row of its own, colours take no cell, and without `columns` nothing is broken.
+ * Wraps a line at spaces, with a hanging indent of `indent` cells. An overlong word gets its own
+ * row, and color codes have no width. Does not wrap if `columns` is undefined.
  */
 export function hang(line: string, indent: number, columns: number | undefined): readonly string[] {
   if (columns === undefined || paintedWidth(line) <= columns) return [line];
-  // A column too narrow to read is no help.
+  // Reduce the indent if it leaves too little room for the text.
   const start = ' '.repeat(columns - indent < minHanging ? Math.min(indent, 4) : indent);
   const rows: string[] = [];
   let row: string | undefined;
@@ -113,7 +113,7 @@ export function hang(line: string, indent: number, columns: number | undefined):
 
 const minHanging = 24;
 
-/** As `hang`, for facts side by side: a row ends between two of them where it can. */
+/** Like `hang`, but breaks between fields where possible. */
 export function hangFields(
   fields: readonly string[],
   indent: number,

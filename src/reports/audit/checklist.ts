@@ -1,4 +1,4 @@
-/** The checklist as text for a terminal, Markdown, HTML, JUnit XML and JSON: every point, with what answers it. */
+/** Renders the checklist and its evidence as text, Markdown, HTML, JUnit XML and JSON. */
 import type {
   ChecklistReport,
   DecisionSeed,
@@ -64,7 +64,7 @@ export function renderChecklist(
   ];
 }
 
-/** One line for all that is absent, and one for each other problem. */
+/** One line for all missing evidence, and one for each other problem. */
 function briefLines({ state, sources }: PointResult): readonly string[] {
   const shown = sources.filter((one) =>
     state === 'answered' ? one.state === 'below-threshold' : !['ok', 'idle'].includes(one.state),
@@ -138,7 +138,7 @@ export function checklistJson(report: ChecklistReport): string {
   return toJsonText({ schemaVersion, ...report });
 }
 
-/** For the ticket of a release. */
+/** For release tickets. */
 export function checklistMarkdown(report: ChecklistReport): string {
   const points = report.points.flatMap((point) => [
     `## ${point.number}. ${escapeMarkdown(point.question)}`,
@@ -167,7 +167,7 @@ function cellsOf({ problem, cost, mechanism, lock }: DecisionSeed): readonly str
   return [problem, cost, mechanism, lock];
 }
 
-/** One page that fetches nothing and needs no script. */
+/** A self-contained page without scripts. */
 export function checklistHtml(report: ChecklistReport): string {
   const title = `Checklist of ${report.service}: ${report.verdict}`;
   const points = report.points.map((point) => pointHtml(point, report.decisions));
@@ -206,7 +206,7 @@ function decisionHtml(decisions: readonly DecisionSeed[]): string {
   return `<table>${row('th', decisionHeads)}${decisions.map((seed) => row('td', cellsOf(seed))).join('')}</table>`;
 }
 
-/** One case a point; what is not answered is an error, so that no CI reads it as a pass. */
+/** One test case per point. An unanswered point is an error, so that CI does not pass it. */
 export function checklistJunit({ points, service }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;

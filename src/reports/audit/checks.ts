@@ -1,4 +1,4 @@
-/** The checks themselves as text: the lines of `audit --list` and of `audit explain`. */
+/** Renders check descriptions for `audit --list` and `audit explain`. */
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { versionWord, type Threshold } from '../../domain/audit/profile.ts';

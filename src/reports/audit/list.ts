@@ -25,7 +25,7 @@ export function auditColumns(paint: Paint): readonly Column<AuditRecord>[] {
   ];
 }
 
-/** Null stands for what the log does not say: an outcome that was never recorded is not known. */
+/** Fields that the log does not contain are null. A null outcome is unknown. */
 export function auditRecordJson(record: AuditRecord): object {
   const { outcome, user, host, target, expect, reason, ...rest } = record;
   return {

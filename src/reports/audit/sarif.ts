@@ -1,6 +1,6 @@
 /**
- * An audit as SARIF 2.1.0, for code scanning. What could not be judged is `open` there, and a waiver
- * an accepted suppression: neither looks like a pass.
+ * Renders an audit as SARIF 2.1.0 for code scanning. An unknown result is `open`, and a waiver is
+ * an accepted suppression, so neither looks like a pass.
  */
 import {
   stateOf,
@@ -27,7 +27,10 @@ const kinds: Readonly<Record<Exclude<ResultState, 'waived'>, string>> = {
   'not-applicable': 'notApplicable',
 };
 
-/** A run for each target. @param tool version of fencepost */
+/**
+ * Emits one SARIF run per target.
+ * @param tool the fencepost version
+ */
 export function auditSarif(reports: readonly AuditReport[], tool: string): string {
   return toJsonText({
     $schema: 'https://json.schemastore.org/sarif-2.1.0.json',
@@ -69,7 +72,7 @@ function sarifResult(result: AuditResult, ruleIndex: number, report: AuditReport
     ruleId: id,
     ruleIndex,
     kind: kinds[judgement.state],
-    // A level belongs to failures alone.
+    // SARIF allows a level only on failures.
     level: failed ? levels[severity] : 'none',
     message: { text: findingText(result) },
     locations: [

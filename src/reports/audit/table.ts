@@ -1,4 +1,4 @@
-/** An audit for somebody who reads it: failures first, each with its fix; on a terminal in lines that fit. */
+/** Renders an audit as text: failures first, each with its fix. */
 import {
   stateOf,
   type AuditReport,
@@ -19,16 +19,16 @@ import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
 
 export interface AuditTableOptions {
   readonly paint: Paint;
-  /** Width of the terminal; undefined: lines are as long as they are. */
+  /** Terminal width. Undefined disables wrapping. */
   readonly columns?: number | undefined;
-  /** What each check stands on, and why it matters, for those that pass too. */
+  /** Also show the evidence and rationale of every check, including passed ones. */
   readonly verbose?: boolean;
 }
 
 /** The minimum width of a finding next to the title column. */
 const minFindingWidth = 48;
 
-/** The target, and which server of it answered where it does not name that itself. */
+/** The target, plus the responding server if the target does not name it. */
 function whose({ target, server }: AuditReport): string {
   return target.includes(server) ? target : `${target}, ${server}`;
 }
@@ -62,7 +62,7 @@ function isFinding(result: AuditResult): boolean {
   return !['pass', 'not-applicable'].includes(stateOf(result));
 }
 
-/** `FAIL  high  R04  `, as wide as the widest of each. */
+/** A fixed-width prefix, such as `FAIL  high  R04  `. */
 function headOf(result: AuditResult): string {
   const { severity, id } = result;
   return `${stateWords[stateOf(result)].padEnd(4)}  ${severity.padEnd(4)}  ${id}  `;
@@ -70,7 +70,7 @@ function headOf(result: AuditResult): string {
 
 interface Layout {
   readonly indent: number;
-  /** Width of their column; undefined: findings follow their titles. */
+  /** Width of the title column. If undefined, findings directly follow their titles. */
   readonly titles: number | undefined;
   readonly columns: number | undefined;
   readonly paint: Paint;
@@ -91,7 +91,7 @@ function resultLines(
   return [paintState(word, state, paint) + first.slice(word.length), ...more];
 }
 
-/** What several unknowns need alike is said once: `see R11`. */
+/** Prints a long remedy only once. Later unknown results refer to it, as in `see R11`. */
 function withoutRepeats(results: readonly AuditResult[]): readonly string[] {
   const said = new Map<string, string>();
   return results.map((result) => {

@@ -1,4 +1,4 @@
-/** Audits as JSON, Markdown and JUnit XML: failures first, each with its fix; nothing hidden. */
+/** Renders complete audits as JSON, Markdown and JUnit XML. */
 import {
   countsFrom,
   severities,
@@ -18,7 +18,7 @@ export const stateWords: Readonly<Record<ResultState, string>> = {
   'not-applicable': 'n/a',
   pass: 'pass',
 };
-/** What somebody must act on comes first. */
+/** Actionable states come first. */
 const stateOrder: readonly ResultState[] = ['fail', 'unknown', 'waived', 'pass', 'not-applicable'];
 
 export function fixLines({ fix, expiredWaiver }: AuditResult): readonly string[] {
@@ -40,14 +40,14 @@ export function remedyLines(result: AuditResult): readonly string[] {
   ];
 }
 
-/** Fails before unknowns, each from the most severe down; the registry's order otherwise. */
+/** Sorts by state, then by descending severity. Ties keep the registry order. */
 export function sorted(results: readonly AuditResult[]): readonly AuditResult[] {
   const rank = (result: AuditResult): number =>
     stateOrder.indexOf(stateOf(result)) * severities.length - severities.indexOf(result.severity);
   return [...results].sort((a, b) => rank(a) - rank(b));
 }
 
-/** What was found, on one line, and who waived it. */
+/** The finding and its waiver, on one line. */
 export function findingText(result: AuditResult): string {
   const { waiver } = result;
   if (waiver === undefined) return foundText(result);
@@ -74,7 +74,7 @@ export function evidenceText({ evidence }: Judgement): string {
   return clean(evidence.map(({ command, value }) => `${command}: ${value}`).join(' · '));
 }
 
-/** On one line, and harmless. */
+/** Escapes control characters and joins lines. */
 export function clean(text: string): string {
   return printable(text).replaceAll('\n', ' ');
 }
@@ -92,7 +92,7 @@ export function countsText({ results }: AuditReport): string {
   ].join(' · ');
 }
 
-/** One audit; several under `audits`. */
+/** A single audit is the top-level object. Several are listed under `audits`. */
 export function auditJson(reports: readonly AuditReport[], several = false): string {
   const [first] = reports;
   if (!several && first !== undefined) return toJsonText({ schemaVersion, ...auditObject(first) });
@@ -134,13 +134,16 @@ export function auditMarkdown(report: AuditReport): string {
   ].join('\n');
 }
 
-/** A suite a target, a case a check. What does not decide the exit code is skipped, with its finding. */
+/**
+ * One suite per target, one case per check. Findings that do not affect the exit code are skipped
+ * cases.
+ */
 export function auditJunit(reports: readonly AuditReport[]): string {
   const suites = reports.map(suiteOf);
   const all = suites.flatMap(({ kinds }) => kinds);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    // The schema of CI systems counts skipped ones of a suite, and not of all suites.
+    // The JUnit schema allows `skipped` on <testsuite>, but not on <testsuites>.
     `<testsuites name="fencepost audit" ${countsOf(all)}>`,
     ...suites.flatMap(({ lines }) => lines),
     '</testsuites>',

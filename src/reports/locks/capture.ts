@@ -1,4 +1,4 @@
-/** What is said of a capture wherever its locks are shown: of what, when, and by which program. */
+/** Describes a capture: its targets, its time and the program that wrote it. */
 import { amount } from '../../domain/amount.ts';
 import type { CapturedQuery, CapturedTarget, CaptureFacts } from '../../domain/lock/capture.ts';
 import { formatDuration } from '../../domain/duration.ts';
@@ -12,10 +12,10 @@ import {
   type ListSummary,
 } from './list.ts';
 
-/** The same for machines. */
+/** The machine-readable origin of a capture. */
 export interface CaptureOrigin {
   readonly takenAt: string;
-  /** By this machine's clock. */
+  /** Measured with the local clock. */
   readonly ageMs: number;
   readonly tool: string;
   readonly targets: readonly CapturedTarget[];
@@ -43,7 +43,7 @@ export function captureSentence({ takenAt, ageMs, tool, targets, query }: Captur
   return `capture of ${named.join(', ')}, taken ${instantWord(takenAt)}, ${age}, by ${tool}${only}${stuck}`;
 }
 
-/** An RFC 3339 time for people, to the second. */
+/** Formats an RFC 3339 time for display, to the second. */
 export function instantWord(at: string): string {
   return `${at.slice(0, 10)} ${at.slice(11, 19)} UTC`;
 }

@@ -1,17 +1,17 @@
-/** The table of known conventions. */
+/** Renders the table of known conventions. */
 import type { Column } from '../../platform/terminal/table.ts';
 
-/** One convention as it is listed, and as JSON has it. */
+/** A convention as shown in the table and in JSON. */
 export interface ListedConvention {
   readonly convention: string;
   readonly system: string;
   readonly title: string;
-  /** From the team's own file. */
+  /** Defined in the user's conventions file. */
   readonly own: boolean;
   readonly recognises: string;
-  /** What a forced release tells its waiters; absent: nothing, they poll or watch. */
+  /** The notification that a forced release sends. Absent if waiters poll or watch. */
   readonly wakes?: string;
-  /** Why it is never released by force; absent: it may be. */
+  /** Why a forced release is forbidden. Absent if it is allowed. */
   readonly neverRelease?: string;
 }
 

@@ -18,13 +18,13 @@ export const historyColumns: readonly Column<FenceRecord>[] = [
   { title: 'SOURCE', cell: ({ source }) => source, dropRank: 1 },
 ];
 
-/** The same, with what a recording has to say against a grant. */
+/** Adds a column for the anomalies that a recording found. */
 export const flaggedColumns: readonly Column<FenceRecord>[] = [
   ...historyColumns,
   { title: 'FLAG', cell: ({ flags = [] }) => flags.join('; '), dropRank: 0 },
 ];
 
-/** When it was granted; where only a recording knows of it, from when on it was seen. */
+/** The grant time or, if that is unknown, when a recording first saw the grant. */
 function grantedWord({ grantedAt, seen }: FenceRecord): string {
   if (grantedAt.kind === 'unknown') {
     return seen === undefined ? '?' : `seen ${seen.afterGrant ? 'at' : 'since'} ${seen.at}`;

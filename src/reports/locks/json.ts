@@ -1,6 +1,6 @@
 /**
- * Locks as JSON. Fields are written out one by one, in this order, so that the form is a promise
- * and not whatever a type happens to hold; what only the backend understands stays inside.
+ * Renders locks as JSON. Fields are listed explicitly, so that the format stays stable when types
+ * change and backend internals are not exposed.
  */
 import type { Fence, FenceRecord } from '../../domain/lock/fence.ts';
 import type { Known } from '../../domain/known.ts';
@@ -34,8 +34,8 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
 }
 
 /**
- * One lock on one line: plain JSON types only, so that no replacer runs for each of a million.
- * `capturedAt` says that it was read then, and not from a target just now.
+ * Renders one lock as a JSON line. Avoids a replacer, which is slow for large listings.
+ * `capturedAt` is set if the lock comes from a capture.
  */
 export function lockLine(
   { lock, target, context, diagnosis }: ListedLock,
@@ -88,7 +88,7 @@ export function detailJson(
 
 export interface HistoryJson {
   readonly complete: Known<string>;
-  /** Records there are; `records` holds the newest of them. */
+  /** The total number of records. `records` has only the newest. */
   readonly total: number;
   readonly records: readonly object[];
 }

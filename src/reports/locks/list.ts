@@ -30,7 +30,7 @@ import {
 /** A lock, and where it was found. */
 export interface ListedLock {
   readonly target: string;
-  /** By its name; undefined: it was named by its URL. */
+  /** The context name. Undefined if the target was given as a URL. */
   readonly context: string | undefined;
   readonly lock: LockSnapshot;
   /** Only with `--stuck`. */
@@ -41,15 +41,15 @@ export type TargetWord = 'target' | 'context';
 
 export interface ListLayout {
   readonly wide: boolean;
-  /** Several targets: the word for what each row was found on. */
+  /** With several targets, the column that identifies the source of each row. */
   readonly withTarget: TargetWord | false;
-  /** For eyes: shorten random owner tokens. Never for pipes. */
+  /** Shorten random owner tokens. For terminals only. */
   readonly brief: boolean;
   /** The width of the terminal. */
   readonly width?: number | undefined;
   /** Show the short cause of `--stuck` instead of the state and the note. */
   readonly withCause?: boolean;
-  /** When the locks were read, by this machine's clock: for the absolute times of `wide`. */
+  /** Local time at which the locks were read, for the absolute times of `wide`. */
   readonly nowMs: () => number;
   readonly paint: Paint;
 }
@@ -146,37 +146,37 @@ function allNotes(notes: readonly LockNote[]): string {
     .join('; ');
 }
 
-/** What one listing went through; the counters of `ListTally` and our own. */
+/** The totals of a listing, including the counters of `ListTally`. */
 export interface ListSummary {
   readonly locks: number;
   readonly needAttention: number;
   readonly read: number;
   readonly others: number;
-  /** Of the others, those that may be locks; the names of a few. */
+  /** Other records that may be locks, with a few example names. */
   readonly perhaps: { readonly count: number; readonly names: readonly Text[] };
   readonly hidden: number;
   readonly holes: readonly string[];
   /** Where else to look. */
   readonly hints?: readonly string[];
   readonly elapsedMs: number;
-  /** The listing was ended by `--limit`, not by its end. */
+  /** The listing stopped at `--limit`. */
   readonly limited: boolean;
-  /** Every target failed before anything of it was read: whether there are locks is not known. */
+  /** No target could be read, so it is unknown whether locks exist. */
   readonly unread?: boolean;
-  /** No lock has the name that was typed: those of this pattern, below it, are listed. */
+  /** The fallback pattern that was listed because no lock has the exact name. */
   readonly below?: string | undefined;
-  /** Where a whole name found nothing: the words behind `fencepost ls` that list names which hold it. */
+  /** If an exact name matched nothing, the `fencepost ls` arguments for a substring search. */
   readonly wider?: string | undefined;
-  /** Whether the others were asked for (`--all`). */
+  /** Whether `--all` was given. */
   readonly all: boolean;
   /** Only with `--stuck`. */
   readonly stuck?: StuckSummary;
   readonly cures?: readonly string[];
 }
 
-/** Lines for stderr: the summary first, then one line for each hole. */
+/** Lines for stderr: the summary, then hints and one line per gap. */
 export function summaryLines(summary: ListSummary): readonly string[] {
-  // Why was said of each target.
+  // Each target's error has already been printed.
   if (summary.unread === true) {
     return ['no target could be read, so it is unknown whether any locks exist'];
   }
@@ -207,7 +207,7 @@ export function widerWords({ wider }: ListSummary): readonly string[] {
   return ['to search for names that contain this text, run:', `  fencepost ls ${wider}`];
 }
 
-/** Whether a stuck lock may be among what is not listed, and how to see it. */
+/** Warns that unlisted records may be locks, and says how to list them. */
 function perhapsWords({ perhaps: { count, names } }: ListSummary): readonly string[] {
   if (count === 0) return [];
   const shown = names.slice(0, 3);
@@ -218,10 +218,10 @@ function perhapsWords({ perhaps: { count, names } }: ListSummary): readonly stri
   ];
 }
 
-/** Fewer locks than this are seen at a glance. */
+/** The minimum number of locks for the `--stuck` hint. */
 const manyLocks = 20;
 
-/** How to find the stuck ones among many. */
+/** Suggests `--stuck` for a long listing. */
 export function stuckHint({ locks, needAttention }: ListSummary): readonly string[] {
   if (locks < manyLocks || needAttention === locks || needAttention === 0) return [];
   return ['to list only the locks that need attention, add --stuck'];
@@ -243,7 +243,7 @@ export function hiddenWords({ hidden }: ListSummary): readonly string[] {
     : [];
 }
 
-/** What a listing lacks, and what to do next. */
+/** Reports gaps in the listing, and next steps. */
 export function tailLines({ limited, holes, stuck, cures = [] }: ListSummary): readonly string[] {
   return [
     ...(limited ? ['stopped at --limit: there may be more locks'] : []),
@@ -254,7 +254,7 @@ export function tailLines({ limited, holes, stuck, cures = [] }: ListSummary): r
   ];
 }
 
-/** Sentences that must be read before the answer is believed: it came from a replica, or is in doubt. */
+/** Warns if the data came from a replica or may be unreliable. */
 export function serverWarnings(server: ServerView): readonly string[] {
   const replica = replicaWarning(server);
   return [...(replica === undefined ? [] : [replica]), ...(server.doubts ?? [])];

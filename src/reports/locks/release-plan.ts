@@ -1,24 +1,23 @@
-/** A release plan for people: which server, what would be deleted, every guard, and what to do next. */
+/** Renders a release plan: the server, the deletions, the guards and the next step. */
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang, padCells } from '../../platform/terminal/width.ts';
 
-/** One guard as shown. */
 export interface ShownGuard {
   readonly name: string;
   readonly level: 'hard' | 'soft' | 'info';
   readonly state: 'ok' | 'warn' | 'refused' | 'unknown';
   readonly text: string;
   readonly remedy?: string;
-  /** Does what the remedy says: a line of its own, to be copied whole. */
+  /** A command that applies the remedy. It gets its own line for copying. */
   readonly command?: string;
-  /** Only the operator's word is missing: the remedy completes the command. */
+  /** Only the operator's consent is missing. The remedy completes the command. */
   readonly consent?: true;
 }
 
 export interface ShownPlan {
   readonly lock: string;
   readonly server: string;
-  /** It will be carried out, or would have been: otherwise it is only a plan. */
+  /** Execution was requested, even if a guard refuses it. False for a dry run. */
   readonly executing: boolean;
   readonly holders: string;
   readonly deletes: readonly {
@@ -42,9 +41,9 @@ export interface ShownPlan {
   /** Names and reasons of overridden guards. */
   readonly overrides: ReadonlyMap<string, string>;
   readonly refusedBy: readonly ShownGuard[];
-  /** Width of the terminal; undefined: there is none, and no line is broken. */
+  /** Terminal width. Undefined disables wrapping. */
   readonly columns: number | undefined;
-  /** Command that would execute exactly this plan, with room for each reason that is missing. */
+  /** The command that executes this plan, with a placeholder for each missing reason. */
   readonly next: string;
 }
 
@@ -55,7 +54,7 @@ const stateWords = { ok: 'ok', warn: 'warn', refused: 'REFUSED', unknown: 'UNKNO
 
 const paints = { ok: 'good', warn: 'warn', refused: 'bad', unknown: 'warn' } as const;
 
-/** The plan as lines, without line breaks. */
+/** Returns the plan, one string per line. */
 export function planLines(plan: ShownPlan, paint: Paint): readonly string[] {
   const only = plan.executing ? '' : ' Nothing is changed without --execute.';
   const acts = plan.deletes.map(({ record, condition, writes }) => {
@@ -109,7 +108,7 @@ function guardLine(guard: ShownGuard, plan: ShownPlan, width: number, paint: Pai
 function verdict(plan: ShownPlan, paint: Paint): readonly string[] {
   const { refusedBy, columns } = plan;
   if (refusedBy.length === 0) {
-    // The first line of a plan may have left the screen: the question below says where it acts.
+    // Repeat the server before the prompt, because the first line may have scrolled away.
     if (plan.executing) return hang(paint.good(`Ready to execute on ${plan.server}.`), 2, columns);
     return [`${paint.good('Ready to execute.')} Next:`, `  ${plan.next}`];
   }
@@ -124,7 +123,7 @@ function verdict(plan: ShownPlan, paint: Paint): readonly string[] {
       `  ${plan.next}`,
     ];
   }
-  // While one refuses that nothing overrides, what would help against the others is beside the point.
+  // A guard that cannot be overridden makes the remedies for other guards irrelevant.
   const hard = `Cannot be overridden: ${final.map(({ name }) => name).join(', ')}.`;
   return [
     ...refused,

@@ -1,4 +1,4 @@
-/** One lock in full, for people: a heading, then one labelled block for each question. */
+/** Renders one lock in detail: a heading, then labeled blocks. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { FenceRecord } from '../../domain/lock/fence.ts';
 import type { Holder } from '../../domain/lock/holder.ts';
@@ -33,11 +33,11 @@ export interface ShownHistory {
   readonly complete: Known<string>;
 }
 
-/** What a recording tells of the grant that is there. */
+/** What a recording shows about the current grant. */
 export interface ShownRecording {
-  /** First look that saw this grant, RFC 3339; undefined: no recorder saw it. */
+  /** RFC 3339 time of the first poll that saw this grant, if any did. */
   readonly seenAt: string | undefined;
-  /** Its renewal that came latest in the lease; undefined: none was seen. */
+  /** The renewal with the least TTL left. Undefined if no renewal was seen. */
   readonly lowest:
     | {
         readonly at: string;
@@ -48,9 +48,9 @@ export interface ShownRecording {
         readonly sentence: string;
       }
     | undefined;
-  /** Fences of this lock that fell, came again or jumped. */
+  /** Fencing tokens of this lock that decreased, repeated or jumped. */
   readonly flags: readonly string[];
-  /** From when to when somebody looked. */
+  /** The periods that the recording covers. */
   readonly statements: readonly string[];
 }
 
@@ -60,19 +60,21 @@ export interface ShownLock {
   readonly liveness: Liveness | undefined;
   readonly history: ShownHistory;
   readonly recorded: ShownRecording | undefined;
-  /** Where the owners can be looked at, by the context. */
+  /** The context's owner links. */
   readonly links: readonly FilledLink[];
   readonly releaseCommand: string | undefined;
-  /** So soon that waiting is better than a release, and what waits; undefined: it is not. */
+  /**
+   * Set if the lock expires so soon that waiting is better than a release. `command` waits for it.
+   */
   readonly freesItself: { readonly leftMs: number; readonly command: string } | undefined;
-  /** What cleans its leftovers, where it has some. */
+  /** The command that removes leftover entries, if there are any. */
   readonly cleanCommand: string | undefined;
 }
 
 const labelCells = 11;
 const blockCells = 2 + labelCells;
 
-/** Lines without line breaks, made for a terminal of so many columns; undefined: for no terminal. */
+/** Returns the output, wrapped to `columns` if that is defined. */
 export async function showText(
   shown: ShownLock,
   paint: Paint,
@@ -114,7 +116,7 @@ export async function showText(
   ];
 }
 
-/** What became of the grant while its lease was watched; undefined: it is there. */
+/** Describes how the grant ended during the observation. Undefined if it did not. */
 function endedMeanwhile({
   sample,
 }: ShownLock):
@@ -181,7 +183,7 @@ function copyLease(lease: Lease): string {
   return lease.kind === 'ttl' ? `${formatDuration(lease.ttlMs)} left` : leaseCell(lease);
 }
 
-/** A template comes from a file of the user's: it is escaped as what a server sent is. */
+/** Link templates come from a user file, so they are escaped like server data. */
 function linkLine(link: FilledLink): string {
   const name = stringToText(link.name);
   return 'url' in link
@@ -332,7 +334,7 @@ function nextLines(
 const nameItsLayout =
   'if this record is a lock, specify its convention with --convention ID (see `fencepost conventions`)';
 
-/** A lock whose owner works is not stuck, and the plan is not the first thing to do about it. */
+/** If the holder is alive, the lock is not stuck, so advise waiting before a release. */
 function planning({ recognition }: LockDetail, liveness: Liveness | undefined): readonly string[] {
   const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
   if (!lives && recognition.confidence === 'low' && !recognition.forced) {

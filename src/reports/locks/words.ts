@@ -1,6 +1,6 @@
 /**
- * The words for a lock's facts, the same in every table and text. Four are kept apart: `?` is
- * unknown, `none` is known to be absent, `0` is counted, and `–` means the question does not arise.
+ * Shared wording for lock fields. `?` means unknown, `none` means absent, `0` is an exact count,
+ * and `–` means not applicable.
  */
 import { formatDuration } from '../../domain/duration.ts';
 import type { Fence } from '../../domain/lock/fence.ts';
@@ -23,10 +23,10 @@ const stateWords: Readonly<Record<LockState, string>> = {
   unknown: 'UNKNOWN',
 };
 
-/** Every state by its name in options and JSON. */
+/** The state names used in options and JSON. */
 export const lockStates: readonly string[] = Object.keys(stateWords);
 
-/** Capitals are for states that a person should look at. */
+/** States that need attention are uppercase. */
 export function stateWord(state: LockState): string {
   return stateWords[state];
 }
@@ -54,7 +54,7 @@ function holderWord(holder: Holder, brief: boolean): string {
   return `${token === '' ? '(empty)' : token}${holder.holds > 1 ? ` ×${holder.holds}` : ''}${at}`;
 }
 
-/** A host that the token itself already shows is not said twice. */
+/** Omits the host if the owner token already contains it. */
 function placeSuffix(holder: Holder, place: OwnerPlace): string {
   if (place.host === undefined || holder.owner.includes(place.host)) return '';
   return ` @${place.host}`;
@@ -86,7 +86,7 @@ export function heldForWord(lock: LockSnapshot): string {
   return isNobody(lock) ? notApplicable : knownWord(lock.heldForMs, formatDuration);
 }
 
-/** When the lease ends as it stands, by the clock that `nowMs` is of. */
+/** When the lease expires unless renewed, on the clock of `nowMs`. */
 export function untilWord(lock: LockSnapshot, nowMs: number): string {
   const word = leaseWord(lock);
   return lock.lease.kind === 'ttl' && word !== notApplicable
@@ -96,7 +96,7 @@ export function untilWord(lock: LockSnapshot, nowMs: number): string {
       : word;
 }
 
-/** Since when it is held; `≤` marks the latest time it can be. */
+/** When the lock was acquired. `≤` marks an upper bound. */
 export function sinceWord(lock: LockSnapshot, nowMs: number): string {
   const { heldForMs } = lock;
   if (isNobody(lock)) return notApplicable;
@@ -129,7 +129,7 @@ export function fenceWord(fence: Fence): string {
   return fence.kind === 'none' ? 'none' : fence.token.toString();
 }
 
-/** `60s left of 2m`, as far as known. */
+/** For example, `60s left of 2m`. */
 export function leaseSentence(lease: Lease): string {
   switch (lease.kind) {
     case 'ttl': {

@@ -28,7 +28,7 @@ import {
   verdictText,
 } from './words.ts';
 
-/** The picture of an execution, by its folder; undefined where its history is gone. */
+/** Returns the picture of an execution, or undefined if its history is missing. */
 export type PictureOf = (execution: ExecutionReport) => RunPicture | undefined;
 
 export function renderHtml(report: RunReport, pictureOf: PictureOf): string {
@@ -40,7 +40,7 @@ export function renderHtml(report: RunReport, pictureOf: PictureOf): string {
   ]);
 }
 
-/** Matrices first, to find one's way. One of a single column would say what its cell says below. */
+/** Matrices come first as an overview. A single-column matrix is redundant and is omitted. */
 function sections(report: RunReport, pictureOf: PictureOf): readonly string[] {
   const columns = [...byScenario(report).values()].filter((cells) => cells.length > 1);
   const cells = report.cells.map((cell) => cellHtml(cell, report, pictureOf));
@@ -81,7 +81,7 @@ function otherProblems(report: RunReport, shown: InvariantReport | undefined): s
   return `<div class="first">${element('strong', shown === undefined ? 'Problems' : 'Other problems')}<ul>${items}</ul></div>`;
 }
 
-/** Which column survives which scenario, and what cannot be had where. */
+/** The results by scenario and column, and the combinations that do not apply. */
 function overview(report: RunReport): string {
   const table = survivalTable(report);
   const left = notApplicableLines(report);

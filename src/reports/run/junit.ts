@@ -1,6 +1,7 @@
 /**
- * A run as JUnit XML: one suite a cell, one case an invariant, fault and control. What is not proven
- * is an error, so that no CI reads it as a pass; what cannot be had on a column is a skipped case.
+ * Renders a run as JUnit XML: one suite per cell, and one case per invariant, fault and control.
+ * Unproven results are errors, so that CI does not pass them. Inapplicable scenarios are skipped
+ * cases.
  */
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { escapeXml } from '../../platform/terminal/escape.ts';
@@ -124,7 +125,7 @@ function controlCase(control: CellReport['controls'][number]): Case {
   return { name, problem: { kind: 'error', message: controlText(control), text: control.note } };
 }
 
-/** What the cases above do not say, in one more. */
+/** One extra case for the cell's remaining problems. */
 function evidenceCases({ problems, outcome }: CellReport): readonly Case[] {
   const name = 'evidence';
   if (outcome === 'passed' || problems.length === 0) return [{ name, problem: undefined }];

@@ -1,8 +1,8 @@
-/** The plan of a run for people: what `run --dry-run` prints. */
+/** Renders the plan that `run --dry-run` prints. */
 import { printable } from '../../platform/terminal/escape.ts';
 import { padCells } from '../../platform/terminal/width.ts';
 
-/** What a plan shows; the plan itself is made by the runner. */
+/** The displayed fields of the runner's plan. */
 export interface PlanView {
   readonly seed: string;
   readonly hash: string;

@@ -1,9 +1,8 @@
-/** The list of scenarios for people: a block each. */
+/** Renders the list of scenarios, one block each. */
 import { formatDuration } from '../../domain/duration.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import { hang } from '../../platform/terminal/width.ts';
 
-/** One scenario as it is listed. */
 export interface ScenarioView {
   readonly name: string;
   readonly title: string;

@@ -1,4 +1,4 @@
-/** A finished run on a terminal: timeline, table of verdicts, and what is missing for a pass. */
+/** Renders a finished run for a terminal: timeline, verdicts and problems. */
 import { stripVTControlCharacters } from 'node:util';
 import type {
   CellReport,
@@ -29,7 +29,7 @@ import {
 } from './words.ts';
 import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
 
-/** Every line of the report, without line breaks. */
+/** Returns the report, one string per line. */
 export function renderRun(report: RunReport, paint: Paint, columns?: number): readonly string[] {
   const lines: string[] = [];
   for (const cells of byScenario(report).values())
@@ -53,7 +53,7 @@ function continuationIndent(line: string): number {
   return lead === undefined ? 4 : displayWidth(lead);
 }
 
-/** Notes may quote servers, workers and libraries: made harmless, on one line. */
+/** Notes may quote servers, workers and libraries, so escape them and join their lines. */
 function clean(text: string): string {
   return printable(text).replaceAll('\n', ' ');
 }
@@ -106,7 +106,7 @@ function resultText({ tone, result: raw }: TimelineEntry, paint: Paint): string 
   }
 }
 
-/** Why the scenario expects something else than `held`. */
+/** Explains each expected verdict other than `held`. */
 function reasonLines({ main }: CellReport, paint: Paint): readonly string[] {
   return (main?.invariants ?? []).flatMap((one) =>
     one.because === undefined
@@ -115,7 +115,7 @@ function reasonLines({ main }: CellReport, paint: Paint): readonly string[] {
   );
 }
 
-/** Which column survives which scenario. */
+/** The results by scenario and column. */
 function overviewLines(report: RunReport, paint: Paint): readonly string[] {
   const table = survivalTable(report);
   if (table === undefined) return [];
@@ -207,7 +207,7 @@ function shortfallRow(cells: readonly CellReport[]): readonly Row[] {
   return [{ title: 'too few replicas confirmed (WAIT)', cells: row }];
 }
 
-/** Witness of each violation, and everything that stands between a cell and a pass. */
+/** The witness of each violation, and every other reason why a cell did not pass. */
 function problemLines(report: RunReport, paint: Paint): readonly string[] {
   return notPassed(report).flatMap((cell) => [
     paint.heading(cellName(cell, report)),

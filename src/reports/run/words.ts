@@ -1,4 +1,4 @@
-/** The words in which runs are told, the same on the terminal, in Markdown and in JUnit. */
+/** The wording that all formats of a run report share. */
 import type {
   CellReport,
   ControlReport,
@@ -46,17 +46,17 @@ export function controlTone({ result }: ControlReport): Tone {
   return result === 'went-red' || result === 'prevented' ? 'good' : 'bad';
 }
 
-/** `paused-holder-resumes on redis`, with the round where there are several, and the seed it had alone. */
+/**
+ * `paused-holder-resumes on redis`, plus the round if there are several, and the cell's own seed if
+ * any.
+ */
 export function cellName(cell: CellReport, report: RunReport): string {
   const rounds = report.cells.some(({ round }) => round > 1);
   const seed = cell.seed === undefined ? '' : `, seed ${cell.seed}`;
   return `${cell.scenario} on ${cell.column}${rounds ? `, round ${cell.round}` : ''}${seed}`;
 }
 
-/**
- * What became of a scenario on a column, in a word: `survives`; `breaks, as expected` where an
- * invariant was expected to be violated and was; else the outcome.
- */
+/** `survives` or `breaks, as expected` for a passed cell. Otherwise, the outcome. */
 export function survivalText(cell: CellReport): string {
   if (cell.outcome !== 'passed') return cell.outcome;
   return hasViolation(cell) ? 'breaks, as expected' : 'survives';
@@ -77,11 +77,11 @@ export const notApplicableWord = 'n/a';
 
 export interface SurvivalRow {
   readonly scenario: string;
-  /** One for each column; a scenario that ran in several rounds tells the worst. */
+  /** One per column. With several rounds, it shows the worst result. */
   readonly cells: readonly { readonly text: string; readonly tone: Tone }[];
 }
 
-/** Which column survives which scenario; undefined when there is only one scenario. */
+/** The results by scenario and column. Undefined if there is only one scenario. */
 export function survivalTable(
   report: RunReport,
 ): { readonly columns: readonly string[]; readonly rows: readonly SurvivalRow[] } | undefined {
@@ -110,7 +110,7 @@ function survivalCell(
   return { text: survivalText(worst), tone: survivalTone(worst) };
 }
 
-/** `primary-lost on etcd: why it cannot be had there`, for each. */
+/** One line per inapplicable cell, such as `primary-lost on etcd: REASON`. */
 export function notApplicableLines({ notApplicable }: RunReport): readonly string[] {
   return notApplicable.map(({ scenario, column, reason }) => `${scenario} on ${column}: ${reason}`);
 }
@@ -144,19 +144,18 @@ function outcomeText(report: RunReport): string {
   }
 }
 
-/** Columns or rounds that did not pass, and whose story must be told. */
 export function notPassed(report: RunReport): readonly CellReport[] {
   return report.cells.filter(({ outcome }) => outcome !== 'passed');
 }
 
-/** Invariants of a cell that came out otherwise than expected. */
+/** The invariants of a cell that have an unexpected verdict. */
 export function unexpected(cell: CellReport): readonly InvariantReport[] {
   return (cell.main?.invariants ?? []).filter(
     ({ reportOnly, verdict, expected }) => !reportOnly && verdict !== expected,
   );
 }
 
-/** Cells of one scenario, in the order of the run. */
+/** Groups cells by scenario, in run order. */
 export function byScenario(report: RunReport): ReadonlyMap<string, readonly CellReport[]> {
   const groups = new Map<string, CellReport[]>();
   for (const cell of report.cells) {
@@ -167,7 +166,10 @@ export function byScenario(report: RunReport): ReadonlyMap<string, readonly Cell
   return groups;
 }
 
-/** How often too few replicas confirmed, in the scenario and its controls; undefined: none need. */
+/**
+ * Counts the operations that too few replicas confirmed, including in controls. Undefined if no
+ * confirmation is required.
+ */
 export function shortfallText({ main, controls }: CellReport): string | undefined {
   const counts = [main, ...controls.map(({ arm: execution }) => execution)].flatMap(
     (execution) => execution?.shortfalls ?? [],

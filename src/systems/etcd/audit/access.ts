@@ -1,4 +1,4 @@
-/** Checks of who can reach the cluster, and of what its users may do. */
+/** Checks of cluster access and user permissions. */
 import { valueOf } from '../../../domain/known.ts';
 import { judgeDeclaredFences } from '../../../audit/declared.ts';
 import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';

@@ -1,12 +1,12 @@
 /**
- * What an audit reads of an etcd cluster: the status of every member that the target names, its metrics,
- * and what the cluster reports about its leases and users. What was refused is unknown.
+ * The facts that an audit reads from etcd: the status and metrics of each target member, and the
+ * cluster's leases and users. A denied read leaves its fact unknown.
  */
 import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 
-/** One member as the cluster lists it. */
+/** An entry of the member list. */
 export interface EtcdPeer {
   readonly name: Text;
   /** Hex, as etcd's own tools print it. */
@@ -14,10 +14,10 @@ export interface EtcdPeer {
   readonly learner: boolean;
 }
 
-/** A member's own view. */
+/** The status that a member reports. */
 export interface EtcdStatus {
   readonly version: Text;
-  /** Hex; undefined when it sees none. */
+  /** Hex. Undefined if the member sees no leader. */
   readonly leader: string | undefined;
   readonly dbSizeBytes: number;
   /** Raft entries that are committed, but not yet applied. */
@@ -38,14 +38,14 @@ export type EtcdCheck = Check<EtcdFacts>;
 
 export interface EtcdFacts extends CommonFacts {
   readonly kind: 'etcd';
-  /** Whether our own connection is encrypted, and whether we showed a certificate. */
+  /** Whether the audit's connection uses TLS, and a client certificate. */
   readonly encrypted: boolean;
   readonly certificate: boolean;
   readonly peers: Known<readonly EtcdPeer[]>;
   readonly members: readonly EtcdMemberFacts[];
-  /** Names of the alarms that are raised, each with its member. */
+  /** The active alarms, each with its member. */
   readonly alarms: Known<readonly string[]>;
-  /** Whether a request without a user is answered. */
+  /** Whether unauthenticated requests succeed. */
   readonly openToAll: Known<boolean>;
   /** Keys on the leases of the sampled locks, by lease id in hex. */
   readonly leaseKeys: Known<ReadonlyMap<Text, readonly Text[]>>;

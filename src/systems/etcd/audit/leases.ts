@@ -1,4 +1,4 @@
-/** Checks of the locks and of the leases that they hang on. */
+/** Checks of locks and their leases. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
@@ -25,7 +25,7 @@ const [minLease, maxLease] = [
   { name: 'minLease', unit: 'duration', value: 5000, about: 'minimum lease length' },
   { name: 'maxLease', unit: 'duration', value: 300_000, about: 'maximum lease length' },
 ] as const satisfies readonly Threshold[];
-/** What etcd's own clients grant when nobody says how long. */
+/** The default lease TTL of the official etcd clients. */
 const defaultMs = 60_000;
 
 export const leaseLength: EtcdCheck = {
@@ -51,7 +51,7 @@ function lengthFault(lease: Lease, limits: Limits): string | undefined {
   if (grantedMs === undefined) return undefined;
   if (grantedMs < shortestMs || grantedMs > longestMs)
     return `granted ${formatDuration(grantedMs)}`;
-  // Clients renew every third of a lease: one that has lost two thirds is not kept alive.
+  // Clients renew every third of the TTL, so a lease with under a third left is not being renewed.
   if (grantedMs === defaultMs && lease.ttlMs < grantedMs / 3) {
     return `the default of ${formatDuration(grantedMs)}, not renewed for ${formatDuration(grantedMs - lease.ttlMs)}`;
   }

@@ -85,7 +85,8 @@ export const leaderChanges: EtcdCheck = {
       readings,
       (text) => {
         const [changes = 0, seconds = 0] = text.split(' in ').map(parseFloat);
-        // Of less than an hour nothing is made an hour's rate: an election at the start is none.
+        // Do not extrapolate from less than an hour, or the initial election would inflate the
+        // rate.
         const perHour = changes / Math.max(1, seconds / 3600);
         return perHour > maxChangesPerHour
           ? `${changes} in the ${formatDuration(seconds * 1000)} since its start`
@@ -137,7 +138,7 @@ export const leaseLists: EtcdCheck = {
   why: 'if only some members have a lease, revoking or renewing it fails on the others',
   fix: 'upgrade, then restart the inconsistent member: 3.5.0 to 3.5.2 and some older versions lose leases on restart',
   judge: ({ server }) => {
-    // A target may name members of two clusters: the list is that of whichever answered.
+    // A target may mix two clusters, and the member list covers only the one that replied.
     const alone = server.peers.kind !== 'unknown' && server.peers.value.length === 1;
     if (alone && server.members.length === 1) {
       return notApplicable('there is one member');
@@ -160,7 +161,10 @@ export const leaseLists: EtcdCheck = {
   },
 };
 
-/** Ids that some member had in both polls and some other in neither: leases come and go meanwhile. */
+/**
+ * Lease IDs that one member had in both polls and another in neither. Two polls filter out leases
+ * that were just granted or revoked.
+ */
 function ghosts(members: readonly (readonly (readonly string[])[])[]): readonly string[] {
   const lasting = members.map((polls) => polls.map((poll) => new Set(poll)));
   const all = new Set(members.flat(2));

@@ -32,7 +32,7 @@ export async function readAccount(
   };
 }
 
-/** Closes the link afterwards. */
+/** Closes the connection afterward. */
 async function mayRead(connection: EtcdConnection, signal: AbortSignal): Promise<Known<boolean>> {
   const key = Buffer.from(probeName);
   try {

@@ -1,4 +1,6 @@
-/** What an application's account may do with its locks, by the roles that it has: nothing is run. */
+/**
+ * Derives an application user's lock permissions from its roles, without running lock operations.
+ */
 import type { IPermission } from 'etcd3';
 import type { EtcdConnection } from '../client/connection.ts';
 import {
@@ -14,13 +16,13 @@ import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
 import { readIdentity } from '../backend/identity.ts';
 import { covers, everyKey, keyRange, prefixRange, type KeyRange } from '../client/key-range.ts';
 
-/** What a user may do: all, or some ranges of keys. */
+/** A user has either the root role or permissions on key ranges. */
 interface Rights {
   readonly root: boolean;
   readonly permissions: readonly IPermission[];
 }
 
-/** Tried on the sampled locks. Refused, or without such a user, it is unknown. */
+/** Checks the sampled locks. Returns unknown if access is denied or the user does not exist. */
 export async function readApplication(
   connection: EtcdConnection,
   user: Text,
@@ -65,7 +67,7 @@ async function readRights(
         `run the audit with the root role, or as ${user}`,
       );
     }
-    // The words in which etcd says that there is no user of that name.
+    // etcd's error for an unknown user maps to this code.
     if (error.code !== 'password-needed') throw error;
     return unknown(`there is no user ${user}`, '`etcdctl user list` lists the users');
   }
@@ -83,7 +85,7 @@ export function writes({ permType }: IPermission): boolean {
   return permType !== 'Read';
 }
 
-/** By one permission or by all of them together. */
+/** Whether the permissions together allow writing every key. */
 export function writesAll(permissions: readonly IPermission[]): boolean {
   return covers(permissions.filter(writes).map(rangeOf), everyKey);
 }
@@ -94,8 +96,8 @@ function harmOf(user: Text, { root, permissions }: Rights): readonly string[] {
 }
 
 /**
- * Taking compares and reads the keys of the lock before it puts its own; releasing deletes that one. A
- * keepalive is refused to nobody.
+ * Acquiring reads the lock's keys and puts one. Releasing deletes that key. Keepalives need no
+ * permission.
  */
 function tryLock(
   { ref, identity }: LockSnapshot,

@@ -1,4 +1,4 @@
-/** Reads what an audit judges of an etcd cluster: cheap reads of every member named, and nothing else. */
+/** Collects the audit facts of an etcd cluster, using only cheap reads of the target's members. */
 import type { Call } from '../client/member.ts';
 import type { EtcdConnection, MemberAnswer } from '../client/connection.ts';
 import { readMetrics } from '../client/metrics.ts';
@@ -21,7 +21,10 @@ const maxLeases = 100;
 /** The interval between two polls of the lease lists, which lag behind the leader. */
 const secondPollMs = 500;
 
-/** @throws {TargetError} unreachable; what was refused only leaves its fact unknown */
+/**
+ * A denied read leaves its fact unknown.
+ * @throws {TargetError} `unreachable`
+ */
 export async function readAuditFacts(
   backend: EtcdBackend,
   { locks, signal, user }: FactRequest,
@@ -102,7 +105,7 @@ function statusOf(answer: MemberAnswer | undefined): Known<EtcdStatus> {
 
 type LeaseList = Known<readonly string[]>;
 
-/** Of every member, from its own memory. */
+/** Returns each member's local lease list. */
 async function leaseLists(
   connection: EtcdConnection,
   signal: AbortSignal,
@@ -141,7 +144,7 @@ async function readLeaseKeys(
   for (const id of sampled) {
     const state = states.get(BigInt(`0x${id}`));
     if (state?.kind === 'living' && state.keys !== undefined) keys.set(id, state.keys);
-    // One that has ended meanwhile has no keys any more.
+    // A lease that has ended has no keys, so it is not a gap.
     else if (state?.kind !== 'gone') unreported += 1;
   }
   const gaps = unreported + ids.length - sampled.length;

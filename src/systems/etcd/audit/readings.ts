@@ -1,9 +1,9 @@
-/** What the members of an etcd cluster said, as readings. */
+/** Converts the replies of etcd members to audit readings. */
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
 import { known, mapKnown, unknown, type Known } from '../../../domain/known.ts';
 import type { Reading } from '../../../audit/readings.ts';
 
-/** One reading a member: a part of its status. */
+/** One reading per member, from its status. */
 export function statuses(
   { members }: EtcdFacts,
   words: (status: EtcdStatus) => string,
@@ -14,7 +14,7 @@ export function statuses(
   }));
 }
 
-/** One reading a member, made of its metrics; undefined where they do not say. */
+/** One reading per member, from its metrics. `words` returns undefined if a metric is missing. */
 export function metrics(
   { members }: EtcdFacts,
   name: string,
@@ -36,7 +36,7 @@ function reported(
   return text === undefined ? unknown(`/metrics has no ${name}`) : known(text);
 }
 
-/** Unknown while the cluster has members that the target does not name: they were not queried. */
+/** Returns an unknown reading if the target omits some members, because they were not queried. */
 export function everyMember({ peers, members }: EtcdFacts): readonly Reading[] {
   const command = 'member list';
   if (peers.kind === 'unknown') return [{ command, answer: peers }];

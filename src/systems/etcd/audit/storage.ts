@@ -1,4 +1,4 @@
-/** Checks of what keeps the writes of locks waiting, or refuses them: disk, quota, alarms. */
+/** Checks of conditions that delay or block lock writes: disk latency, quota and alarms. */
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit } from '../../../audit/check.ts';
 import { judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
@@ -65,7 +65,7 @@ function percentile99Ms(values: ReadonlyMap<string, number>, name: string): numb
     }
     [below, belowCount] = [bound, count];
   }
-  // Beyond the last bound: at least that.
+  // The percentile is above the last finite bucket, so return that lower bound.
   return Math.round(below * 1000);
 }
 

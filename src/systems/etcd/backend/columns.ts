@@ -1,4 +1,4 @@
-/** What the columns of `ls` are read from on etcd. */
+/** The meaning of the `ls` columns on etcd. */
 import type { ColumnMeanings } from '../../../domain/lock/column-meanings.ts';
 
 export const etcdColumns: ColumnMeanings = {

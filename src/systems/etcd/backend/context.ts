@@ -1,4 +1,4 @@
-/** What every operation on etcd locks works with. */
+/** The shared dependencies of etcd lock operations. */
 import type { EtcdConnection } from '../client/connection.ts';
 import type { EtcdConventions } from './recognise.ts';
 

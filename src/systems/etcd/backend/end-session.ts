@@ -1,7 +1,7 @@
 /**
- * Ends the owner's lease after a release. It cannot be made conditional: between the last read and
- * the revocation the session may have put another lock on its lease. A watch that begins right
- * after the releasing transaction tells every key that fell, and whether one of them was newer.
+ * Revokes the owner's lease after a release. A revocation cannot be conditional, so the session may
+ * attach another lock after the last read. A watch from the release revision shows which keys were
+ * deleted, and whether any was newer than the release.
  */
 import { FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../domain/known.ts';
@@ -17,14 +17,17 @@ import { readKey } from './range.ts';
 export interface ReleasedGrant {
   readonly grant: StoredGrant;
   readonly released: ReleaseResult;
-  /** Of the transaction that released it. */
+  /** The revision of the release transaction. */
   readonly revision: bigint;
   readonly timeoutMs: number;
 }
 
 interface Fallen {
   readonly key: Text;
-  /** Created after the release: it was no part of what the operator saw. Undefined: not known. */
+  /**
+   * Whether the key was created after the release, so the operator never saw it. Undefined if
+   * unknown.
+   */
   readonly newer: boolean | undefined;
 }
 
@@ -34,8 +37,8 @@ function unabortable(): AbortSignal {
 }
 
 /**
- * @returns `released`, `foreign-removed`, or `unknown` when the lock was released and what fell with
- *   the session could not be seen in full; each with what became of the session
+ * @returns `released`, `foreign-removed`, or `unknown` if the keys deleted with the lease could not
+ * all be determined. Each includes the state of the session.
  */
 export async function endSession(
   connection: EtcdConnection,
@@ -104,7 +107,7 @@ async function readFallen(
   return fallen;
 }
 
-/** Every key where the account may; else those beside the lock, which the answer then says. */
+/** Watches all keys if permitted. Otherwise watches the lock's prefix and reports the gap. */
 async function watchAfter(
   connection: EtcdConnection,
   of: ReleasedGrant,
@@ -124,11 +127,11 @@ async function tryWatch(
   const request = { ...range, startRevision: revision + 1n, previous: true };
   const watch = await openWatch(connection, request, unabortable());
   try {
-    // The first message says that it stands: only then may anything be revoked.
+    // The watch must be confirmed before anything is revoked.
     if ((await watch.next(timeoutMs))?.kind === 'created') return watch;
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
-    // Refused or broken: the caller takes a narrower watch, or leaves the session alone.
+    // The caller tries a narrower watch, or skips the revocation.
   }
   watch.close();
   return undefined;
@@ -160,7 +163,7 @@ async function revoke(
   }
 }
 
-/** A deletion whose key's past is compacted already does not report on which lease it was. */
+/** If the previous value was compacted, a delete event does not include the lease. */
 function toFallen(event: KeyEvent, { grant, revision }: ReleasedGrant): readonly Fallen[] {
   const { prev_kv: before } = event;
   if (event.type !== 'Delete') return [];

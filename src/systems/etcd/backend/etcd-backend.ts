@@ -1,4 +1,4 @@
-/** The etcd adapter: one cluster, any of its members. Wires the parts of this folder. */
+/** The etcd backend for one cluster. Assembles the modules in this folder. */
 import { UsageError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { EtcdConnection } from '../client/connection.ts';
@@ -24,7 +24,10 @@ export interface EtcdBackend extends Backend {
   readonly options: BackendOptions;
 }
 
-/** Opens nothing yet: the first request connects. @throws {UsageError} on a path or a bad TLS file */
+/**
+ * Connects lazily, on the first request.
+ * @throws {UsageError} if the URL has a path or a TLS file is invalid
+ */
 export function openEtcdBackend(target: Target, options: BackendOptions): Promise<EtcdBackend> {
   if (target.path !== '') {
     throw new UsageError(`"${displayTarget(target)}" has a path`, {

@@ -1,7 +1,7 @@
 /**
- * A floor for the fence: a key beside the lock with the smallest token that a resource may still
- * accept. It is raised above the token of the released grant in the very transaction that releases,
- * and it is compared there too, so that it never goes down and never overwrites what is no floor.
+ * A fence floor is a key that stores the smallest fencing token that a resource may accept. The
+ * release transaction raises it above the released grant's token. It also compares the key, so that
+ * the floor never decreases and never overwrites other data.
  */
 import type { ITxnRequest } from 'etcd3';
 import type { FencingToken } from '../../../domain/lock/fence.ts';
@@ -12,14 +12,14 @@ import { queueOf } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';
 import { readKey } from './range.ts';
 
-/** What a floor adds to the transaction. */
+/** The operations that a floor adds to the transaction. */
 export interface FloorStep {
   readonly record: Text;
   readonly compare: NonNullable<ITxnRequest['compare']>;
   readonly success: NonNullable<ITxnRequest['success']>;
-  /** Undefined: it is high enough already. */
+  /** Undefined if the floor is already high enough. */
   readonly raisedTo: FencingToken | undefined;
-  /** For the reply, one phrase. */
+  /** A phrase for the reply. */
   readonly words: string;
 }
 
@@ -29,17 +29,17 @@ export interface NoFloor {
   readonly remedy: string;
 }
 
-/** Whoever waits has a greater create revision than the holder: it stays above the floor. */
+/** Waiters have greater create revisions than the holder, so their tokens remain valid. */
 function floorOver(grant: StoredGrant): FencingToken {
   return grant.createRevision + 1n;
 }
 
-/** What is known without reading the server. */
+/** Previews the floor without querying the server. */
 export function previewFloor(grant: StoredGrant, record: Text): FloorPreview {
   return misplaced(grant, record) ?? { can: true, record, atLeast: floorOver(grant) };
 }
 
-/** Under a lock's prefix a key is a contender: Go's mutex would wait for it for ever. */
+/** Rejects a key under a lock's prefix, because Go's mutex would wait for it forever. */
 function misplaced({ name, key }: StoredGrant, record: Text): NoFloor | undefined {
   const queue = queueOf({ key: record, lease: 0n });
   const own = record === name || record === key || record.startsWith(`${name}/`);
@@ -50,7 +50,10 @@ function misplaced({ name, key }: StoredGrant, record: Text): NoFloor | undefine
   );
 }
 
-/** Reads the current fence floor. @throws {FencepostError} when it cannot be read: nothing was sent */
+/**
+ * Reads the current fence floor.
+ * @throws {FencepostError} if the read fails; nothing was written
+ */
 export async function planFloor(
   connection: EtcdConnection,
   grant: StoredGrant,

@@ -12,7 +12,7 @@ import { explainRefusal } from './refusal.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
-/** A record and the layout it is read in; `recognised` undefined: nobody's lock. */
+/** A record and its convention. `recognised` is undefined if no convention matches. */
 export interface Found extends ReplyHeader {
   readonly record: EtcdRecord;
   readonly recognised: Recognised | undefined;
@@ -44,7 +44,7 @@ export async function findLock(
   return chosen && { ...seen.answer, ...chosen, notes };
 }
 
-/** The lock that was meant when the name is the key of one of its contenders. */
+/** If the name is a contender's key, returns the name of its lock. */
 function queueOfContender(
   { key, queue }: Seen,
   forced: EtcdConvention | undefined,
@@ -64,11 +64,11 @@ interface Seen {
   readonly answer: ReplyHeader;
   readonly key: EtcdKey | undefined;
   readonly queue: readonly EtcdKey[];
-  /** The place that this account may not read, if there is one. */
+  /** The location that this account cannot read, if any. */
   readonly hidden: string | undefined;
 }
 
-/** Both places where a lock of this name can be, at one revision. */
+/** Reads both possible locations of the lock at one revision. */
 async function readCandidates(
   connection: EtcdConnection,
   name: Text,
@@ -116,7 +116,7 @@ async function answerBesides(
   return (await connection.read(statusCall, { signal })).answer;
 }
 
-/** The keys that stand in the queue `name`. Other keys may lie under the same prefix. */
+/** Reads the keys of the queue `name`, ignoring other keys under its prefix. */
 async function readQueue(
   connection: EtcdConnection,
   name: Text,
@@ -136,7 +136,7 @@ function toRecord(name: Text, keys: readonly EtcdKey[]): EtcdRecord {
   return { system: 'etcd', name, keys };
 }
 
-/** The surer of the two; a queue that only looks like one gives way to a key. */
+/** Chooses the record with the higher confidence. The queue wins a tie. */
 function choose({ single, queued }: Places, conventions: EtcdConventions): Chosen | undefined {
   const [first, second] = [queued, single].flatMap((record) =>
     record === undefined

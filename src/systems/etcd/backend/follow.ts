@@ -17,7 +17,7 @@ const maxPerSecond = 100;
 const inFlight = 16;
 /** The server confirms or refuses a watch immediately. */
 const openedMs = 2000;
-/** A watch may be silent for as long as it likes; this is only how long one wait is. */
+/** The length of one wait. An idle watch is not an error. */
 const waitMs = 60_000;
 
 export function followLocks(context: EtcdContext, query: LockQuery): LockFollower {
@@ -35,7 +35,7 @@ export function followLocks(context: EtcdContext, query: LockQuery): LockFollowe
   };
 }
 
-/** Undefined: this account may not watch the range. */
+/** Returns undefined if this account cannot watch the range. */
 async function open(
   connection: EtcdConnection,
   range: KeyRange,
@@ -70,7 +70,7 @@ async function pump(
       for (const ref of message.events.flatMap(locksOf)) on.touched(ref);
     }
   } catch {
-    // Why it ended does not matter: a full listing follows, and says what is wrong with the target.
+    // Ignore the cause. The full listing that follows reports any problem with the target.
     if (!signal.aborted) on.lost();
   } finally {
     watch.close();

@@ -1,7 +1,7 @@
 /**
- * Sorts a stream of keys into records: the keys of one queue together, every other key by itself.
- * Keys come in the order of their names, so a queue is complete once a key comes that does not
- * begin with its prefix; only queues that enclose the present key are open at any time.
+ * Groups a sorted stream of keys into records: one per queue, and one per other key. A queue is
+ * complete at the first key outside its prefix, so only queues that enclose the current key are
+ * open.
  */
 import type { Text } from '../../../domain/text.ts';
 import { queueOf } from '../conventions/queue.ts';
@@ -13,7 +13,7 @@ interface OpenQueue {
 }
 
 export class Grouper {
-  /** Each encloses the next. */
+  /** Outermost first. */
   #open: OpenQueue[] = [];
 
   /** Takes the next key; returns the records that are complete. */

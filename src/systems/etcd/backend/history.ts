@@ -1,7 +1,7 @@
 /**
- * Past holders of a lock, replayed from the revisions that the cluster still keeps. A deletion
- * carries no reason: whether a key was deleted or went with its lease is shown only by a lease that
- * is still alive. Compaction ends what can be replayed, also while it is being read.
+ * Reconstructs a lock's past holders from the retained revisions. A delete event has no cause, so
+ * only a live lease proves that the deletion was explicit. Compaction limits the history, and can
+ * occur during the replay.
  */
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { FencepostError } from '../../../domain/errors.ts';
@@ -21,7 +21,7 @@ import { Replay, type PastHold } from './replay.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
-/** Holds whose leases are requested together. */
+/** The number of holds whose leases are queried together. */
 const batchSize = 64;
 
 export function lockHistory(context: EtcdContext, ref: LockRef, signal: AbortSignal): LockHistory {
@@ -91,7 +91,7 @@ class HistoryReader {
     }
   }
 
-  /** Undefined: compacted again, before it could be read. */
+  /** Returns undefined if another compaction removed the revision. */
   async #base(range: KeyRange, revision: bigint): Promise<EtcdKey[] | undefined> {
     try {
       const keys = [];

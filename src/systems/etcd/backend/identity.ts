@@ -1,6 +1,6 @@
 /**
- * The identity of a grant on etcd: cluster, key, the two revisions and the lease. A key that was
- * deleted and created again, put anew, or moved to another lease differs in one of them.
+ * Identifies an etcd grant by cluster, key, create revision, mod revision and lease. Recreating the
+ * key, rewriting it or changing its lease changes the identity.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
@@ -25,7 +25,7 @@ const stored = z.object({
 export interface StoredGrant {
   readonly clusterId: string;
   readonly convention: ConventionId;
-  /** The lock. */
+  /** The lock name. */
   readonly name: Text;
   /** The holder's key. */
   readonly key: Text;
@@ -34,7 +34,7 @@ export interface StoredGrant {
   readonly lease: bigint;
 }
 
-/** Whether this key is still exactly the grant. */
+/** Whether the key still matches the grant exactly. */
 export function isGrant(grant: StoredGrant, key: EtcdKey): boolean {
   return (
     key.key === grant.key &&
@@ -45,8 +45,8 @@ export function isGrant(grant: StoredGrant, key: EtcdKey): boolean {
 }
 
 /**
- * A grant whose identity is made when first requested: most rows of a long listing are never
- * released. (A getter on each snapshot would give each a hidden class of its own.)
+ * Computes the identity lazily, because most listed locks are never released. A getter on each
+ * snapshot would give each its own hidden class.
  */
 class EtcdIdentity implements LockIdentity {
   readonly #make: () => LockIdentity;
@@ -64,13 +64,13 @@ class EtcdIdentity implements LockIdentity {
     return (this.#made ??= this.#make()).record;
   }
 
-  /** Accessors of a class are left out by JSON otherwise. */
+  /** JSON.stringify would otherwise omit the accessors. */
   toJSON(): LockIdentity {
     return { expect: this.expect, record: this.record };
   }
 }
 
-/** The grant, and the token `e1.CREATE.MOD.` with 32 bits over all of it. */
+/** The `expect` token is `e1.CREATE.MOD.HASH`, with a 32-bit hash of the grant. */
 export function toIdentity(
   clusterId: string,
   convention: ConventionId,
@@ -108,7 +108,7 @@ function brand(json: string): IdentityRecord {
   return json as IdentityRecord;
 }
 
-/** @throws {InternalError} when it is not one of ours */
+/** @throws {InternalError} if the identity belongs to another backend */
 export function readIdentity(identity: IdentityRecord): StoredGrant {
   const parsed = stored.safeParse(parseJson(identity));
   if (parsed.success) return parsed.data;
@@ -123,7 +123,7 @@ function parseJson(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    // Not JSON at all: the schema refuses it with the proper error.
+    // The caller's schema check reports the error.
     return undefined;
   }
 }

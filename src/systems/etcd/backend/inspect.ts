@@ -1,4 +1,4 @@
-/** One lock in full: its record, every lease in its queue, and what points to a living owner. */
+/** Inspects one lock: its record, the leases in its queue, and evidence of owner liveness. */
 import type {
   LockDetail,
   LockNote,
@@ -53,12 +53,12 @@ function ownerNotes({ record, recognised }: Found): readonly LockNote[] {
     : [];
 }
 
-/** A spread reads the lazy identity; here somebody will want it. */
+/** Copies the snapshot into a plain object. */
 function withoutGetters(snapshot: LockSnapshot): LockSnapshot {
   return { ...snapshot };
 }
 
-/** Go's mutex waits for every older key under its prefix, whatever it is. */
+/** Go's mutex waits for every older key under its prefix, even an unrelated one. */
 async function olderKeyNotes(
   connection: EtcdConnection,
   { record, recognised, revision }: Found,

@@ -1,4 +1,4 @@
-/** Requests the remaining and the granted time of leases, a few at a time. */
+/** Queries the remaining and granted TTL of leases, with limited concurrency. */
 import pLimit from 'p-limit';
 import { FencepostError } from '../../../domain/errors.ts';
 import { unknown, known, type Known } from '../../../domain/known.ts';
@@ -9,14 +9,14 @@ import type { EtcdConnection } from '../client/connection.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import type { EtcdRecord } from '../conventions/types.ts';
 
-/** What the leader says of one lease. */
+/** The state of a lease, as reported by the leader. */
 export type LeaseState =
   | {
       readonly kind: 'living';
       /** Whole seconds, rounded down by the server. */
       readonly ttlMs: number;
       readonly grantedMs: number;
-      /** Keys that end with it; undefined when they were not requested. */
+      /** The attached keys. Undefined if they were not requested. */
       readonly keys: readonly Text[] | undefined;
       readonly raftTerm: bigint;
     }
@@ -26,7 +26,10 @@ export type LeaseState =
 
 const inFlight = 16;
 
-/** @throws {FencepostError} when the cluster fails; a refusal is `unknown` */
+/**
+ * Returns `unknown` if permission is denied.
+ * @throws {FencepostError} if the cluster fails
+ */
 export async function readLease(
   connection: EtcdConnection,
   lease: bigint,
@@ -35,7 +38,7 @@ export async function readLease(
   try {
     const { answer, ttlS, grantedTtlS, keys } = await connection.read(leaseCall(lease, how), how);
     const { raftTerm } = answer;
-    // A lease past its end that is not yet revoked answers with a TTL of 0 or less.
+    // An expired lease that is not yet revoked has a TTL of 0 or less.
     if (ttlS < 0) return { kind: 'gone', raftTerm };
     return {
       kind: 'living',
@@ -48,7 +51,7 @@ export async function readLease(
     if (!(error instanceof FencepostError)) throw error;
     if (error.code === 'lease-not-found') return { kind: 'gone', raftTerm: 0n };
     if (error.code !== 'permission-denied') throw error;
-    // Newer servers tell a lease's keys only to those who may read them all.
+    // Newer servers list a lease's keys only if the user can read all of them.
     if (how.keys) return readLease(connection, lease, { ...how, keys: false });
     return { kind: 'unknown', reason: 'this account cannot read leases' };
   }
@@ -71,8 +74,8 @@ export async function readLeases(
 }
 
 /**
- * Leases of a long listing, where one session has many locks: what the leader said a moment ago is
- * counted down instead of queried again. Keeps no more than a bounded number.
+ * A bounded lease cache for long listings, where many locks may share a lease. Cached TTLs are
+ * counted down locally.
  */
 export class LeaseMemory {
   readonly #connection: EtcdConnection;
@@ -110,19 +113,19 @@ export class LeaseMemory {
 const maxCached = 10_000;
 const longestFreshMs = 30_000;
 
-/** How long an answer is counted down. A renewal in this time is not seen: short where little is left. */
+/** The cache lifetime. Renewals during it are missed, so it is shorter for a short TTL. */
 function freshMs(state: LeaseState): number {
   return state.kind === 'living' ? Math.min(longestFreshMs, state.ttlMs / 4) : longestFreshMs;
 }
 
 function later(state: LeaseState, afterMs: number): LeaseState {
   if (state.kind !== 'living') return state;
-  // Whole seconds, as the server gives them.
+  // Use whole seconds, like the server.
   const ttlMs = Math.max(0, state.ttlMs - Math.round(afterMs / 1000) * 1000);
   return { ...state, ttlMs };
 }
 
-/** A key's lease as the rest of fencepost sees it. The keys of its own lock are no others. */
+/** Converts a lease to the backend-independent type. `shared` excludes the lock's own keys. */
 export function toLease(
   lease: bigint,
   states: ReadonlyMap<bigint, LeaseState>,

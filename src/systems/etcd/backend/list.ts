@@ -1,6 +1,6 @@
 /**
- * Lists locks: reads the keys in the order of their names, puts queues together, keeps what is a
- * lock, and requests the leases of the holders. Memory does not grow with the number of keys.
+ * Lists locks: reads keys in order, groups queues, filters out other records, and queries the
+ * holders' leases. Memory does not grow with the number of keys.
  */
 import type { LimitFunction } from 'p-limit';
 import { FencepostError } from '../../../domain/errors.ts';
@@ -24,12 +24,12 @@ import type { EtcdContext } from './context.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
 
-/** Locks whose leases are requested together, so that rows flow while pages are long. */
+/** The number of locks whose leases are queried together. Keeps rows streaming on long pages. */
 const batchSize = 200;
 
 /**
- * Streams the locks, some at a time. Counters in `tally` are live.
- * @throws {PermissionError} `range-refused`, after the locks in the ranges that the account may read
+ * Streams the locks in batches, and updates `tally` as it goes.
+ * @throws {PermissionError} `range-refused`, after yielding the locks in readable ranges
  */
 export async function* listLocks(
   context: EtcdContext,
@@ -111,7 +111,7 @@ async function* listRanges(
   yield* described(leases, view, choose(grouper.end().filter(isWhole)), query);
 }
 
-/** These locks as they are now; one that is gone, or is no lock of the query, is left out. */
+/** Rereads the locks. Omits those that are gone or do not match the query. */
 export async function rereadLocks(
   context: EtcdContext,
   query: LockQuery,
@@ -132,7 +132,7 @@ export async function rereadLocks(
   return locks;
 }
 
-/** The pages; before the next one is requested, the rate limit is waited for. */
+/** Waits for the rate limit between pages. */
 async function* paced(
   pages: AsyncGenerator<RangePage>,
   pace: (read: number) => Promise<void>,
@@ -143,7 +143,7 @@ async function* paced(
   }
 }
 
-/** All pages at one revision; when that is compacted meanwhile, the rest at the present one. */
+/** Reads all pages at one revision. If it is compacted, continues at the current revision. */
 async function* consistentPages(
   connection: EtcdConnection,
   range: KeyRange,
@@ -174,7 +174,7 @@ async function* consistentPages(
   }
 }
 
-/** The part of a glob before its first wildcard: it becomes the range that is read. */
+/** The part of a glob before its first wildcard, used as the range prefix. */
 export function literalHead(pattern: Text | undefined): string {
   return /^[^*?[\\]*/.exec(pattern ?? '')?.[0] ?? '';
 }
@@ -220,7 +220,7 @@ function chooser(
   return (records) => records.flatMap(choose);
 }
 
-/** A queue that nobody recognises is no queue: its keys are shown one by one. */
+/** Lists the keys of an unrecognized queue individually. */
 function singly(record: EtcdRecord, recognised: Recognised | undefined): readonly Candidate[] {
   if (recognised !== undefined) return [{ record, recognised, maybeData: true }];
   return record.keys.map((key) => ({

@@ -1,4 +1,4 @@
-/** What a release would do, from the snapshot alone: nothing is read or written for it. */
+/** Previews a release from the snapshot, without querying the server. */
 import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { Waiter } from '../../../domain/lock/holder.ts';
@@ -9,7 +9,7 @@ import { previewFloor } from './fence-floor.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
 import type { EtcdConventions } from './recognise.ts';
 
-/** Why a release is out of the question, or undefined. */
+/** Returns the reason if a release is impossible. */
 export function impossible(
   conventions: EtcdConventions,
   seen: LockSnapshot,
@@ -89,7 +89,7 @@ function nextHolder({ waiters }: LockSnapshot): Known<Waiter | 'nobody'> {
     : unknown(`${waiters.count} waiting; the next holder is unknown`);
 }
 
-/** Everything on the lease but the lock's key itself, which the transaction deletes. */
+/** The other keys on the lease. The transaction deletes the lock's own key. */
 function fallsWithLease({ lease }: LockSnapshot): Known<readonly Text[]> {
   if (lease.kind !== 'ttl') return unknown('the keys of this lease could not be read');
   return (
@@ -121,7 +121,7 @@ function warnings(
 
 const unnotifiedWithoutLease = 'the holder is not notified, and has no lease to revoke';
 
-/** The one thing that tells an owner has its price. */
+/** Only revoking the lease notifies the holder, but that also deletes its other keys. */
 function untoldWarning(seen: LockSnapshot, { lease }: StoredGrant): string {
   if (lease === 0n) return unnotifiedWithoutLease;
   const falls = fallsWithLease(seen);

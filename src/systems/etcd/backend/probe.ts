@@ -1,4 +1,4 @@
-/** What the cluster is, whether it is whole, and what can be done on it. */
+/** Reports the cluster's version, topology, health and capabilities. */
 import type { IMember } from 'etcd3';
 import { FencepostError } from '../../../domain/errors.ts';
 import { known, partial, unknown, type Known } from '../../../domain/known.ts';
@@ -12,7 +12,7 @@ export async function probeCluster(
   signal: AbortSignal,
 ): Promise<ServerInfo> {
   const context = await readServerView(connection, signal);
-  // A read through the quorum: the status above is one member's own view.
+  // This read requires a quorum. The status above is local to one member.
   const alarms = await orUnknown(readAlarms(connection, signal));
   const members = await orUnknown(readMembers(connection, signal));
   const answers = await connection.queryAll(signal);
@@ -37,7 +37,7 @@ const capabilities: Capabilities = {
   waiters: { can: true },
 };
 
-/** A refusal leaves its fact unknown; a cluster that fails is an error. */
+/** Converts a permission error to unknown, and rethrows other errors. */
 export async function orUnknown<T>(work: Promise<T>): Promise<Known<T>> {
   try {
     return known(await work);
@@ -49,7 +49,7 @@ export async function orUnknown<T>(work: Promise<T>): Promise<Known<T>> {
   }
 }
 
-/** Names of the alarms that are raised, e.g. `NOSPACE`. */
+/** Returns the active alarms, such as `NOSPACE`. */
 export async function readAlarms(
   connection: EtcdConnection,
   signal: AbortSignal,

@@ -1,12 +1,11 @@
 /**
- * Cuts a long range into steps. For each page etcd walks the names of the whole range it was queried
- * for, however few keys it returns: pages of the rest of a range of n keys cost n² / page. So a step
- * requests only the keys that share a beginning, longer while there are too many, shorter while
- * there are few.
+ * Splits a long range into steps. For each page, etcd scans the index of the whole requested range,
+ * so plain paging over n keys costs n² / page size. Each step therefore requests one prefix, which
+ * grows if it has too many keys and shrinks if it has few.
  */
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
 
-/** What a page says about the step that was requested. */
+/** A summary of the page returned for a step. */
 export interface StepAnswer {
   readonly first: Uint8Array | undefined;
   readonly last: Uint8Array | undefined;
@@ -17,13 +16,13 @@ export interface StepAnswer {
   readonly count: number;
 }
 
-/** A step that holds more than this many pages is cut. */
+/** A step with more than this many pages is split. */
 const longestStepPages = 4;
 
 export class RangeSteps {
   readonly #end: Uint8Array | undefined;
   #from: Uint8Array;
-  /** Bytes of `from` that all keys of the step begin with; 0: the whole rest. */
+  /** Length in bytes of the step's prefix of `from`. 0 selects the rest of the range. */
   #depth = 0;
 
   constructor({ from, end }: KeyRange) {
@@ -36,7 +35,10 @@ export class RangeSteps {
     return { from: this.#from, end: this.#bound() ?? this.#end };
   }
 
-  /** Goes on after a page of at most `limit` keys. @returns whether there is anything left to request */
+  /**
+   * Advances past a page of at most `limit` keys.
+   * @returns whether any of the range remains
+   */
   took(page: StepAnswer, limit: number): boolean {
     if (page.more && page.last !== undefined) {
       this.#from = Uint8Array.from([...page.last, 0]);
@@ -55,7 +57,7 @@ export class RangeSteps {
     this.#depth = Math.min(Math.max(this.#depth + 1, sharedBytes(first, last)), last.length);
   }
 
-  /** End of the step, where it comes before the end of the range. */
+  /** The end of the step, if it is before the end of the range. */
   #bound(): Uint8Array | undefined {
     if (this.#end === undefined || this.#depth === 0) return undefined;
     const { end } = prefixRange(this.#from.subarray(0, this.#depth));

@@ -1,6 +1,6 @@
 /**
- * Reads ranges of keys in pages, all at one revision. Pages are short, and shorter while their
- * answers are large, so neither a hundred thousand keys nor large values fill the memory.
+ * Reads key ranges in pages at one revision. Pages shrink when replies are large, so memory stays
+ * bounded for many keys and for large values.
  */
 import { FencepostError } from '../../../domain/errors.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
@@ -14,24 +14,27 @@ export interface RangePage extends ReplyHeader {
   readonly keys: readonly EtcdKey[];
 }
 
-/** So that the first rows come at once. */
+/** Small, so that the first rows appear quickly. */
 const firstPageKeys = 500;
-/** About 5 ms of the server. Pages of 2,000 take 8, for a quarter less in all, and save us nothing. */
+/**
+ * Takes the server about 5 ms. Pages of 2,000 take 8 ms: about a quarter less in total, with no
+ * gain for the client.
+ */
 const maxPageKeys = 1000;
-/** Sizes of an answer between which the page stays as it is. */
+/** The page size stays constant while replies are within these bounds. */
 const pageBytes = { small: 1_000_000, large: 4_000_000 } as const;
 
 export interface RangeHow {
   readonly signal: AbortSignal;
-  /** Read the past; default: the present of the first page, for all pages. */
+  /** The revision to read. Defaults to that of the first page. */
   readonly revision?: bigint;
-  /** Upper bound of one page. */
+  /** Maximum keys per page. */
   readonly pageLimit?: number;
 }
 
 /**
  * @throws {PermissionError} `permission-denied`
- * @throws {TargetError} `compacted` when the revision went away between two pages
+ * @throws {TargetError} `compacted` if the revision is compacted between two pages
  */
 export async function* readRange(
   connection: EtcdConnection,
@@ -83,7 +86,7 @@ function nextLimit(limit: number, max: number, { sizeBytes }: RangeReply): numbe
   return sizeBytes > pageBytes.large ? Math.max(1, Math.floor(limit / 4)) : limit;
 }
 
-/** Reads exactly one key, at the present. */
+/** Reads one key at the current revision. */
 export async function readKey(
   connection: EtcdConnection,
   key: Text,

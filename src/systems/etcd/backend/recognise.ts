@@ -1,4 +1,4 @@
-/** Which layout a record is in, and whether it counts as a lock. */
+/** Determines a record's convention, and whether it counts as a lock. */
 import {
   unrecognised,
   type Confidence,
@@ -22,7 +22,7 @@ export interface Recognised {
 
 export const confidenceRank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
 
-/** The surest convention; undefined for what is nobody's lock. */
+/** Returns the best matching convention, or undefined if none matches. */
 export function recognise(
   record: EtcdRecord,
   isLockName: LockNameTest,
@@ -54,7 +54,7 @@ function surest(
     confidenceRank[one.confidence] > confidenceRank[sofar.confidence] ? one : sofar,
   );
   const { convention, confidence } = best;
-  // Any single key could be a home-made lock: that is no ambiguity worth telling.
+  // The plain convention matches any single key, so do not report it as a candidate.
   const others = matching.filter((one) => one !== best && one.convention !== plainEtcd);
   return {
     convention,
@@ -82,7 +82,7 @@ function isNamedLock({ name, keys }: EtcdRecord, isLockName: LockNameTest): bool
   );
 }
 
-/** A key on a lease under a lock's name is a lock; one without a lease, or a name, may be. */
+/** Medium if the key has both a lease and a lock-like name. Low if it has only one of them. */
 function plainConfidence(record: EtcdRecord, isLockName: LockNameTest): Confidence | undefined {
   if (plainEtcd.matches(record) === undefined) return undefined;
   const leased = record.keys[0]?.lease !== 0n;
@@ -101,7 +101,7 @@ export function isLock(
   );
 }
 
-/** How a recognition is shown. */
+/** Converts a match to its displayed form. */
 export function toRecognition(recognised: Recognised | undefined): Recognition {
   if (recognised === undefined) {
     return {

@@ -1,4 +1,4 @@
-/** Says what an account may read when it was refused a range, so that "refused" is not "no locks". */
+/** Explains a denied range read, so that it is not mistaken for an empty result. */
 import { FencepostError, PermissionError } from '../../../domain/errors.ts';
 import { bytesToText, type Text } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
@@ -33,7 +33,7 @@ export async function explainRefusal(
   );
 }
 
-/** What the user's roles may read; undefined when it may not read that either. */
+/** Returns the user's readable ranges, or undefined if it cannot read its roles. */
 export async function readableRanges(
   connection: EtcdConnection,
   signal: AbortSignal,
@@ -46,7 +46,7 @@ export async function readableRanges(
     const found = await Promise.all(roles.map((role) => permissionsOf(connection, role, signal)));
     return found.flat().filter(reads).map(rangeOf);
   } catch (error) {
-    // The refusal itself is reported in any case; this was only to help.
+    // This lookup is best effort. The original error is still reported.
     if (error instanceof PermissionError) return undefined;
     throw error;
   }

@@ -1,7 +1,7 @@
 /**
- * Carries a release out: rereads the lock, then sends one transaction once. It compares the key's create
- * revision, modification revision and lease with what was seen, and deletes (or with a hold puts
- * the operator's record) only if all are the same. A lost reply is never answered by sending it again.
+ * Executes a release: rereads the lock, then sends one transaction. It deletes the key (or replaces
+ * it, for a hold) only if the create revision, mod revision and lease are unchanged. The
+ * transaction is never resent after a lost reply.
  */
 import type { ITxnRequest, ITxnResponse } from 'etcd3';
 import { FencepostError, Interrupted } from '../../../domain/errors.ts';
@@ -21,8 +21,9 @@ import type { EtcdContext } from './context.ts';
 import type { EtcdKey } from '../conventions/types.ts';
 
 /**
- * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
- * One signal per request: a shared signal would hold the listeners of all releases in flight.
+ * Only the deadline ends a sent request, so that an interrupt cannot leave the outcome unknown.
+ * Each request gets its own signal, because a shared one would hold the listeners of all releases
+ * in flight.
  */
 function unabortable(): AbortSignal {
   return new AbortController().signal;
@@ -64,7 +65,7 @@ export async function releaseLock(
     : released;
 }
 
-/** Undefined: it is still the grant that was seen, on the cluster where it was seen. */
+/** Returns undefined if the grant and the cluster are unchanged. */
 async function recheckGrant(
   connection: EtcdConnection,
   grant: StoredGrant,
@@ -80,7 +81,7 @@ async function recheckGrant(
 
 type Success = NonNullable<ITxnRequest['success']>;
 
-/** One release: the grant, the floor that is written with it, and the time it may take. */
+/** The parameters of one release. */
 interface Step {
   readonly grant: StoredGrant;
   readonly floor: FloorStep | undefined;
@@ -99,7 +100,7 @@ function deletion(grant: StoredGrant): Success {
   return [{ request_delete_range: { key: keyBytes(grant) } }];
 }
 
-/** Sends the transaction once. `revision`: it took effect there. */
+/** Sends the transaction once. Returns its revision if it was applied. */
 async function transact(
   connection: EtcdConnection,
   step: Step,
@@ -135,7 +136,7 @@ function toRequest({ grant, floor }: Step, success: Success): ITxnRequest {
   };
 }
 
-/** Something was not as it had been seen: the key, or the floor. */
+/** Explains a failed comparison: the key or the floor has changed. */
 function notApplied({ grant, floor }: Step, { header, responses }: ITxnResponse): ReleaseResult {
   const words = `transaction compared and deleted nothing at revision ${header.revision}`;
   const [now] = responses[0]?.response_range.kvs ?? [];
@@ -147,7 +148,7 @@ function notApplied({ grant, floor }: Step, { header, responses }: ITxnResponse)
   return { ...refused(moved, 'run the command again'), reply: words };
 }
 
-/** The operator's key stands where the owner's stood, so the create revision stays the same. */
+/** Overwrites the owner's key with the operator's hold, which keeps the create revision. */
 async function replace(
   connection: EtcdConnection,
   step: Step,
@@ -185,7 +186,7 @@ async function holdsKey(
   try {
     return (await readKey(connection, grant.key, unabortable())).key?.lease === lease;
   } catch (error) {
-    // The outcome stays unknown, and its reason is reported already.
+    // The outcome stays unknown, and already has a reason.
     if (error instanceof FencepostError) return false;
     throw error;
   }
@@ -207,7 +208,7 @@ async function grantLease(
     );
     return BigInt(reply.ID);
   } catch (error) {
-    // A lease that was granted after all hangs on no key and ends by itself.
+    // If the lease was granted anyway, it has no keys and will expire.
     if (error instanceof FencepostError) return error;
     throw error;
   }
@@ -225,12 +226,12 @@ async function dropLease(
       timeoutMs,
     });
   } catch (error) {
-    // Our own lease without a key: it ends by itself.
+    // The lease has no keys and will expire.
     if (!(error instanceof FencepostError)) throw error;
   }
 }
 
-/** Undefined: still the same grant. */
+/** Returns undefined if the grant is unchanged. */
 function compare(
   grant: StoredGrant,
   now: EtcdKey | undefined,
@@ -250,7 +251,7 @@ function describe(
   return `${value}created ${key.createRevision}, changed ${key.modRevision}, ${lease}`;
 }
 
-/** An error of the write: surely without effect, or to be settled by a quorum read. */
+/** Handles a failed write. If it may have been applied, describes the key from a quorum read. */
 async function afterError(
   connection: EtcdConnection,
   grant: StoredGrant,

@@ -10,7 +10,7 @@ import { toKey } from '../client/reads.ts';
 import { recognise, type EtcdConventions } from './recognise.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
-/** One hold. `deleted` may also mean that the lease took the key with it. */
+/** One past hold. `deleted` includes deletion with the lease. */
 export interface PastHold {
   readonly key: Text;
   readonly owner: OwnerToken;
@@ -33,12 +33,12 @@ export class Replay {
     this.#layout = layout;
   }
 
-  /** Nothing was ever seen. */
+  /** Whether no hold was seen. */
   get isEmpty(): boolean {
     return this.#past.length === 0 && this.#holder === undefined;
   }
 
-  /** Events in the order of their revisions; those of one revision are one step. */
+  /** Applies events in revision order. Events of one revision are applied together. */
   apply(events: readonly KeyEvent[]): void {
     for (const [at, event] of events.entries()) {
       const revision = BigInt(event.kv.mod_revision);
@@ -48,7 +48,7 @@ export class Replay {
     }
   }
 
-  /** Begins anew from the keys as they were at `revision`: what happened up to it is lost. */
+  /** Restarts from the keys at `revision`, after compaction removed the events up to it. */
   restart(keys: readonly EtcdKey[], revision: bigint): void {
     const before = this.#holder;
     this.#keys.clear();
@@ -61,7 +61,7 @@ export class Replay {
     this.#holder = now;
   }
 
-  /** Holds that ended, oldest first, and the one that goes on. */
+  /** Returns the ended holds, oldest first, and the current one. */
   result(): { readonly past: readonly PastHold[]; readonly holding: PastHold | undefined } {
     return {
       past: this.#past,
@@ -102,7 +102,7 @@ export class Replay {
   }
 }
 
-/** A new value on the same lease is the same holder's; on another lease it is another's. */
+/** The lease identifies the holder, even if the value changes. Without a lease, the value does. */
 function isSameHold(a: EtcdKey, b: EtcdKey): boolean {
   if (a.key !== b.key || a.createRevision !== b.createRevision || a.lease !== b.lease) return false;
   return a.lease !== 0n || a.value === b.value;

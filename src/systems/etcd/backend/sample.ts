@@ -69,7 +69,7 @@ async function readGrant(
   const receivedMs = performance.now();
   // A linearizable read after the TTL: its term reflects any election that has reset the TTL.
   const { key, raftTerm } = await readKey(context.connection, grant.key, signal);
-  // An election's holder may proclaim a new value: the same key on the same lease is still its own.
+  // An election leader may proclaim a new value, so ignore the mod revision.
   const same = key?.createRevision === grant.createRevision && key.lease === grant.lease;
   if (!same) return ended(context, grant, sentMs, raftTerm, signal);
   const end = endOf(lease);
@@ -98,7 +98,7 @@ function endOf(lease: LeaseState): LeaseReading['end'] {
     : undefined;
 }
 
-/** The key seen is gone or another's: the lock may have another holder. */
+/** The grant has ended. Checks whether the lock has a new holder. */
 async function ended(
   context: EtcdContext,
   grant: StoredGrant,

@@ -1,4 +1,4 @@
-/** Which member answers, and what it is in its cluster. */
+/** Identifies the responding member and its role. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { FencepostError } from '../../../domain/errors.ts';
@@ -6,7 +6,10 @@ import type { EtcdConnection } from '../client/connection.ts';
 import { leaseCall, statusCall } from '../client/reads.ts';
 import type { SnapshotContext } from './snapshot.ts';
 
-/** Queries the member in use for its status. @throws {FencepostError} when none can be used */
+/**
+ * Queries the current member for its status.
+ * @throws {FencepostError} if no member is usable
+ */
 export async function readServerView(
   connection: EtcdConnection,
   signal: AbortSignal,
@@ -31,7 +34,7 @@ export async function readServerView(
   }
 }
 
-/** The answer to anything carries the cluster id. */
+/** Every reply header contains the cluster ID. */
 async function clusterIdBesides(connection: EtcdConnection, signal: AbortSignal): Promise<string> {
   return (await connection.read(leaseCall(1n), { signal })).answer.clusterId;
 }

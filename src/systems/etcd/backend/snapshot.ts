@@ -1,4 +1,4 @@
-/** From a record, its layout and its leases to the snapshot that the rest of fencepost sees. */
+/** Builds a `LockSnapshot` from a record, its convention and its leases. */
 import type { Waiters } from '../../../domain/lock/holder.ts';
 import { unknown } from '../../../domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lock.ts';
@@ -20,7 +20,7 @@ export function holderOf(record: EtcdRecord): EtcdKey | undefined {
   return firstInQueue(record.keys);
 }
 
-/** One lock, or with `recognised` undefined one record that is nobody's lock. */
+/** `recognised` is undefined for a record that matches no convention. */
 export function toSnapshot(
   context: SnapshotContext,
   record: EtcdRecord,
@@ -73,7 +73,7 @@ function withLeases(
 
 const noNotes: readonly LockNote[] = [];
 
-/** The key outlives its lease for a moment: the leader takes it away with the lease. */
+/** A key can briefly outlive its lease, until the leader deletes it. */
 function endedNotes(
   holder: EtcdKey | undefined,
   states: ReadonlyMap<bigint, LeaseState>,

@@ -1,7 +1,7 @@
 /**
- * A connection to an etcd cluster. One member at a time is in use: the first that answers and sees a
- * leader. A read goes to another member when this one fails; a write that the cluster may have taken
- * is never sent again. Each call has a deadline.
+ * A connection to an etcd cluster. It uses one member at a time: the first that replies and sees a
+ * leader. Reads fail over to another member. A write that may have been applied is never resent.
+ * Each call has a deadline.
  */
 import { setMaxListeners } from 'node:events';
 import {
@@ -25,7 +25,7 @@ export interface ConnectionOptions {
 export interface CallHow {
   readonly signal: AbortSignal;
   readonly timeoutMs?: number;
-  /** Default true: without a leader the call fails at once. */
+  /** Fail immediately if the member has no leader. Default: true. */
   readonly requireLeader?: boolean;
 }
 
@@ -33,12 +33,12 @@ export interface CallHow {
 export interface MemberAnswer {
   /** `host:port`. */
   readonly member: string;
-  /** Undefined when it answers, but not this question to this user. */
+  /** Undefined if the request failed or this user cannot read the status. */
   readonly status: MemberStatus | undefined;
   readonly error: FencepostError | undefined;
 }
 
-/** Opens when first used; one per backend, lock client or observer. */
+/** Connects on first use. Each backend, lock client and observer has its own. */
 export class EtcdConnection {
   readonly display: string;
   readonly #target: Target;
@@ -49,7 +49,7 @@ export class EtcdConnection {
   #token: Promise<string | undefined> | undefined;
   #closed = false;
 
-  /** @throws {UsageError} on an unreadable TLS file */
+  /** @throws {UsageError} if a TLS file is unreadable */
   constructor(target: Target, options: ConnectionOptions) {
     this.#target = target;
     this.#options = options;
@@ -68,7 +68,7 @@ export class EtcdConnection {
     return this.#target.username ?? clientCommonName(this.#target.tls);
   }
 
-  /** Sends a call without effect; on another member, or with a new token, when that may help. */
+  /** Sends a read-only call. Retries on another member or with a new token if that may help. */
   async read<T>(call: Call<T>, how: CallHow): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
       const member = await this.#connected(how.signal);
@@ -83,9 +83,9 @@ export class EtcdConnection {
   }
 
   /**
-   * Sends a call once. After an error that is not `definite` it may have happened.
-   * The member is one that answered before; when it fails, the next call goes to another.
-   * Only a refused token, with which nothing was done, is answered by signing in and sending it.
+   * Sends a call once, to a member that has replied before. It may have been applied unless the
+   * error is `definite`. If the member fails, the next call uses another. Only a rejected token,
+   * which has no effect, causes a new login and one retry.
    */
   async write<T>(call: Call<T>, how: CallHow): Promise<T> {
     for (let signedInAnew = false; ; signedInAnew = true) {
@@ -100,7 +100,7 @@ export class EtcdConnection {
     }
   }
 
-  /** Opens a stream on the member in use; it lives until its end, an error or the signal. */
+  /** Opens a stream on the current member, without a deadline. The signal cancels it. */
   async stream<T>(open: Call<T>, how: CallHow): Promise<T> {
     const member = await this.#connected(how.signal);
     const token = await this.#signedIn(member, how.signal);
@@ -108,12 +108,12 @@ export class EtcdConnection {
     return open(member.api(), callOptions({ token, requireLeader, signal, timeoutMs: undefined }));
   }
 
-  /** Queries every member for its status, each with the deadline of connecting. Never fails as a whole. */
+  /** Queries every member's status within the connect timeout. Errors are returned per member. */
   async queryAll(signal: AbortSignal): Promise<readonly MemberAnswer[]> {
     return Promise.all(this.#members.map((member) => this.#queryStatus(member, signal)));
   }
 
-  /** Sends a call without effect to every member, in the order of the target. Never fails as a whole. */
+  /** Sends a read-only call to every member. Returns results and errors in target order. */
   async each<T>(call: Call<T>, how: CallHow): Promise<readonly (T | FencepostError)[]> {
     return Promise.all(
       this.#members.map((member) =>
@@ -125,7 +125,7 @@ export class EtcdConnection {
     );
   }
 
-  /** Turns what a stream reports into our errors. */
+  /** Converts a stream error to a `FencepostError`. */
   translate(error: unknown, doing: ErrorContext['doing'] = 'read'): FencepostError {
     return toFencepostError(error, this.#context(this.member, doing, 0));
   }
@@ -136,7 +136,10 @@ export class EtcdConnection {
     for (const member of this.#members) member.close();
   }
 
-  /** Forgets the member or the token that a call failed with. @returns whether a retry may help */
+  /**
+   * Discards the member or token that caused the failure.
+   * @returns whether a retry may help
+   */
   #mayHelp(error: FencepostError, member: Member): boolean {
     if (error.code === 'auth-token-refused') {
       this.#token = undefined;
@@ -162,7 +165,7 @@ export class EtcdConnection {
     return untilAborted(this.#connecting, signal, {});
   }
 
-  /** The first member that answers and sees a leader; the others are not waited for. */
+  /** Selects the first member that replies and sees a leader, without waiting for the others. */
   async #choose(): Promise<Member> {
     const queries = this.#members.map(async (member) => ({
       member,
@@ -177,7 +180,7 @@ export class EtcdConnection {
       this.#current = await Promise.any(good);
       return this.#current;
     } catch {
-      // None will do: each one's reason is in its answer.
+      // No member is usable. Report each member's reason.
       throw unusable(
         this.display,
         await Promise.all(queries.map(async (one) => (await one).answer)),
@@ -238,7 +241,7 @@ export class EtcdConnection {
     }
   }
 
-  /** The token of this session; a cluster without users needs none. */
+  /** Returns the auth token, or undefined if authentication is not in use. */
   #signedIn(member: Member, signal: AbortSignal): Promise<string | undefined> {
     const { username, password } = this.#target;
     if (username === undefined) return Promise.resolve(undefined);
@@ -260,7 +263,7 @@ export class EtcdConnection {
       const request = { name, password: password ?? '' };
       return (await member.api().auth.authenticate(request, callOptions(setup))).token;
     } catch (cause) {
-      // Users are not switched on: a name and a password are no reason to stop.
+      // Ignore the credentials if authentication is disabled.
       if (cause instanceof Error && cause.message.includes('authentication is not enabled')) {
         return undefined;
       }
@@ -276,9 +279,9 @@ export class EtcdConnection {
   }
 }
 
-/** Signing in and choosing a member are shared by callers: one of them may not end it for all. */
+/** Callers share the login and member selection, so no single caller may abort them. */
 const unabortable = new AbortController().signal;
-// Every connection that is being made listens to it.
+// Every connection attempt adds a listener.
 setMaxListeners(0, unabortable);
 
 /** A member that refuses the request is still reachable. */
@@ -290,7 +293,7 @@ function withoutStatus({ name }: Member, error: FencepostError): MemberAnswer {
   };
 }
 
-/** Whether a member can be used; one that refuses to tell its status may. */
+/** Whether a member is usable. One that denies the status request is assumed to be. */
 export function seesLeader({ status, error }: MemberAnswer): boolean {
   return error === undefined && (status === undefined || status.leader !== undefined);
 }

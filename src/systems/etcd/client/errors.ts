@@ -1,6 +1,6 @@
 /**
- * Every failure of an etcd cluster or connection as one sentence of our own. The single place that
- * reads gRPC statuses and etcd's error texts; no other module parses them.
+ * Translates etcd and gRPC failures into fencepost errors. Parsing of statuses and error text
+ * belongs in this module.
  */
 import { passwordHint } from '../../../domain/client-options.ts';
 import { etcdScheme } from '../target.ts';
@@ -13,13 +13,13 @@ import {
 } from '../../../domain/errors.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 
-/** What was being done when the error came; decides what may be said about its effect. */
+/** The operation that failed. It determines whether the error is definite. */
 export interface ErrorContext {
-  /** Target as it may be printed. */
+  /** The target, safe to print. */
   readonly display: string;
   /** `host:port` of the member that was queried. */
   readonly member: string;
-  /** `connect`: nothing was sent yet. `read`: has no effect anyway. `write`: may have happened. */
+  /** `connect`: nothing was sent. `read`: no side effects. `write`: may have been applied. */
   readonly doing: 'connect' | 'read' | 'write';
   readonly username: string | undefined;
   readonly timeoutMs: number;
@@ -29,13 +29,13 @@ interface Rule {
   readonly sign: RegExp;
   readonly code: string;
   readonly kind: new (message: string, details: ErrorDetails) => FencepostError;
-  /** The request surely had no effect: it was refused before it was proposed, or never left. */
+  /** The request had no effect: it was never sent, or was rejected before it was proposed. */
   readonly definite: boolean;
   readonly message: (at: ErrorContext, text: Text) => string;
   readonly hint: string;
 }
 
-/** etcd3 re-sends every call that it sees refused for its token: the connection renames that refusal. */
+/** etcd3 resends any call that fails with this message, so the interceptor rewrites it. */
 export const tokenRefusal = {
   theirs: 'etcdserver: invalid auth token',
   ours: 'etcdserver: the auth token was refused',
@@ -167,17 +167,17 @@ const rules: readonly Rule[] = [
   },
 ];
 
-/** Codes of failures that surely had no effect, whatever was being done. */
+/** Error codes that guarantee that the request had no effect, even for a write. */
 export const definiteCodes: readonly string[] = rules.flatMap(({ code, definite }) =>
   definite ? [code] : [],
 );
 
-/** @returns what to throw; `definite` says whether the request surely had no effect */
+/** @returns the error to throw; `definite` is true if the request certainly had no effect */
 export function toFencepostError(cause: unknown, at: ErrorContext): FencepostError {
   if (cause instanceof FencepostError) return cause;
   const { number, text } = readStatus(cause);
   if (number === 1) return new Interrupted();
-  // A member that runs into the deadline a moment before us says so in words of its own.
+  // The server uses this message if it reaches the deadline before the client does.
   if (number === 4 || text === 'context deadline exceeded') return timedOut(at, cause);
   const rule = rules.find(({ sign }) => sign.test(`${number} ${text}`));
   const harmless = at.doing !== 'write';
@@ -200,7 +200,7 @@ export function toFencepostError(cause: unknown, at: ErrorContext): FencepostErr
   });
 }
 
-/** etcd3 keeps the status only in the text: `14 UNAVAILABLE: …`, sometimes behind words of its own. */
+/** etcd3 keeps the status only in the message, as `14 UNAVAILABLE: …`, sometimes after a prefix. */
 function readStatus(cause: unknown): { readonly number: number; readonly text: Text } {
   const raw = cause instanceof Error ? cause.message : String(cause);
   const [, number = '-1', text = raw] = /(\d{1,2}) [A-Z_]+: ([^]*)/.exec(raw) ?? [];
@@ -222,7 +222,7 @@ function timedOut(at: ErrorContext, cause: unknown): FencepostError {
   );
 }
 
-/** Whether another member may be queried instead: this one is gone, or sees no leader. */
+/** Whether to fail over, because the member is unreachable or has no leader or quorum. */
 export function isMemberTrouble(error: FencepostError): boolean {
   return ['target-unreachable', 'target-lost', 'target-timeout', 'no-leader', 'no-quorum'].includes(
     error.code,

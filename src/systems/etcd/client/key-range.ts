@@ -1,7 +1,7 @@
-/** Ranges of keys, as etcd writes them: an `end` of one zero byte is none. */
+/** Key ranges in etcd's notation. An `end` of one zero byte means unbounded. */
 import { textToBytes, type Text } from '../../../domain/text.ts';
 
-/** From `from` up to, not including, `end`; `end` undefined: exactly the key `from`. */
+/** The range [from, end), or the single key `from` if `end` is undefined. */
 export interface KeyRange {
   readonly from: Uint8Array;
   readonly end: Uint8Array | undefined;
@@ -34,7 +34,7 @@ export function rangeFields({ from, end }: KeyRange): { key: Buffer; range_end?:
   return { key: Buffer.from(from), ...(end === undefined ? {} : { range_end: Buffer.from(end) }) };
 }
 
-/** The first key after the range; undefined: it goes to the last key. */
+/** The first key after the range. Undefined if the range is unbounded. */
 function endOf({ from, end }: KeyRange): Uint8Array | undefined {
   if (end === undefined) return Buffer.concat([from, Buffer.of(0)]);
   return end.length === 1 && end[0] === 0 ? undefined : end;

@@ -1,6 +1,6 @@
 /**
- * One member of an etcd cluster behind etcd3, with everything taken out that acts by itself: no
- * retries, no circuit breaker, no proxy from the environment, no second try for a refused token.
+ * An etcd3 client for one member. Retries, the circuit breaker, proxy environment variables and
+ * automatic reauthentication are disabled.
  */
 import { isIP } from 'node:net';
 import { rootCertificates } from 'node:tls';
@@ -19,7 +19,7 @@ import { displayEndpoint, type Endpoint, type TlsOptions } from '../../../domain
 import { readTlsFiles } from '../../../platform/tls-files.ts';
 import { tokenRefusal } from './errors.ts';
 
-/** The part of etcd3 that fencepost uses: the plain calls, none of its helpers. */
+/** The raw RPC clients of etcd3. Its helpers are not used. */
 export type EtcdApi = Pick<
   Etcd3,
   'kv' | 'leaseClient' | 'watchClient' | 'maintenance' | 'cluster' | 'auth' | 'close'
@@ -57,13 +57,13 @@ const channelOptions: ChannelOptions = {
   'grpc.use_local_subchannel_pool': 1,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
-  // Finds a half-open connection under a long watch; etcd tolerates one ping in five seconds.
+  // Detects a half-open connection during a long watch. etcd allows one ping per five seconds.
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5000,
   'grpc.max_receive_message_length': 32 * 1024 * 1024,
 };
 
-/** Opens nothing yet: the first call connects. */
+/** Connects on the first call. */
 export class Member {
   /** `host:port`. */
   readonly name: string;
@@ -85,7 +85,7 @@ export class Member {
             'grpc.default_authority': serverName,
           }),
     };
-    // gRPC gives an address as the TLS server name; Node warns of that, and the user can do nothing.
+    // gRPC sends the IP as the TLS server name, which causes a Node warning that users cannot fix.
     if (credentials !== undefined && isIP(endpoint.host) !== 0) {
       Object.assign(process, { noDeprecation: true });
     }
@@ -125,7 +125,7 @@ export interface CallSetup {
   readonly timeoutMs: number | undefined;
 }
 
-/** What a call of etcd3 needs to have a deadline, the token and the caller's signal. */
+/** Builds the etcd3 call options for a deadline, an auth token and an abort signal. */
 export function callOptions(setup: CallSetup): CallOptions {
   const deadline = setup.timeoutMs === undefined ? {} : { deadline: Date.now() + setup.timeoutMs };
   return { ...deadline, interceptors: [interceptor(setup)] };

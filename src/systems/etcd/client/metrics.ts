@@ -1,4 +1,4 @@
-/** The metrics that a member serves over HTTP beside its client port's gRPC; often closed off. */
+/** Reads a member's /metrics over HTTP on its client port. Access is often blocked. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { displayEndpoint, type Endpoint, type TlsOptions } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -8,7 +8,7 @@ import { readCredentials } from './member.ts';
 const maxBodyBytes = 8 * 1024 * 1024;
 const remedy = 'allow this machine to read /metrics on the client port';
 
-/** Values by name with labels, as `etcd_server_has_leader`. Never throws for a member that is closed. */
+/** Returns samples keyed by name and labels, or unknown if they cannot be read. */
 export async function readMetrics(
   endpoint: Endpoint,
   tls: TlsOptions | undefined,
@@ -26,7 +26,7 @@ export async function readMetrics(
   }
 }
 
-/** Lines `name{labels} value`; comments and what is no number are left out. */
+/** Parses `name{labels} value` lines. Skips comments and non-numeric values. */
 export function parseMetrics(text: string): ReadonlyMap<string, number> {
   const found = new Map<string, number>();
   for (const line of text.split('\n')) {

@@ -1,6 +1,6 @@
 /**
- * A watch as etcd itself speaks it. etcd3's own watcher hides why a watch was cancelled and opens
- * it again by itself; here a compacted start is reported with its revision, and nothing is opened twice.
+ * A raw etcd watch. etcd3's watcher hides the cancel reason and reconnects automatically. This one
+ * reports the compact revision and never reconnects.
  */
 import type { IEvent, IKeyValue, IWatchCreateRequest, IWatchRequest, IWatchResponse } from 'etcd3';
 import { type FencepostError, Interrupted, TargetError } from '../../../domain/errors.ts';
@@ -12,30 +12,31 @@ import { rangeFields, type KeyRange } from './key-range.ts';
 export interface WatchRequest extends KeyRange {
   /** The first revision to report. */
   readonly startRevision: bigint;
-  /** Tell what a key was before it changed. */
+  /** Include each key's previous value. */
   readonly previous: boolean;
 }
 
 /** One change of a key. */
 export interface KeyEvent extends Omit<IEvent, 'prev_kv'> {
-  /** What the key was, if requested; left out, against the library's types, when compacted already. */
+  /** The previous value, if requested. Null if it was compacted, despite etcd3's types. */
   readonly prev_kv: IKeyValue | null;
 }
 
 export type WatchMessage =
   | { readonly kind: 'created' }
-  /** What changed, in the order of revisions. */
+  /** Changes in revision order. */
   | { readonly kind: 'events'; readonly events: readonly KeyEvent[] }
-  /** The answer to `queryProgress`: the member has got as far as this. */
+  /** The reply to `queryProgress`, with the member's current revision. */
   | { readonly kind: 'progress'; readonly revision: bigint }
-  /** The start is older than what the cluster keeps: since `revision` it is all there. Ends the watch. */
+  /** The start revision was compacted, and history begins at `revision`. Ends the watch. */
   | { readonly kind: 'compacted'; readonly revision: bigint };
 
-/** One open watch. Read it by `next`; close it when done. */
+/** An open watch. The caller must close it. */
 export interface Watch {
   /**
-   * The next message, or undefined when none came within `timeoutMs`.
-   * @throws {TargetError} when the stream broke @throws {Interrupted}
+   * Returns the next message, or undefined after `timeoutMs`.
+   * @throws {TargetError} if the stream fails
+   * @throws {Interrupted}
    */
   next(timeoutMs: number): Promise<WatchMessage | undefined>;
   queryProgress(): void;
@@ -143,7 +144,7 @@ class OpenWatch implements Watch {
   }
 
   #fail(error: FencepostError): void {
-    // Our own cancel comes back as an error, too.
+    // Canceling the stream in `close` also emits an error.
     if (!this.#closed) this.#failure ??= error;
     this.#wake.up();
   }
@@ -162,15 +163,15 @@ function refusedWatch(reason: string): FencepostError {
   );
 }
 
-/** Longer than the interval (100 ms) in which a member brings late watches up to date. */
+/** Longer than the 100 ms interval at which a member syncs lagging watches. */
 const settleMs = 130;
 const settledAfter = { answers: 2, silences: 6 } as const;
 
 /**
- * Reads until everything up to `revision` was reported. Before 3.4.25 and 3.5.8 a member may answer a
- * progress request ahead of events that it still has to send, so two answers in a row with no event
- * between them are waited for; a member that knows no progress requests is left after a silence.
- * @returns the compact revision when the watch ended for it
+ * Reads all events up to `revision`. Before 3.4.25 and 3.5.8, a progress reply can overtake pending
+ * events, so this waits for two replies with no event between them. If the member does not support
+ * progress requests, it returns after a quiet period.
+ * @returns the compact revision, if compaction ended the watch
  */
 export async function readUntil(
   watch: Watch,

@@ -1,4 +1,4 @@
-/** etcd conventions, most specific first; of two that are equally sure the first one is named. */
+/** etcd conventions, most specific first. With equal confidence, the first wins. */
 import { etcdConcurrency, etcdElection } from './concurrency.ts';
 import { etcd3Lock, patroniEtcd, plainEtcd, pythonEtcd3, shedLockEtcd } from './single-key.ts';
 import type { EtcdConvention } from './types.ts';

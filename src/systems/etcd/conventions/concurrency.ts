@@ -1,7 +1,7 @@
 /**
- * Go's concurrency package, `etcdctl lock` and `elect`, the v3lock and v3election services (jetcd):
- * `name/<lease id in hex>`, empty for a mutex, the candidate's proposal for an election.
- * Our own etcd lease protocol is laid out as an election whose proposal is the owner token.
+ * Go's concurrency package, `etcdctl lock` and `elect`, and the v3lock and v3election services
+ * (jetcd). Keys are `name/<lease id in hex>`. The value is empty for a mutex, and the proposal for
+ * an election. The etcd-lease protocol is an election whose proposal is the owner token.
  * @see etcd c34dc7e: client/v3/concurrency/mutex.go, election.go
  */
 import { decodeQueue, hasGoSuffix, isOnOwnLease, queueOf } from './queue.ts';
@@ -31,7 +31,9 @@ export const etcdElection: EtcdConvention = {
   decode: decodeQueue,
 };
 
-/** One key on the lease in its own name proves the layout; none may be chance. */
+/**
+ * A key named after its own lease confirms the convention. Otherwise, the match may be accidental.
+ */
 function sure(record: EtcdRecord): 'high' | 'low' | undefined {
   if (
     record.keys.length === 0 ||

@@ -1,4 +1,4 @@
-/** A convention on etcd from a team's description: one key, or a queue of keys on leases. */
+/** Builds an etcd convention from a custom description: one key, or a queue of leased keys. */
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
@@ -24,7 +24,7 @@ export function customEtcd(description: CustomEtcd): EtcdConvention {
 
 function fits({ key, type, owner }: CustomEtcd, record: EtcdRecord): boolean {
   if (record.keys.length === 0 || matchTemplate(key, record.name) === undefined) return false;
-  // The contenders of a mutex have no value; then the lease in the name is the owner.
+  // Mutex contenders have no value, so the lease ID in the name is the owner.
   if (type === 'queue') return record.keys.every((one) => queueOf(one) === record.name);
   const [only, ...others] = record.keys;
   return (

@@ -1,6 +1,6 @@
 /**
- * What the etcd layouts share: a queue of keys `name/<lease id>` in which the key created
- * first holds and the others wait, and a single key that is the lock.
+ * Shared decoding for etcd conventions. A lock is a single key, or a queue of `name/<lease id>`
+ * keys in which the oldest is the holder.
  */
 import type { Holder, OwnerToken, Waiter, Waiters } from '../../../domain/lock/holder.ts';
 import { known, unknown } from '../../../domain/known.ts';
@@ -17,7 +17,7 @@ export function leaseHex(lease: bigint): Text {
 }
 
 const hexSuffix = /^[1-9a-f][0-9a-f]{0,15}$/;
-/** Lease ids are random in their upper bits: a shorter suffix is some other name. */
+/** Lease IDs have random upper bits, so a shorter suffix is not a lease ID. */
 const minDigits = 12;
 
 /** A number as the last path segment, or a long one after a label: `lock-7587848943834334258`. */
@@ -62,13 +62,13 @@ function isHeldContender({ key, value }: NamedKey): boolean {
   return value?.startsWith(operatorHoldPrefix) === true && /(?:\b|_|0x)[\da-f]{15,20}$/i.test(key);
 }
 
-/** First created first; of keys created in one transaction, the one whose name comes first. */
+/** Orders by create revision, then by name. */
 function inOrder(a: EtcdKey, b: EtcdKey): number {
   if (a.createRevision !== b.createRevision) return a.createRevision < b.createRevision ? -1 : 1;
   return a.key < b.key ? -1 : 1;
 }
 
-/** The queue from its holder to its end. */
+/** Sorts the queue, holder first. */
 export function inQueueOrder(keys: readonly EtcdKey[]): readonly EtcdKey[] {
   const isInOrder = keys.every((key, at) => {
     const before = keys[at - 1];
@@ -84,7 +84,7 @@ export function firstInQueue(keys: readonly EtcdKey[]): EtcdKey | undefined {
   return first;
 }
 
-/** Reads a queue. The owner is what the key holds, or the lease id in its name. */
+/** Decodes a queue. The owner is the key's value or, if that is empty, the lease ID in its name. */
 export function decodeQueue(record: EtcdRecord): Decoded {
   const queue = inQueueOrder(record.keys);
   const [first] = queue;
@@ -93,7 +93,7 @@ export function decodeQueue(record: EtcdRecord): Decoded {
   return toDecoded(first, first && ownerInQueue(first), waiters, notes);
 }
 
-/** Go appends a slash to whatever name it is given: `a` and `a/` are two locks. */
+/** Go always appends a slash, so `a` and `a/` are different locks. */
 function nameNotes(name: Text): LockNote[] {
   if (!name.endsWith('/')) return [];
   return [
@@ -105,7 +105,7 @@ function nameNotes(name: Text): LockNote[] {
   ];
 }
 
-/** A proposal or value that other holders may write alike. */
+/** Whether other holders could write the same value. */
 function isWeakOwner({ value }: EtcdKey): boolean {
   return value !== '' && weakness(value) !== undefined;
 }
@@ -121,7 +121,7 @@ const timeless = unknown(
   'have the application store the acquire time in the owner value',
 );
 
-/** All fields in one place: an object put together from others takes five times the memory. */
+/** Uses one object literal, because merging objects takes five times the memory. */
 function toDecoded(
   key: EtcdKey | undefined,
   owner: OwnerToken | undefined,

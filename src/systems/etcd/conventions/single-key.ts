@@ -1,4 +1,4 @@
-/** Layouts in which one etcd key is the lock: no queue, and whoever creates it first has it. */
+/** Conventions in which the lock is a single key, held by the client that creates it. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
 import { parseText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
@@ -8,7 +8,7 @@ import { machineOf } from '../../../locks/conventions/time-uuid.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from './types.ts';
 
-/** The only key of a record, when it is named as the record is. */
+/** Returns the record's only key, if it has the record's name. */
 function onlyKey(record: EtcdRecord): EtcdKey | undefined {
   const [key] = record.keys;
   return record.keys.length === 1 && key?.key === record.name ? key : undefined;
@@ -25,7 +25,7 @@ const watched: Waiters = {
 };
 
 /**
- * The npm package etcd3, which is not the v3lock service: it and Go's mutex do not exclude each other.
+ * The npm package etcd3. It does not use v3lock, and is not mutually exclusive with Go's mutex.
  * @see microsoft/etcd3 e74db2a: src/lock.ts
  */
 export const etcd3Lock: EtcdConvention = {
@@ -62,7 +62,7 @@ export const pythonEtcd3: EtcdConvention = {
   },
   decode(record) {
     const value = record.keys[0]?.value ?? stringToText('');
-    // An operator's own record in its place is a text.
+    // An operator's hold has a text value.
     if (!isUuid1(textToBytes(value))) return decodeKey(record, value, watched);
     const hex = toHex(textToBytes(value));
     return withPlace(decodeKey(record, stringToText(hex), watched), machineOf(hex));
@@ -107,10 +107,13 @@ export const shedLockEtcd: EtcdConvention = {
   },
 };
 
-/** `optime/leader` is a position that the leader writes, not the leader. */
+/** Excludes `optime/leader`, which stores the leader's log position. */
 const patroniKey = /^\/(?:[^/]+\/)*(?!optime\/)[^/]+\/leader$/;
 
-/** Patroni's leader key: its cluster fails over when it goes. @see patroni de6b22c: patroni/dcs/etcd3.py */
+/**
+ * Patroni's leader key. Deleting it triggers a failover.
+ * @see patroni de6b22c: patroni/dcs/etcd3.py
+ */
 export const patroniEtcd: EtcdConvention = {
   id: 'patroni',
   title: 'Patroni leader',
@@ -128,7 +131,7 @@ export const patroniEtcd: EtcdConvention = {
   decode: (record) => decodeKey(record, record.keys[0]?.value ?? stringToText(''), watched),
 };
 
-/** A home-made lock: any key on a lease. The name or the caller claims it, never its look. */
+/** An ad hoc lock: any leased key. Only its name or the caller identifies it as a lock. */
 export const plainEtcd: EtcdConvention = {
   id: 'plain',
   title: 'plain key',

@@ -17,7 +17,7 @@ export interface EtcdKey {
   readonly createRevision: bigint;
   readonly modRevision: bigint;
   readonly version: bigint;
-  /** 0 when the key hangs on no lease. */
+  /** 0 if the key has no lease. */
   readonly lease: bigint;
 }
 
@@ -26,7 +26,7 @@ export interface EtcdConvention extends Convention<EtcdRecord> {
   readonly layout: 'prefix' | 'key';
   /** Service registrations have the same shape: only the name distinguishes them. */
   readonly resemblesRegistration?: true;
-  /** What a plan of a forced release says of this layout. */
+  /** Warnings to include in a release plan. */
   readonly warnings?: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** The etcd lease of a holder is revoked: not an expiry, the server ends it at once. */
+/** Revokes a holder's etcd lease, which ends it immediately. */
 import { createIntervention, type InterventionKind } from '../../../chaos/faults/intervention.ts';
 
 export const revokingLease: InterventionKind = {

@@ -1,4 +1,4 @@
-/** One or three etcd members: their flags, when they are ready, and how an emptied one comes back. */
+/** Plans an etcd lab of one or three members: flags, readiness, and rejoining after data loss. */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TargetError } from '../../../domain/errors.ts';
@@ -45,7 +45,7 @@ function planMember(
     Object.entries({
       logger: 'zap',
       'log-outputs': 'stderr',
-      // Lets an emptied member be replaced at once; the check wants five quiet seconds before.
+      // The check requires five stable seconds, which would delay replacing a wiped member.
       'strict-reconfig-check': 'false',
       ...deployment.spec.options,
       name: member.name,
@@ -66,7 +66,7 @@ function planMember(
     logFile: join(home, 'log'),
     file: program.file,
     args: flags('new'),
-    // etcd 3.4 starts on 64-bit ARM only when told that this is meant.
+    // etcd 3.4 requires this opt-in on 64-bit ARM.
     env:
       process.arch === 'arm64' ? { ...program.env, ETCD_UNSUPPORTED_ARCH: 'arm64' } : program.env,
     files: {},
@@ -83,7 +83,7 @@ function peerUrl(member: Member): string {
   return `http://127.0.0.1:${member.peerPort}`;
 }
 
-/** Over TLS the readiness question is asked with the server's own certificate as the client's. */
+/** The readiness probe uses the server's certificate as its client certificate. */
 function clientCertificate(
   options: Readonly<Record<string, string>>,
 ): ClientCertificate | undefined {
@@ -91,7 +91,9 @@ function clientCertificate(
   return certFile === undefined || keyFile === undefined ? undefined : { certFile, keyFile };
 }
 
-/** A linearizable read: it needs a leader and a quorum. A refusal for want of a user is an answer too. */
+/**
+ * Uses a linearizable read, which requires a quorum. An authentication error also counts as ready.
+ */
 async function isReady(port: number, tls: ClientCertificate | undefined): Promise<boolean> {
   const key = Buffer.from('fencepost-lab-ready').toString('base64');
   const { status, body } = await postJson(port, '/v3/kv/range', { key }, tls);
@@ -99,9 +101,8 @@ async function isReady(port: number, tls: ClientCertificate | undefined): Promis
 }
 
 /**
- * A member that lost its data may not come back under its old id: it would break the promises that
- * it gave as that member. So the others forget it and take it in anew. Asked again until a deadline:
- * the one that was killed may have been the leader, and until there is a new one nothing is decided.
+ * Removes a wiped member and adds it again, because reusing its ID would violate Raft's guarantees.
+ * Retries until a deadline, because the cluster may still be electing a leader.
  */
 async function replaceMember(
   member: Member,
@@ -125,7 +126,7 @@ async function replaceMember(
 
 const rejoinDeadlineMs = 20_000;
 
-/** One try, right from wherever an earlier one got to; returns what went wrong. */
+/** Makes one attempt, resuming where an earlier one stopped. Returns the error text, if any. */
 async function tryReplace(
   peer: string,
   livingPorts: readonly number[],
@@ -144,7 +145,7 @@ async function tryReplace(
   return added.status === 200 ? undefined : added.body;
 }
 
-/** A member gets its name when it first starts. Ids are 64-bit numbers; the gateway quotes them. */
+/** A member has no name until it first starts. The gateway quotes 64-bit IDs. */
 function findMember(
   list: string,
   peer: string,

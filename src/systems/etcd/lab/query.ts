@@ -14,7 +14,7 @@ export interface HttpAnswer {
   readonly body: string;
 }
 
-/** POSTs JSON to etcd's gateway; over TLS (unverified: it is our own child) when `tls` is given. */
+/** POSTs JSON to etcd's gateway. TLS is not verified, because the server is a child process. */
 export function postJson(
   port: number,
   path: string,

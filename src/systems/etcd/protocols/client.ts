@@ -1,6 +1,6 @@
 /**
- * What the etcd lock clients share: calls whose failure is an outcome, leases, one keep-alive per
- * renewal, the watch that tells a holder of its loss, and telling lock requests apart on the wire.
+ * Shared code of the etcd lock clients: calls that return failures as outcomes, leases, keepalives,
+ * loss detection and request classification.
  */
 import { setMaxListeners } from 'node:events';
 import type {
@@ -29,7 +29,7 @@ import type {
 } from '../../../chaos/protocol/protocol.ts';
 import type { RequestFrame } from '../../../proxy/framing.ts';
 
-/** Codes of the clients' own refusals and of etcd's: the request surely had no effect. */
+/** Client and etcd error codes that guarantee that the request had no effect. */
 export const etcdDefiniteCodes: readonly string[] = [
   'busy',
   'not-owner',
@@ -37,7 +37,10 @@ export const etcdDefiniteCodes: readonly string[] = [
   ...definiteCodes,
 ];
 
-/** Opens the connection and makes sure that a member with a leader answers. @throws {FencepostError} */
+/**
+ * Opens a connection and checks that a member with a leader replies.
+ * @throws {FencepostError}
+ */
 export async function openEtcdConnection(
   context: Omit<ProtocolContext, 'mutation'>,
 ): Promise<EtcdConnection> {
@@ -52,17 +55,16 @@ export async function openEtcdConnection(
   }
 }
 
-/** Only their timeout ends the calls of lock clients and observers. */
+/** Calls of lock clients and observers can time out, but are never aborted. */
 export const never = new AbortController().signal;
-// Every call of every client listens to it.
+// Every call adds a listener.
 setMaxListeners(0, never);
 
-/** A lock's name, as the scenario writes it. */
+/** Encodes a scenario's lock name. */
 export function nameBytes(name: string): Buffer {
   return Buffer.from(name, 'utf8');
 }
 
-/** An owner token. */
 export function bytesOf(token: OwnerToken): Buffer {
   return Buffer.from(textToBytes(token));
 }
@@ -79,12 +81,12 @@ export async function sendOnce<T>(
   }
 }
 
-/** @throws whatever is no FencepostError */
+/** Rethrows any error that is not a `FencepostError`. */
 export function failure(error: unknown): Reply<never> {
   return failureOf(error, definiteCodes);
 }
 
-/** One transaction. `held`: whether its comparisons held. */
+/** Sends one transaction. `held` is true if its comparisons succeeded. */
 export async function transact(
   connection: EtcdConnection,
   request: ITxnRequest,
@@ -94,7 +96,7 @@ export async function transact(
   return { outcome: 'ok', held: sent.value.succeeded, reply: sent.value };
 }
 
-/** A lease just granted, and the time of the request, from which its length counts for the holder. */
+/** A new lease. The holder measures its validity from `sentNs`. */
 export interface Granted {
   readonly lease: bigint;
   readonly ttlMs: number;
@@ -115,13 +117,13 @@ export async function grantLease(
   return { outcome: 'ok', lease: BigInt(ID), ttlMs: Number(TTL) * 1000, sentNs };
 }
 
-/** Gives a lease back that holds no lock; if that fails, it ends by itself. */
+/** Revokes a lease, best effort. If that fails, the lease expires. */
 export async function dropLease(connection: EtcdConnection, lease: bigint): Promise<void> {
   const request = { ID: String(lease) };
   await sendOnce(connection, (api, options) => api.leaseClient.leaseRevoke(request, options));
 }
 
-/** Milliseconds left by the leader's count, rounded down to seconds; undefined when it has ended. */
+/** The remaining TTL in ms, rounded down to whole seconds. Undefined if the lease has ended. */
 export async function timeLeft(
   connection: EtcdConnection,
   lease: bigint,
@@ -132,7 +134,10 @@ export async function timeLeft(
   return { outcome: 'ok', ttlMs: ttlMs < 0 ? undefined : ttlMs };
 }
 
-/** As `timeLeft`, for observers. @throws {TargetError} `observation-failed` */
+/**
+ * Like `timeLeft`, for observers.
+ * @throws {TargetError} `observation-failed`
+ */
 export async function observeTtlMs(
   connection: EtcdConnection,
   lease: bigint,
@@ -155,8 +160,8 @@ interface KeepAliveStream {
 }
 
 /**
- * Renews a lease once: a stream that carries one request and one reply. The lease gets the length
- * that it was granted with. `not-owner`: it has ended.
+ * Renews a lease to its granted TTL, using a stream with one request and one reply. Fails with
+ * `not-owner` if the lease has ended.
  */
 export async function keepAlive(
   connection: EtcdConnection,
@@ -203,7 +208,7 @@ function onlyReply(
         resolve(reply);
       });
     });
-    // Our own cancel comes back as an error, after the promise has settled.
+    // Canceling the stream also emits an error, after the promise has settled.
     stream.on('error', (error) => {
       settle(() => {
         reject(connection.translate(error, 'write'));
@@ -220,10 +225,10 @@ function onlyReply(
 
 export type LostListener = (lock: string, reason: string) => void;
 
-/** Names one grant of one lock, also where its record is named as every other's. */
+/** Identifies a grant, even if all grants use the same key. */
 type GrantName = Pick<Grant, 'record' | 'owner'>;
 
-/** Watches the keys of grants and tells once when one goes without our doing. */
+/** Watches the keys of grants, and reports each deletion that this client did not request. */
 export class LossWatch {
   readonly #connection: EtcdConnection;
   readonly #listeners: LostListener[] = [];
@@ -240,7 +245,10 @@ export class LossWatch {
     this.#listeners.push(listener);
   }
 
-  /** Begins after `revision`, at which the key was ours. Returns when the watch stands, or fails to. */
+  /**
+   * Watches after `revision`, at which the grant was valid. Returns once the watch is confirmed or
+   * fails.
+   */
   async begin(lock: string, grant: GrantName, revision: bigint): Promise<void> {
     if (this.#watched.has(nameOf(grant))) return;
     const abort = new AbortController();
@@ -250,7 +258,7 @@ export class LossWatch {
     const request = { from, end: undefined, startRevision: revision + 1n, previous: false };
     try {
       const watch = await openWatch(this.#connection, request, signal);
-      // The first message says that it stands.
+      // The first message confirms the watch.
       await watch.next(this.#timeoutMs);
       void this.#follow(watch, lock, grant, signal);
     } catch (error) {
@@ -263,7 +271,7 @@ export class LossWatch {
     return this.#lost.has(nameOf(grant));
   }
 
-  /** We end it ourselves: its deletion is no loss. */
+  /** Stops watching, so that a release is not reported as a loss. */
   end(grant: GrantName): void {
     this.#watched.get(nameOf(grant))?.abort();
     this.#watched.delete(nameOf(grant));
@@ -294,7 +302,7 @@ export class LossWatch {
   }
 }
 
-/** Without the watch, the next renewal tells of the loss. */
+/** Ignores a failed watch, and leaves loss detection to the next renewal. */
 function tolerate(error: unknown): void {
   if (!(error instanceof FencepostError)) throw error;
 }
@@ -305,7 +313,10 @@ function nameOf({ record, owner }: GrantName): string {
 
 const idleMs = 60_000;
 
-/** @returns the revision of the deletion @throws {FencepostError} when the watch ends first */
+/**
+ * @returns the revision of the deletion, or undefined at the deadline
+ * @throws {FencepostError} if the watch ends first
+ */
 export async function untilDeleted(
   watch: Watch,
   signal: AbortSignal,
@@ -322,7 +333,10 @@ export async function untilDeleted(
   }
 }
 
-/** A transaction is what its first success operation is: reads confirm, puts acquire, deletions release. */
+/**
+ * Classifies a transaction by its first success operation: range is confirm, put is acquire, and
+ * delete is release.
+ */
 export const etcdWire: WireFormat = {
   framing: 'grpc',
   requestAction({ bytes, path }: RequestFrame) {
@@ -364,12 +378,12 @@ export function holderRequest(layout: EtcdLayout, lock: string): IRangeRequest {
   return { ...range, sort_target: 'Create', sort_order: 'Ascend', limit: 1 };
 }
 
-/** Key that records who released a lock last: a deletion alone does not report whose it was. */
+/** The key that records the last releaser, because a delete event does not identify the client. */
 export function releaseKey(lock: string): Buffer {
   return nameBytes(`${lock}.released`);
 }
 
-/** What a release does besides deleting the owner's key: the same transaction records it. */
+/** The operation that records a release, in the transaction that deletes the key. */
 export function recordRelease(lock: string, owner: OwnerToken): IRequestOp {
   return { request_put: { key: releaseKey(lock), value: bytesOf(owner) } };
 }

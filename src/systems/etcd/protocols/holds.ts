@@ -3,12 +3,12 @@ import type { KeyEvent } from '../client/watch.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
 import { bytesToText } from '../../../domain/text.ts';
 
-/** One grant: from the revision at which its key was the first, to the one at which it was not. */
+/** One grant: the revisions during which its key was first in the queue. */
 export interface Hold {
   readonly owner: OwnerToken;
   /** Create revision of its key. */
   readonly fence: bigint;
-  /** The lease its key hung on last; 0: none. */
+  /** The key's most recent lease, or 0. */
   readonly lease: bigint;
   /** Revision at which it became the holder. */
   readonly order: bigint;
@@ -17,7 +17,7 @@ export interface Hold {
   readonly released: boolean;
 }
 
-/** Which keys of the events are contenders, and the one that records releases. */
+/** Identifies the contender keys and the key that records releases. */
 export interface LockKeys {
   isContender(key: Buffer): boolean;
   readonly release: Buffer;
@@ -34,14 +34,14 @@ export class HoldLog {
   readonly #contenders = new Map<string, Contender>();
   readonly #past: Hold[] = [];
   #present: Hold | undefined;
-  /** Whose release the revision at hand records. */
+  /** The owner whose release the current revision records. */
   #releasing: OwnerToken | undefined;
 
   constructor(keys: LockKeys) {
     this.#keys = keys;
   }
 
-  /** Events in the order of their revisions; those of one revision are one step. */
+  /** Applies events in revision order. Events of one revision are applied together. */
   apply(events: readonly KeyEvent[]): void {
     for (const [at, event] of events.entries()) {
       this.#take(event);

@@ -1,4 +1,4 @@
-/** What an operator can do to an etcd lock past its holder: delete its key, or revoke its lease. */
+/** Operator actions that bypass the holder: deleting its key or revoking its lease. */
 import type { EtcdConnection } from '../client/connection.ts';
 import {
   bytesOf,
@@ -24,7 +24,6 @@ interface Held {
 
 type Act = (connection: EtcdConnection, held: Held) => Promise<ServerShown>;
 
-/** Both, for a layout. */
 export function etcdInterventions(
   layout: EtcdLayout,
 ): Readonly<Partial<Record<InterventionName, Intervention>>> {

@@ -1,8 +1,8 @@
 /**
- * The etcd lease lock: a queue of keys `lock/<lease id in hex>`, each with its owner token as the
- * value and on a lease of its own. The key created first holds, its create revision is the fence,
- * and every other contender waits for the one before it. The layout is that of Go's election, so
- * `etcdctl` and Go programs can see it. Locks must not nest: `a` and `a/b` would wait for each other.
+ * The etcd lease lock: a queue of `lock/<lease id in hex>` keys, each with its own lease and the
+ * owner token as its value. The oldest key holds the lock, and its create revision is the fencing
+ * token. Each waiter watches its predecessor. The format is that of Go's election, so `etcdctl` and
+ * Go programs can read it. Lock names must not nest: `a` and `a/b` would block each other.
  */
 import type { ICompare, IRequestOp } from 'etcd3';
 import { bytesToText } from '../../../domain/text.ts';
@@ -42,7 +42,7 @@ export const etcdLease: LockProtocol = {
   family: 'etcd',
   fenced: true,
   fenceSource: "create revision of the holder's key",
-  // The server grants two seconds at least, counts in whole seconds, and checks expiry twice a second.
+  // The server grants at least two seconds, counts whole seconds, and checks expiry twice a second.
   expiryGranularityMs: 2000,
   definiteCodes: etcdDefiniteCodes,
   mutations: {
@@ -73,7 +73,9 @@ export const etcdLease: LockProtocol = {
 
 class EtcdLeaseClient extends EtcdLockClient {
   protected readonly layout = 'queue';
-  /** Create revisions of our own grants, whatever the broken variant passes off as their fence. */
+  /**
+   * The real create revisions of this client's grants. The broken variant reports another fence.
+   */
   readonly #created = new Map<string, bigint>();
 
   async acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {
@@ -87,7 +89,7 @@ class EtcdLeaseClient extends EtcdLockClient {
     return reply;
   }
 
-  /** Enters the queue only while it is empty, in one transaction: no place is left behind. */
+  /** Atomically joins the queue only if it is empty, so a failure leaves no key behind. */
   async #tryOnce(request: AcquireRequest, granted: Granted): Promise<Reply<{ grant: Grant }>> {
     const queue = rangeFields(lockRange('queue', request.lock));
     const sent = await transact(this.connection, {
@@ -101,14 +103,14 @@ class EtcdLeaseClient extends EtcdLockClient {
     const first = sent.reply.responses[0]?.response_range.kvs[0];
     const holder = first === undefined ? undefined : bytesToText(first.value);
     if (first !== undefined && holder === request.owner) {
-      // The same owner token again, as after a lost reply: it has the lock already.
+      // This owner already holds the lock, for example after a lost reply.
       await dropLease(this.connection, granted.lease);
       return this.existing(request, { key: first, revision }, granted.sentNs);
     }
     return { outcome: 'fail', code: 'busy', detail: `held by ${holder ?? 'another'}` };
   }
 
-  /** Enters the queue and waits for the contender before, keeping the own lease alive meanwhile. */
+  /** Joins the queue and waits for the predecessor, renewing the lease meanwhile. */
   async #queueUp(request: AcquireRequest, granted: Granted): Promise<Reply<{ grant: Grant }>> {
     const deadlineMs = performance.now() + request.waitMs;
     const key = keyOf(request.lock, granted.lease);
@@ -136,7 +138,7 @@ class EtcdLeaseClient extends EtcdLockClient {
     }
   }
 
-  /** Waits until nobody stands before `revision`. `first` false: the time is over. */
+  /** Waits until no key is older than `revision`. `first` is false on timeout. */
   async #untilFirst(
     lock: string,
     revision: bigint,
@@ -156,7 +158,7 @@ class EtcdLeaseClient extends EtcdLockClient {
     }
   }
 
-  /** The contender that stands right before `revision`, and the revision of this read. */
+  /** Returns the contender directly before `revision`, and the revision of this read. */
   async #predecessor(
     lock: string,
     revision: bigint,
@@ -190,7 +192,7 @@ class EtcdLeaseClient extends EtcdLockClient {
     }
   }
 
-  /** Nobody ahead means nothing once the own place went with its lease (etcd #11456). */
+  /** Checks that the waiter's own key has not expired in the meantime (etcd #11456). */
   async #stillThere(key: string, revision: bigint): Promise<Reply<object>> {
     const sent = await transact(this.connection, {
       compare: [createdAt(key, revision)],
@@ -201,7 +203,7 @@ class EtcdLeaseClient extends EtcdLockClient {
     return sent.held ? { outcome: 'ok' } : leaseEnded;
   }
 
-  /** Gives the own place up, if it is `held` still: it is ours alone to delete. */
+  /** Deletes this waiter's key. `held` is false if it was already gone. */
   async #leave(key: string, revision: bigint): Promise<Reply<{ readonly held: boolean }>> {
     return transact(this.connection, {
       compare: [createdAt(key, revision)],

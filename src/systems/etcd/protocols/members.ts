@@ -1,4 +1,4 @@
-/** The members of an etcd cluster, each queried for its role, and the one command that moves its leader. */
+/** Queries the roles of etcd members, and transfers leadership. */
 import type { EtcdConnection } from '../client/connection.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
@@ -10,7 +10,7 @@ async function connectTo(
   endpoint: Endpoint,
   timeoutMs: number,
 ): Promise<EtcdConnection> {
-  // Loads a client that runs on other services do without.
+  // Loaded lazily, because runs on other services do not need the client.
   const { EtcdConnection } = await import('../client/connection.ts');
   const alone: Target = { ...target, endpoints: [endpoint] };
   return new EtcdConnection(alone, { connectTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs });
@@ -18,7 +18,7 @@ async function connectTo(
 
 interface Status {
   readonly id: string;
-  /** `0`: it knows none. */
+  /** `0` if the member has no leader. */
   readonly leader: string;
 }
 
@@ -29,7 +29,7 @@ async function statusOf(connection: EtcdConnection): Promise<Status | undefined>
   return { id: status.header.member_id, leader: status.leader };
 }
 
-/** What a member says of itself; undefined: it does not answer, or knows no leader. */
+/** Returns the member's role, or undefined if it does not reply or has no leader. */
 export async function etcdRole(
   target: Target,
   endpoint: Endpoint,
@@ -46,8 +46,8 @@ export async function etcdRole(
 }
 
 /**
- * Has the leader hand over to another member (`etcdctl move-leader`).
- * @throws {FencepostError} when it refuses, or one of the two does not answer
+ * Transfers leadership, like `etcdctl move-leader`.
+ * @throws {FencepostError} if the leader refuses or either member does not reply
  */
 export async function moveEtcdLeader(
   target: Target,

@@ -1,8 +1,7 @@
 /**
- * Reads etcd locks from the outside: the present holder by a linearizable read, past grants and
- * their ends by replaying the revisions since the observer was opened. etcd keeps no reason for a
- * deletion: a release is identified by its record. Other causes are inferred from whether the lease
- * outlived the key, and from the polls in between.
+ * Observes etcd locks. It reads the current holder linearizably, and past grants by replaying the
+ * revisions since it was opened. etcd stores no reason for a deletion, so a release is identified
+ * by its record. Other causes are inferred from polls, and from whether the lease outlived the key.
  */
 import { InternalError, TargetError } from '../../../domain/errors.ts';
 import type { OwnerToken } from '../../../domain/lock/holder.ts';
@@ -51,7 +50,7 @@ interface Poll {
   readonly ttlMs: number | undefined;
 }
 
-/** How a lease stood when the record on it was first seen to be gone. */
+/** The state of a lease when its key was first seen to be gone. */
 interface Gone {
   readonly leaseLived: boolean;
   readonly atMs: number;
@@ -76,12 +75,12 @@ class EtcdObserver implements LockObserver {
     return Promise.resolve(undefined);
   }
 
-  /** A lease that ends between the two questions takes its key along: then the lock is read again. */
+  /** Polls again if the lease ends between the key read and the TTL read. */
   async state(lock: string): Promise<ObservedState> {
     return (await this.#poll(lock)) ?? (await this.#poll(lock)) ?? { kind: 'absent' };
   }
 
-  /** Undefined when the lease of the record was gone when requested: what it was before stays known. */
+  /** Returns undefined, and keeps the previous poll, if the key's lease has already ended. */
   async #poll(lock: string): Promise<ObservedState | undefined> {
     const request = holderRequest(this.#layout, lock);
     const reply = await this.#connection.read((api, options) => api.kv.range(request, options), {
@@ -109,7 +108,7 @@ class EtcdObserver implements LockObserver {
     const last = this.#last.get(lock);
     if (last === undefined || (last.owner === owner && last.lease === lease)) return;
     this.#last.delete(lock);
-    // The same owner on another lease, or on none, renewed in a broken way: it still holds.
+    // A broken renewal changed or dropped the lease, but the owner still holds the lock.
     if (last.owner === owner) return;
     const leaseLived =
       last.lease === 0n || (await observeTtlMs(this.#connection, last.lease)) !== undefined;
@@ -147,7 +146,7 @@ class EtcdObserver implements LockObserver {
     }
     const elapsedMs = Math.round(gone.atMs - gone.last.atMs);
     const witness = `deleted at revision ${endedAt} with its lease; TTL was ${gone.last.ttlMs} ms, ${elapsedMs} ms before it was seen gone`;
-    // TTLs are rounded down: sooner than that, the lease was revoked.
+    // TTLs are rounded down, so an earlier end means that the lease was revoked.
     return { ...base, cause: elapsedMs < gone.last.ttlMs ? 'session-ended' : 'expired', witness };
   }
 
@@ -161,7 +160,7 @@ class EtcdObserver implements LockObserver {
     return Promise.resolve(undefined);
   }
 
-  /** Leases stand for clients: etcd does not report who is connected. */
+  /** Counts leases, because etcd does not report its clients. */
   async surroundings(): Promise<Surroundings> {
     const request = { ...rangeFields(everyKey), count_only: true };
     const how = { signal: never };

@@ -1,7 +1,7 @@
 /**
- * One etcd key on a lease, created only where there is none: what the npm package etcd3 calls a
- * lock, with the owner token as the value. It has no queue, and its users take no number from it,
- * so nothing stops the late write of a paused owner.
+ * A single leased key that is created only if absent, like the lock of the npm package etcd3, with
+ * the owner token as its value. It has no queue and no fencing token, so a paused holder can write
+ * late.
  */
 import type { ICompare } from 'etcd3';
 import {
@@ -60,7 +60,7 @@ export const etcdSingleKey: LockProtocol = {
 
 class EtcdSingleKeyClient extends EtcdLockClient {
   protected readonly layout = 'key';
-  /** Leases of our own grants, by owner token: the grant itself does not carry it. */
+  /** Lease IDs by owner token, because a `Grant` does not include them. */
   readonly #leases = new Map<string, bigint>();
 
   acquire(request: AcquireRequest): Promise<Reply<{ grant: Grant }>> {

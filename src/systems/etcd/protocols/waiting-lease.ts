@@ -1,4 +1,4 @@
-/** The lease of a contender that waits in an etcd queue, kept alive until it is its turn. */
+/** Keeps a contender's lease alive while it waits in an etcd queue. */
 import type { EtcdConnection } from '../client/connection.ts';
 import { keepAlive, type Granted } from './client.ts';
 import type { Reply } from '../../../chaos/protocol/protocol.ts';
@@ -9,14 +9,14 @@ export const leaseEnded: Reply<never> = {
   detail: 'the lease ended while waiting',
 };
 
-/** It stood in the queue, maybe as the first, and left when a request of its own had failed. */
+/** The waiter left the queue after a failed request. It may already have been first. */
 export const placeGivenUp: Reply<never> = {
   outcome: 'fail',
   code: 'place-given-up',
   detail: 'a request failed while waiting',
 };
 
-/** Renews three times in the lease's length until it is stopped. */
+/** Renews every third of the TTL until stopped. */
 export class WaitingLease {
   readonly #abort = new AbortController();
   readonly #timer: NodeJS.Timeout;
@@ -29,7 +29,7 @@ export class WaitingLease {
     }, granted.ttlMs / 3);
   }
 
-  /** Aborted when the lease has ended: the place in the queue is gone. */
+  /** Aborted when the lease ends, which removes the waiter from the queue. */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }

@@ -4,7 +4,6 @@ import { judgeBy, reading, type Reading } from '../../../audit/readings.ts';
 import { setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 
-/** Addresses at which only this machine reaches the server. */
 const loopback = /^-?(?:127(?:\.\d+){3}|::1|localhost)$/;
 
 export const openAccess: RedisCheck = {
@@ -46,7 +45,7 @@ interface Fault {
   readonly seen: readonly Reading[];
 }
 
-/** Protected mode turns strangers away that have no password either. */
+/** Protected mode rejects remote clients when no password is set. */
 function withoutPassword(
   facts: Parameters<typeof setting>[0],
   users: Reading,

@@ -1,4 +1,4 @@
-/** Checks of clocks and of leases against the network: what makes a TTL other than it seems. */
+/** Checks of clocks and network latency, which change the effective length of a lease. */
 import { valueOf } from '../../../domain/known.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';

@@ -1,4 +1,4 @@
-/** Checks of a Redis Cluster: its slots, its replicas, and locks that lie across slots. */
+/** Checks of a Redis Cluster: slots, replicas, and locks that span slots. */
 import type { ClusterLine, ClusterNodeFacts, ClusterCheck } from './group-facts.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import { judgeEach, reading, type Reading } from '../../../audit/readings.ts';

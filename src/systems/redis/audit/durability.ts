@@ -1,4 +1,4 @@
-/** Checks of what a lock outlives: the loss of a primary, and a restart. */
+/** Checks of whether locks survive a failover or a restart. */
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Weights } from '../../../domain/audit/audit-report.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
@@ -14,7 +14,10 @@ const maxLag: Threshold = {
   about: 'maximum value of min-replicas-max-lag',
 };
 
-/** A lock that is lost and taken twice: a wasted query, a restarted task, or a broken order. */
+/**
+ * The severity of a lost lock depends on its purpose: a wasted query, a restarted task or a corrupt
+ * order.
+ */
 export const lostLock: Weights = { efficiency: 'low', 'long-task': 'med' };
 
 export const replicasToWrite: RedisCheck = {

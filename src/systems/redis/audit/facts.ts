@@ -1,6 +1,6 @@
 /**
- * What an audit reads of one Redis server, in one round of cheap commands. A command that was refused
- * leaves its fact unknown, with the permission that would answer it.
+ * The facts that an audit reads from one Redis server with cheap commands. A denied command leaves
+ * its fact unknown, and names the required permission.
  */
 import type { Check, CommonFacts } from '../../../audit/check.ts';
 import type { Known } from '../../../domain/known.ts';
@@ -28,35 +28,35 @@ export type AuditedSetting = (typeof auditedSettings)[number];
 export interface SlowCommand {
   readonly name: Text;
   readonly tookMs: number;
-  /** Entries that were read. */
+  /** The number of entries read. */
   readonly among: number;
 }
 
-/** What asking for the time a number of times showed. */
+/** A summary of repeated TIME samples. */
 export interface RedisClock {
   readonly samples: number;
   readonly windowMs: number;
-  /** Longest of the round trips. */
+  /** The maximum round-trip time. */
   readonly roundTripMs: number;
-  /** The server's clock minus that of this machine, at the quickest round trip. */
+  /** Server time minus local time, from the fastest round trip. */
   readonly offsetMs: number;
-  /** How far the server's clock moved against this machine's monotonic one within the window. */
+  /** How far the server clock moved relative to the local monotonic clock during the window. */
   readonly stepMs: number;
 }
 
-/** A lock with little time left, watched for a while. */
+/** A lock with a short remaining TTL, polled briefly. */
 export interface ShortLock {
   readonly name: Text;
   /** The highest TTL in any poll. */
   readonly maxMs: number;
-  /** Whether its time went up meanwhile: it was renewed or taken again, to no more than that. */
+  /** Whether the TTL increased, because the lock was renewed or reacquired. */
   readonly renewed: boolean;
 }
 
 /** A key that counts fencing tokens. */
 export interface FenceKey {
   readonly key: Text;
-  /** Undefined: it stays. */
+  /** Undefined if the key never expires. */
   readonly ttlMs: number | undefined;
 }
 
@@ -70,7 +70,7 @@ export type RedisCheck = Check<RedisFacts>;
 
 export interface RedisFacts extends CommonFacts {
   readonly kind: 'redis';
-  /** Whether our own connection is encrypted. */
+  /** Whether the audit's connection uses TLS. */
   readonly encrypted: boolean;
   /** Fields of INFO by name. */
   readonly info: Known<ReadonlyMap<string, Text>>;
@@ -78,12 +78,12 @@ export interface RedisFacts extends CommonFacts {
   readonly role: Known<'primary' | 'replica'>;
   /** The slowest recent command, or `none` when the slow log is empty. */
   readonly slowest: Known<SlowCommand | 'none'>;
-  /** Whether everybody who reaches the server is its default user without a password. */
+  /** Whether the default user is enabled without a password. */
   readonly openToAll: Known<boolean>;
   readonly clock: Known<RedisClock>;
   readonly shortLocks: Known<readonly ShortLock[]>;
   readonly fenceKeys: Known<readonly FenceKey[]>;
-  /** Of all users that are switched on, but this account. */
+  /** All enabled users except the auditing account. */
   readonly users: Known<readonly UserRights[]>;
 }
 

@@ -1,4 +1,4 @@
-/** Check of the counters that give out fencing tokens: a number that falls back fences nobody. */
+/** Checks that fencing counters are durable. A counter that rolls back reissues old tokens. */
 import type { Weights } from '../../../domain/audit/audit-report.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { nothingSeen } from '../../../audit/locks.ts';
@@ -54,7 +54,7 @@ export const lastingFences: RedisCheck = {
   },
 };
 
-/** An unread value is undefined and shows no hazard. Without a known counter there is none at all. */
+/** Unread values are undefined and imply no hazard. Returns none if the counters are unknown. */
 function hazardsOf(values: readonly (string | undefined)[]): readonly string[] {
   const [ttl, policy = '', memory = '0', aof = '', fsync = 'always', replicas = '0'] = values;
   if (ttl === undefined) return [];

@@ -1,4 +1,4 @@
-/** What an audit reads of Redis servers that belong together: behind sentinels, in a cluster, or for Redlock. */
+/** The audit facts of Sentinel, Cluster and Redlock deployments. */
 import type { Known } from '../../../domain/known.ts';
 import type { RedisFacts } from './facts.ts';
 import type { Text } from '../../../domain/text.ts';
@@ -11,16 +11,16 @@ export interface RedisNode {
   readonly facts: Known<RedisFacts>;
 }
 
-/** What one sentinel says of the primary. */
+/** One sentinel's view of the primary. */
 export interface SentinelStatus {
   /** `host:port`, as announced. */
   readonly primary: Text;
   readonly quorum: number;
-  /** Sentinels that this one knows besides itself. */
+  /** The number of other sentinels that this one knows. */
   readonly others: number;
-  /** Silence after which it calls the primary down. */
+  /** The sentinel's `down-after-milliseconds`. */
   readonly downAfterMs: number;
-  /** What CKQUORUM answered: `OK …`, or why no failover is possible. */
+  /** The CKQUORUM reply: `OK …`, or why a failover is impossible. */
   readonly ckquorum: Known<Text>;
 }
 
@@ -38,9 +38,9 @@ export interface SentinelFacts extends TargetFacts {
 export interface ClusterLine {
   readonly id: string;
   readonly flags: readonly string[];
-  /** Id of its primary; undefined of a primary. */
+  /** The ID of its primary. Undefined for a primary. */
   readonly replicaOf: string | undefined;
-  /** Slots on their way to or from another node, as `[93->-ID]`. Reported by the node itself only. */
+  /** Migrating or importing slots, as `[93->-ID]`. A node reports only its own. */
   readonly moving: readonly string[];
 }
 

@@ -40,7 +40,7 @@ interface OnNode {
   readonly judgement: Judgement;
 }
 
-/** One failing server fails it; one of which nothing is known leaves it unknown. */
+/** Fails if any server fails. Otherwise, the result is unknown if any server is unknown. */
 function judgeEveryNode(
   check: Pick<Check<RedisFacts>, 'judge'>,
   { server: { nodes }, locks }: AuditFacts<RedisGroupFacts>,
@@ -68,7 +68,7 @@ function judgeEveryNode(
   return joined(judged);
 }
 
-/** All of one state. Of what is sound, the words of one server are enough. */
+/** Merges results that have the same state. For a pass, only the first server's text is shown. */
 function joined(nodes: readonly OnNode[]): Judgement {
   const evidence = nodes.flatMap(({ endpoint, judgement }) =>
     judgement.evidence.map(({ command, value }) => ({ command: `${endpoint} ${command}`, value })),

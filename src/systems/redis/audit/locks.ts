@@ -50,7 +50,7 @@ function tagOf(key: string): string {
   return /\{([^}]+)\}/.exec(key)?.[1] ?? key;
 }
 
-/** So few may share a tag by chance. */
+/** Fewer locks than this may share a tag by chance. */
 const fewLocks = 10;
 
 export const spreadTags: RedisCheck = {

@@ -1,4 +1,4 @@
-/** Checks of what may throw locks away or refuse them: memory, eviction, neighbours. */
+/** Checks of memory, eviction and unrelated data, which can evict locks or block acquires. */
 import { countWord } from '../../../domain/amount.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
@@ -55,7 +55,7 @@ export const memoryHeadroom: RedisCheck = {
     const readings = [
       whole(info(facts, 'used_memory')),
       room,
-      // What the system has given it: fragments and copies of a rewrite are in no maxmemory.
+      // RSS includes fragmentation and rewrite copies, which maxmemory does not count.
       info(facts, 'used_memory_rss', '0'),
       ...(unlimited ? [] : [info(facts, 'total_system_memory', '0')]),
     ];

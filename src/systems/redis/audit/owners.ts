@@ -1,4 +1,4 @@
-/** Checks of what the records of locks report: whose they are, what fences them, what is left behind. */
+/** Checks of lock records: owner tokens, fencing tokens and leftover queues. */
 import { valueOf } from '../../../domain/known.ts';
 import { isFencedElsewhere } from '../../../audit/lock-group.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';

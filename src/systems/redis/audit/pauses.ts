@@ -1,4 +1,4 @@
-/** Checks of what makes renewals late or cuts their connections. */
+/** Checks of conditions that delay renewals or disconnect holders. */
 import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit, type Limits } from '../../../audit/check.ts';

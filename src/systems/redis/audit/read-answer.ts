@@ -1,8 +1,10 @@
-/** Replies as facts: what was refused, or is not offered, is unknown, with what would answer it. */
+/**
+ * Converts replies to facts. A denied or unsupported command gives an unknown fact with a remedy.
+ */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { isRefusal, isUnknownCommand } from '../client/errors.ts';
 
-/** The parsed reply; a refusal, or a command that this server does not offer, is unknown. */
+/** Parses a reply. Returns unknown if the command was denied or is unsupported. */
 export function answered<T>(
   reply: unknown,
   command: string,

@@ -20,12 +20,12 @@ interface Application {
   readonly locks: readonly LockSnapshot[];
 }
 
-/** What an audit reads of a server beside its settings. */
+/** The locks and the account to audit on a server. */
 export interface Sampled {
-  /** Those on this server. */
+  /** The locks on this server. */
   readonly locks: readonly LockSnapshot[];
   readonly signal: AbortSignal;
-  /** With locks of every server: each has rules of its own for all of them. */
+  /** Includes the locks of all servers, because each server has its own ACL for them. */
   readonly application: Application | undefined;
 }
 
@@ -36,8 +36,8 @@ interface Trial {
 }
 
 /**
- * Which of the locks are its own, by the first command on the lock itself, and what it may do with the
- * first of those. Locks of other applications are tried no further.
+ * Identifies the application's locks by dry-running the first acquire command on each. Then checks
+ * all steps on up to `maxLocks` of them. Other applications' locks are skipped.
  */
 export async function readApplication(
   connection: RedisConnection,
@@ -108,10 +108,10 @@ function wordsOf([name, ...rest]: Command): Text {
   return stringToText(key === undefined ? name : `${name} ${bytesToText(key)}`);
 }
 
-/** Of what belongs to a lock, so many keys are tried. */
+/** The maximum number of auxiliary keys to check per lock. */
 const maxHelpers = 5;
 
-/** The commands of the library, by its convention: hashes are Redisson's, the rest is SET and a script. */
+/** The commands that the lock's library sends: Redisson's hash commands, or SET and a script. */
 function stepsOf(key: Buffer, { recognition, helpers }: LockSnapshot): readonly StepCommand[] {
   const beside = helpers
     .slice(0, maxHelpers)
@@ -132,7 +132,7 @@ function plainSteps(key: Buffer): readonly StepCommand[] {
 }
 
 function redissonSteps(key: Buffer): readonly StepCommand[] {
-  // A name with a brace gets none of Redisson's.
+  // Redisson adds no braces to a name that already has one.
   const braced = key.includes('{') ? key : Buffer.concat([Buffer.from('{'), key, Buffer.from('}')]);
   const beside = (prefix: string, suffix = ''): Buffer =>
     Buffer.concat([Buffer.from(prefix), braced, Buffer.from(suffix)]);

@@ -1,4 +1,4 @@
-/** Clock and short leases of a Redis server, which take a little while to be seen. */
+/** Samples a Redis server's clock and short leases over a brief period. */
 import { known, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { RedisClock, ShortLock } from './facts.ts';
@@ -13,18 +13,18 @@ const [clockSamples, clockPauseMs] = [20, 20];
 
 interface TimeSample {
   readonly offsetMs: number;
-  /** Against the monotonic clock: its changes are the server clock's steps. */
+  /** Offset from the local monotonic clock. A change indicates a server clock step. */
   readonly driftMs: number;
   readonly roundTripMs: number;
 }
 
-/** Asks for the time over and over; refused, it is unknown. */
+/** Samples TIME repeatedly. Returns unknown if it is denied. */
 export async function readClock(
   connection: RedisConnection,
   signal: AbortSignal,
 ): Promise<Known<RedisClock>> {
   const samples: TimeSample[] = [];
-  // Connecting is no round trip.
+  // Connect first, to exclude the handshake from the round-trip times.
   await connection.session(signal);
   const start = performance.now();
   for (let count = 0; count < clockSamples; count += 1) {
@@ -46,7 +46,7 @@ export async function readClock(
 
 function summary(samples: readonly TimeSample[], windowMs: number): RedisClock {
   const byTrip = [...samples].sort((a, b) => a.roundTripMs - b.roundTripMs);
-  // A slow round trip says little of the clock: half of the samples, the quickest, are compared.
+  // Slow round trips are imprecise, so use only the faster half.
   const quick = byTrip.slice(0, Math.ceil(byTrip.length / 2));
   const drifts = quick.map(({ driftMs }) => driftMs);
   return {
@@ -58,11 +58,11 @@ function summary(samples: readonly TimeSample[], windowMs: number): RedisClock {
   };
 }
 
-/** Below this a lock has little time left, whatever the network. */
+/** A TTL below this is short, regardless of network latency. */
 const shortMs = 1000;
 const [maxWatched, polls, pollPauseMs] = [20, 15, 100];
 
-/** Watches locks of this server that are about to end: one whose time goes up again has a short lease. */
+/** Polls locks that are about to expire. If a TTL rises, its peak shows the lease length. */
 export async function watchShortLocks(
   connection: RedisConnection,
   locks: readonly LockSnapshot[],

@@ -1,4 +1,4 @@
-/** Reads what an audit judges of one server: a round of cheap read-only commands, and nothing else. */
+/** Collects the audit facts of one server, using only cheap read-only commands. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import {
   auditedSettings,
@@ -14,10 +14,13 @@ import { readFenceKeys, readUsers } from './read-rights.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
 import { asArray, asBuffer, asNumber, asText, parsePairs } from '../client/replies.ts';
 
-/** Newest entries of the slow log that are read: what the server keeps by default. */
+/** The number of slow log entries to read, equal to the server's default log length. */
 const slowlogEntries = 128;
 
-/** @throws {TargetError} unreachable, or no Redis; a refused command only leaves its fact unknown */
+/**
+ * A denied command leaves its fact unknown.
+ * @throws {TargetError} if the server is unreachable or is not Redis
+ */
 export async function readAuditFacts(
   connection: RedisConnection,
   encrypted: boolean,
@@ -89,7 +92,7 @@ function slowestOf(reply: unknown, what: string): SlowCommand | 'none' {
     const [, , micros, words] = asArray(entry, what);
     const tookMs = asNumber(micros, what) / 1000;
     if (slowest !== 'none' && slowest.tookMs >= tookMs) continue;
-    // Its arguments are other people's data: the command alone is kept.
+    // Keep only the command name, because its arguments are application data.
     slowest = { name: asText(asArray(words, what)[0], what), tookMs, among: entries.length };
   }
   return slowest;
@@ -103,7 +106,7 @@ function isOpen(reply: unknown, what: string): boolean {
   return ['on', 'nopass'].every((wanted) => flags.some((flag) => flag === wanted));
 }
 
-/** Queries the server's own ACL, which runs nothing. */
+/** Uses ACL DRYRUN, which executes nothing. */
 async function mayWrite(
   connection: RedisConnection,
   account: Known<Text>,

@@ -1,4 +1,4 @@
-/** Reads what an audit judges of servers that belong together: each of them, and how they hang together. */
+/** Collects the audit facts of each server in a deployment, and of its topology. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type {
   ClusterFacts,
@@ -42,7 +42,7 @@ export async function readTopologyFacts(
     : readSentinelFacts(servers.sentinels, servers.connection, encrypted, sampled);
 }
 
-/** One server of several: that it does not answer is a fact of its own. */
+/** Reads one server of a group. If it does not reply, its facts are unknown. */
 async function readNode(
   connection: RedisConnection,
   encrypted: boolean,
@@ -104,7 +104,7 @@ function wordOf([primary, quorum]: readonly unknown[]): Known<SentinelStatus> {
   });
 }
 
-/** An error is the answer, too: that there is no quorum. A refusal is none. */
+/** CKQUORUM reports a missing quorum as an error. A permission error gives unknown. */
 function quorumWord(reply: unknown): Known<Text> {
   const command = 'SENTINEL CKQUORUM';
   return reply instanceof Error && !isRefusal(reply)
@@ -114,7 +114,6 @@ function quorumWord(reply: unknown): Known<Text> {
       );
 }
 
-/** Of every primary. */
 async function readClusterFacts(
   primaries: readonly RedisConnection[],
   encrypted: boolean,
@@ -168,7 +167,6 @@ function toLine(line: string): readonly ClusterLine[] {
   ];
 }
 
-/** Of every server that locks are taken on. */
 async function readRedlockFacts(
   members: readonly { readonly connection: RedisConnection }[],
   encrypted: boolean,
@@ -176,7 +174,7 @@ async function readRedlockFacts(
 ): Promise<RedlockFacts> {
   const at = new Date().toISOString();
   const nodes = await Promise.all(
-    // What is left of a lock on each server is reported by its snapshot, which joins them.
+    // A Redlock snapshot already combines the lock's state on all servers.
     members.map(({ connection }) => readNode(connection, encrypted, { ...sampled, locks: [] })),
   );
   return { kind: 'redlock', server: serversOf(nodes), at, nodes };

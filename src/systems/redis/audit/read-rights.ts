@@ -8,10 +8,10 @@ import type { Command, RedisConnection } from '../client/connection.ts';
 import { asArray, asNumber, asText } from '../client/replies.ts';
 
 const maxFences = 100;
-/** How the conventions with a counter name it: Redisson's token, and fencepost's own. */
+/** The counter names of Redisson and fencepost. */
 const fenceName = /^redisson_lock_token:|\}:fence$/;
 
-/** What is left of each counter beside a sampled lock. */
+/** Reads the TTL of each sampled lock's fencing counter. */
 export async function readFenceKeys(
   connection: RedisConnection,
   locks: readonly LockSnapshot[],
@@ -40,7 +40,7 @@ export async function readFenceKeys(
     : known(keys);
 }
 
-/** One slip with any of these, and every lock is gone, or the server stands still. */
+/** Commands that can delete every lock or block the server. */
 const dangerous = [
   ['FLUSHALL'],
   ['KEYS', '*'],
@@ -49,7 +49,7 @@ const dangerous = [
 ] as const;
 const maxUsers = 50;
 
-/** Runs nothing: ACL DRYRUN reports what a user may. */
+/** Uses ACL DRYRUN, which executes nothing. */
 export async function readUsers(
   connection: RedisConnection,
   account: Known<Text>,

@@ -13,7 +13,7 @@ export function setting({ server }: RedisAuditFacts, name: AuditedSetting): Read
   };
 }
 
-/** A field of INFO. `absent` stands for a field that the server leaves out when there is nothing to say. */
+/** Reads an INFO field. `absent` is the default if the server omits it. */
 export function info({ server }: RedisAuditFacts, field: string, absent?: string): Reading {
   const command = `INFO ${field}`;
   if (server.info.kind === 'unknown') return { command, answer: server.info };

@@ -1,4 +1,4 @@
-/** Checks of the servers of Redlock: that a majority of them means something. */
+/** Checks that the servers of a Redlock form a valid quorum. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { mapKnown, valueOf } from '../../../domain/known.ts';
 import type { RedisNode, RedlockCheck } from './group-facts.ts';
@@ -67,7 +67,7 @@ export const independent: RedlockCheck = {
     ),
 };
 
-/** Which two addresses reach the same server, where two do. */
+/** Describes two addresses that reach the same server, if there are any. */
 function oneServer(nodes: readonly RedisNode[]): string | undefined {
   const seen = new Map<Text, string>();
   for (const { endpoint, facts } of nodes) {
@@ -163,7 +163,7 @@ export const wholeLocks: RedlockCheck = {
     ),
 };
 
-/** What Redlock itself allows for: a hundredth of the lease, and 2 ms. */
+/** Redlock's drift allowance: 1% of the lease plus 2 ms. */
 function allowedDriftMs(leaseMs: number): number {
   return leaseMs / 100 + 2;
 }

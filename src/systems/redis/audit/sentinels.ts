@@ -1,4 +1,4 @@
-/** Checks of the sentinels that decide over failovers. */
+/** Checks of the sentinels and their failover settings. */
 import { formatDuration } from '../../../domain/duration.ts';
 import type { SentinelFacts, SentinelStatus, SentinelCheck } from './group-facts.ts';
 import { isFencedElsewhere } from '../../../audit/lock-group.ts';

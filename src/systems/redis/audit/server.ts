@@ -30,7 +30,7 @@ const oldest: Threshold = {
   about: 'minimum supported version; if set, it also applies to 7.0',
 };
 
-/** Release lines that upstream has ended: below 6.2, and 7.0. Valkey began at 7.2. */
+/** Versions below 6.2, and 7.0, are end-of-life. Valkey starts at 7.2. */
 function ended(version: string, limits: Limits): boolean {
   const number = versionNumber(version);
   const given = limits.overrides?.get(oldest);

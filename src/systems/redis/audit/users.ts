@@ -1,4 +1,4 @@
-/** Check of what the users of a server may do beside their locks. */
+/** Checks whether users can run dangerous commands. */
 import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
 import type { RedisCheck } from './facts.ts';
 

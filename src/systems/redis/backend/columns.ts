@@ -1,4 +1,4 @@
-/** What the columns of `ls` are read from on Redis. */
+/** The meaning of the `ls` columns on Redis. */
 import type { ColumnMeanings } from '../../../domain/lock/column-meanings.ts';
 
 export const redisColumns: ColumnMeanings = {

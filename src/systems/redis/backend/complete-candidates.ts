@@ -1,4 +1,4 @@
-/** Reads what a page of a listing lacks: the rest of large records, and the siblings of each lock. */
+/** Completes a listing page with the rest of large records and each lock's siblings. */
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';

@@ -1,7 +1,7 @@
 /**
- * Evidence about the owner that Redis can give: how long the key lay untouched, whether a client
- * connection matches the owner value, who sleeps on the channel. What the account may not query stays
- * unknown, with the permission that would answer it.
+ * Collects evidence about an owner from Redis: the key's idle time, and client connections that
+ * match the owner value. A denied query gives an unknown finding that names the required
+ * permission.
  */
 import { formatDuration } from '../../../domain/duration.ts';
 import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
@@ -17,10 +17,12 @@ interface Context {
   readonly signal: AbortSignal;
 }
 
-/** Milliseconds since the key was last read or written by anybody. */
+/** Milliseconds since any client last accessed the key. */
 export type IdleTime = Known<number>;
 
-/** Must be asked before the keys are read: reading resets it (before 7.2, for every reader). */
+/**
+ * Call this before reading the keys. A read resets the idle time (unavoidably, before Redis 7.2).
+ */
 export async function idleTime(
   context: Context,
   keys: readonly Text[],
@@ -61,7 +63,7 @@ function idleEvidence(idle: IdleTime): OwnerEvidence {
   return { name: 'idle-time', source: 'OBJECT IDLETIME', points: 'none', finding };
 }
 
-/** One row of CLIENT LIST, as far as it matters here. */
+/** One row of CLIENT LIST. */
 interface ClientRow {
   readonly id: string;
   readonly address: string;
@@ -136,7 +138,9 @@ function parseClients(text: string): ClientRow[] {
     });
 }
 
-/** The client's name is in the owner value (or the other way round), or its address is. */
+/**
+ * Whether the owner value contains the client's name or address, or the name contains the value.
+ */
 function isOwnersClient({ address, name }: ClientRow, owner: Text): boolean {
   if (name.length >= 4 && (contains(owner, name) || contains(name, owner))) return true;
   const host = address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');

@@ -1,4 +1,4 @@
-/** Keeps up with named locks: their keys and what belongs to them, in one page of reads. */
+/** Follows locks by rereading their keys and auxiliary keys in one batch. */
 import { FencepostError } from '../../../domain/errors.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
@@ -13,7 +13,7 @@ interface FollowedServer {
   readonly connection: RedisConnection;
 }
 
-/** Keys whose locks are remembered, for those that people call by another name. */
+/** Size limit of the cache for locks whose name differs from their key. */
 const maxKeys = 20_000;
 
 /**
@@ -69,7 +69,7 @@ function patternsFor(
   return (lockPatterns ?? conventions.lockPatterns).map(stringToText);
 }
 
-/** The key of a lock that people call by another name. */
+/** Returns a lock's key, which some conventions derive from its name. */
 function keyOf({ name, convention }: LockRef, { every }: RedisConventions): Text {
   return every.find(({ id }) => id === convention)?.keyOf?.(name) ?? name;
 }

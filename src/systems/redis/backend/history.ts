@@ -1,7 +1,6 @@
 /**
- * Past grants. Redis itself keeps none; the fenced layout has a stream of grants and releases,
- * written by the scripts that granted and released. Of any other lock only the present holder is
- * known.
+ * Reads past grants. Only the fenced convention has a history: its scripts append grants and
+ * releases to a stream. For other locks, only the current holder is known.
  */
 import { fencedEntryTypes, fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
@@ -54,7 +53,7 @@ function* presentHolders(context: InspectContext, found: Found): Generator<Fence
   }
 }
 
-/** Reads the stream in pages; holds back one grant until it is known how it ended. */
+/** Reads the stream in pages. Buffers each grant until its end is known. */
 class StreamReading {
   readonly #sender: Sender;
   readonly #signal: AbortSignal;
@@ -85,7 +84,7 @@ class StreamReading {
       if (isGrant) {
         grant = entry;
       } else {
-        // Without its grant (trimmed), the end still names owner and number.
+        // If the grant entry was trimmed, the end entry still has the owner and fencing token.
         yield toRecord(grant ?? { ...entry, at: undefined }, endedBy(entry));
         grant = undefined;
       }
@@ -109,7 +108,9 @@ class StreamReading {
     }
   }
 
-  /** Whether the stream still has its first entry. XINFO tells since 7.0; else the first token does. */
+  /**
+   * Whether the stream is untrimmed. Uses XINFO on Redis 7.0 and later, otherwise the first token.
+   */
   async completeness(): Promise<Known<string>> {
     if (this.#first === undefined) {
       return unknown(
@@ -130,7 +131,7 @@ class StreamReading {
   }
 }
 
-/** The next grant or the record's absence shows that it ended, not how. */
+/** The next grant or a missing record shows that a grant ended, but not how. */
 const vanished = { how: 'lease-ended-or-deleted' } as const;
 
 function endedBy({ type, at }: StreamEntry): FenceRecord['ended'] {

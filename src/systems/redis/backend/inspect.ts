@@ -1,4 +1,4 @@
-/** One lock in full: finds the record behind a name, reads all that belongs to it, adds evidence. */
+/** Inspects one lock: resolves its name, reads its record and auxiliary keys, and adds evidence. */
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
@@ -24,7 +24,7 @@ export interface InspectContext {
   readonly listing?: { readonly isLockName: (name: Text) => boolean };
 }
 
-/** A record and the layout it is read in; `recognised` undefined: nobody's lock. */
+/** A record and its convention. `recognised` is undefined if no convention matches. */
 export interface Found {
   readonly record: RedisRecord;
   readonly recognised: Recognised | undefined;
@@ -41,7 +41,7 @@ export async function inspectLock(
   return found && toDetail(backendContext, found, ref);
 }
 
-/** Adds the evidence about the owner and the leftovers to a record that was found. */
+/** Adds owner evidence and leftovers to a record. */
 export async function toDetail(
   backendContext: InspectContext,
   found: Found,
@@ -61,7 +61,7 @@ export async function toDetail(
   };
 }
 
-/** The record behind a name, completed by its siblings. Idle times are read before anything else. */
+/** Resolves a name to its record and siblings. Idle times are read first. */
 export async function findLock(
   backendContext: InspectContext,
   ref: LockRef,
@@ -92,7 +92,7 @@ async function findRecord(
     (key) => page.records.find((one) => one.key === key && one.type !== 'none') ?? [],
   );
   const [record] = surestFirst(backendContext, ref.name, present, forced);
-  // Another key must not stand in for the one that the name refers to first.
+  // Do not silently substitute another key for an unreadable first candidate.
   const first = page.unread.get(keys[0] ?? ref.name);
   if (first !== undefined && (record === undefined || forced !== undefined)) throw first;
   if (record === undefined) return findAbsent(backendContext, page, forced);
@@ -116,7 +116,7 @@ async function readRecognised(
   return { record, recognised: refuted ? undefined : recognised };
 }
 
-/** The record of the typed name, unless that is nobody's lock and a layout keeps one for the name. */
+/** Prefers the key with the exact name, unless it is not a lock and a derived key is. */
 function surestFirst(
   { conventions }: InspectContext,
   name: Text,
@@ -141,7 +141,7 @@ function recognisedAs(
     : force(record, forced);
 }
 
-/** The typed name itself, then the keys that layouts derive from it. */
+/** The name itself, then the keys that conventions derive from it. */
 export function candidateKeys(
   { name, key, convention: id }: LockRef,
   conventions: RedisConventions,
@@ -161,7 +161,7 @@ export function candidateKeys(
   return siblings.some((one) => one.key === name) ? keys : [...new Set([...keys, name])];
 }
 
-/** No record, but a counter or a queue may be left of it: then the lock is free, not unknown. */
+/** The lock key is absent. If its counter or queue remains, the lock is reported as free. */
 async function findAbsent(
   backendContext: InspectContext,
   page: PartialPage,
@@ -192,7 +192,7 @@ async function findAbsent(
       };
     }
   }
-  // The keys of other conventions are often outside an account's ACL. A node that is down is different.
+  // Ignore ACL denials, which are common for other conventions' keys. Report other failures.
   for (const error of page.unread.values()) if (!isRefusal(error)) throw error;
   for (const { record, convention } of unmatched) requireGrantRead(record, convention);
   return undefined;

@@ -1,9 +1,9 @@
 /**
- * Lists locks: walks the keyspace page by page, keeps what is a lock, and reads what belongs to it.
- * Memory does not grow with the number of keys; the next page is requested while this one is read.
+ * Lists locks: scans the keyspace in pages, filters out other records, and reads auxiliary keys.
+ * The next page is prefetched, and memory does not grow with the number of keys.
  *
- * SCAN may give a key twice when the server's hash table is resized meanwhile. The last names
- * listed are remembered, so a repetition over more than four thousand locks is shown twice.
+ * SCAN can repeat a key during a rehash. Only recent names are deduplicated, so a repeat more than
+ * 4,096 locks later may be listed twice.
  */
 import {
   markMaybeData,
@@ -32,17 +32,17 @@ export interface ListContext {
   readonly sender: Sender;
   readonly reader: RecordReader;
   readonly conventions: RedisConventions;
-  /** Asked before the first page, and after the last one. */
+  /** Called before the first page and after the last. */
   context(): Promise<SnapshotContext>;
 }
 
-/** Names remembered against repetition, and owners against sharing: this many, to twice as many. */
+/** `Recent` remembers this many to twice this many names or owners, to detect duplicates. */
 const memory = 4096;
 
-/** Locks whose auxiliary keys are read by one script, however large the page is. */
+/** Maximum number of locks whose auxiliary keys are read by one script. */
 const locksPerRead = 200;
 
-/** Streams the locks of one database, a page at a time. Counters in `tally` are live. */
+/** Streams the locks of one database in pages, and updates `tally` as it goes. */
 export async function* listLocks(
   backendContext: ListContext,
   query: LockQuery,
@@ -62,7 +62,7 @@ export async function* listLocks(
   if (gap !== undefined) tally.holes.push(gap);
 }
 
-/** A connection that broke is opened again, and the place in the keyspace means nothing to another process. */
+/** Detects a reconnect to another server process, which invalidates the SCAN cursor. */
 async function otherServerSince(
   backendContext: ListContext,
   { runId, server }: SnapshotContext,
@@ -76,7 +76,7 @@ async function otherServerSince(
     : `${server.endpoint} was restarted or replaced during the listing: locks may be missing, list again`;
 }
 
-/** The locks at these keys as they are now; what is there no more, or is no lock, is left out. */
+/** Rereads the locks at these keys. Omits keys that are gone or are not locks. */
 export async function rereadLocks(
   backendContext: ListContext,
   query: LockQuery,
@@ -116,11 +116,11 @@ export async function rereadLocks(
 }
 
 interface ChosenPage {
-  /** In an object, because a generator waits for a promise that it yields. */
+  /** Wrapped in an object, because an async generator awaits a yielded promise. */
   readonly locks: Promise<readonly Candidate[]>;
 }
 
-/** What is listed of each page; that which belongs to it is still on its way. */
+/** Yields the locks of each page while their auxiliary keys are still being read. */
 async function* chosenPages(
   backendContext: ListContext,
   chooser: Chooser,
@@ -134,7 +134,7 @@ async function* chosenPages(
     const reads: Promise<readonly Candidate[]>[] = [];
     for (let at = 0; at < chosen.length; at += locksPerRead) {
       const locks = completed(backendContext, chosen.slice(at, at + locksPerRead), how);
-      // Awaited a little later: a failure must not count as unhandled until then.
+      // Prevent an unhandled rejection before this is awaited.
       locks.catch(() => undefined);
       reads.push(locks);
     }
@@ -142,7 +142,7 @@ async function* chosenPages(
   }
 }
 
-/** The pattern itself, then the keys of layouts whose locks are called otherwise than their keys. */
+/** The pattern itself, then the key patterns of conventions whose keys differ from lock names. */
 export function keysFor(pattern: Text, conventions: RedisConventions): readonly Text[] {
   const others = conventions.all.flatMap((one) => one.keysMatching?.(pattern) ?? []);
   return [pattern, ...others];
@@ -168,7 +168,10 @@ class Chooser {
   readonly #query: LockQuery;
   readonly #tally: ListTally;
   readonly #locks = new Recent<Text>();
-  /** Locks that are gone and have a queue: their own, because the lock may yet turn up. */
+  /**
+   * Locks found only by their queue. Tracked separately, because the scan may still find the lock
+   * key.
+   */
   readonly #orphans = new Recent<Text>();
   readonly #isLockName: (name: Text) => boolean;
 
@@ -230,7 +233,7 @@ class Chooser {
   }
 }
 
-/** One key for each lock, also where it is found by either of two. */
+/** The canonical key of a lock that can be found by several keys. */
 function lockKey({ record, recognised }: Candidate): Text {
   const name = recognised?.convention.nameOf?.(record.key);
   return name === undefined ? record.key : (recognised?.convention.keyOf?.(name) ?? record.key);
@@ -247,7 +250,7 @@ function describe(
   const shared = new Set<string>();
   for (const [index, row] of rows.entries()) {
     for (const owner of owners[index] ?? []) {
-      // Beyond this page only the owners matter that a guarded release would rely on in vain.
+      // Across pages, track only weak owners, which a guarded release cannot rely on.
       const again = here.has(owner) || (isWeak(row) && !known.add(owner));
       if (again) shared.add(owner);
       here.add(owner);
@@ -288,8 +291,8 @@ function sharedNote(owner: string, row: LockSnapshot): LockNote {
 }
 
 /**
- * A set that forgets its oldest members, half of them at a time: taking single ones out of the
- * front of a Set is slow, because their places stay behind.
+ * A bounded set that evicts its older half at once. Deleting single members from the front of a Set
+ * is slow, because it leaves tombstones.
  */
 class Recent<T> {
   #young = new Set<T>();
@@ -299,7 +302,7 @@ class Recent<T> {
     return this.#young.has(member) || this.#old.has(member);
   }
 
-  /** False when it is in there already. */
+  /** Returns false if the member is already present. */
   add(member: T): boolean {
     if (this.has(member)) return false;
     this.#young.add(member);

@@ -1,4 +1,4 @@
-/** What an account was refused, and the rights that it needs, from the server's own sentence. */
+/** Derives the denied action and the required permissions from a NOPERM error. */
 import { stringToText, type Text } from '../../../domain/text.ts';
 
 function refusedCommand(text: string): Text | undefined {
@@ -15,11 +15,10 @@ export function refusedAction(text: string): string {
   return 'access one of the keys';
 }
 
-/** All that looking at locks takes: who lacks one right often lacks the next one, too. */
+/** All permissions for inspection. An account that lacks one often lacks others. */
 export const inspectorRights =
   '+@read +info +role +time +eval_ro +evalsha_ro +client|list +client|setname +pubsub|numsub +pubsub|shardnumsub +ping +command|info';
 
-/** What to grant. */
 export function permissionRemedy(text: string, doing: 'connect' | 'read' | 'write'): string {
   const command = refusedCommand(text);
   if (command === undefined) {

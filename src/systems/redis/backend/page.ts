@@ -1,4 +1,4 @@
-/** One page of raw records, and how it is read from what the scripts and commands answer. */
+/** Parses script and command replies into pages of raw records. */
 import { isAscii } from 'node:buffer';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
@@ -6,11 +6,11 @@ import { badReply, isUnknownCommand } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
 import type { RedisRecord, RedisSibling, RedisType } from '../conventions/types.ts';
 
-/** What one read of the server gave. */
+/** The result of one read. */
 export interface Page {
   /** `0` when the scan is over. */
   readonly cursor: string;
-  /** Hash table slots walked; the measure of the server's work. */
+  /** Hash table slots scanned, as a measure of server work. */
   readonly scanned: number;
   /** Keys that the account may not read. */
   readonly hidden: number;
@@ -34,12 +34,12 @@ const types: readonly RedisType[] = [
   'other',
 ];
 
-/** A key that is not there, as a record. */
+/** A record for a missing key. */
 export function absentRecord(key: Text, serverTimeMs: Known<number>): RedisRecord {
   return toRecord(key, 'none', -2, 0, serverTimeMs);
 }
 
-/** The answer of a page script or a keys script; packed strings come first. */
+/** Parses the reply of a page or keys script. Packed strings come first. */
 export function parsePage(reply: unknown, timeAfter?: unknown): Page {
   const [cursor, scanned, hidden, time, flat, heads, bodies, discarded = 0] = asArray(
     reply,
@@ -95,9 +95,9 @@ export function joined(pages: readonly Page[]): Page {
 
 const headBytes = 16;
 
-/** The strings of a page, packed as the scripts describe. */
+/** Unpacks the strings of a page. See scripts/read.ts for the format. */
 function unpackStrings(heads: Buffer, bodies: Buffer, serverTimeMs: Known<number>): RedisRecord[] {
-  // Where no byte can be part of a longer character, each is one: no decoder is needed.
+  // ASCII needs no UTF-8 decoding.
   const ascii = isAscii(bodies);
   const slice = (from: number, to: number): Text =>
     ascii
@@ -116,7 +116,7 @@ function unpackStrings(heads: Buffer, bodies: Buffer, serverTimeMs: Known<number
   return records;
 }
 
-/** A string that was there; PTTL -2 is "gone since". */
+/** A PTTL of -2 means that the key has since been removed. */
 function stringRecord(
   key: Text,
   pttl: number,
@@ -129,24 +129,24 @@ function stringRecord(
   return { system, key, type, ttlMs, siblings, serverTimeMs, value };
 }
 
-/** A type by the name that TYPE answers; module types and the like are `other`. */
+/** Parses a TYPE reply. Unrecognized types, such as those of modules, are `other`. */
 export function typeNamed(name: string): RedisType {
   return types.find((type) => type === name) ?? 'other';
 }
 
-/** TIME's {seconds, microseconds}; anything else is a refusal. */
+/** Parses TIME's {seconds, microseconds}. Any other reply gives unknown. */
 export function parseTime(reply: unknown): Known<number> {
   if (isUnknownCommand(reply)) return unknown('the server has no TIME command');
   if (!Array.isArray(reply)) return unknown('the server refused TIME', 'needs +time');
   return known(Math.floor(epochMs(reply)));
 }
 
-/** The siblings of a record that was read alone. */
 const noSiblings: ReadonlyMap<Text, RedisSibling> = new Map();
 
 /**
- * One record, still without siblings. `content` as the scripts define it; PTTL -1 is "no TTL", -2
- * "no such key". Objects are written out, not spread: a listing makes a million of them.
+ * Builds a record without siblings. `content` has the format of scripts/read.ts. PTTL -1 means no
+ * TTL, and -2 no key. Avoids object spreads where possible, because a listing can build a million
+ * records.
  */
 export function toRecord(
   key: Text,
@@ -172,7 +172,7 @@ export function toRecord(
   const [total, ...rest] = list;
   const memberCount = asNumber(total, type);
   const members = type === 'zset' ? scored(rest) : plainMembers(rest);
-  // A set has no order: so that two reads of one set give the same.
+  // Sort sets, so that repeated reads give the same result.
   if (type === 'set') members.sort((a, b) => (a.member < b.member ? -1 : 1));
   return { system: 'redis', key, type, ttlMs, siblings, serverTimeMs, memberCount, members };
 }

@@ -1,6 +1,6 @@
 /**
- * The same pages by plain pipelined commands, for accounts that may run no script. Each key is read
- * in rounds, so it may change between them: a key whose type changes is left out of the page.
+ * Reads pages with pipelined commands, for accounts that cannot run scripts. Each key takes several
+ * round trips, and is omitted if its type changes in between.
  */
 import type { Known } from '../../../domain/known.ts';
 import { bytesToText } from '../../../domain/text.ts';
@@ -13,7 +13,7 @@ import type { KeyFilter } from './scan/key-filter.ts';
 import type { RedisRecord, RedisType } from '../conventions/types.ts';
 import { sendWithEquivalents } from '../client/equivalents.ts';
 
-/** One SCAN and everything about its keys. */
+/** Runs one SCAN and reads its keys. */
 export async function pipelinedPage(
   sender: Sender,
   request: {
@@ -37,7 +37,7 @@ export async function pipelinedPage(
   return { ...page, cursor: asBuffer(next, 'SCAN').toString(), scanned: count };
 }
 
-/** Named keys; `members` also reads lists, and sets beyond their first member. */
+/** Reads named keys. With `members`, also reads lists, and more than one member of each set. */
 export async function pipelinedKeys(
   sender: Sender,
   keys: readonly Buffer[],
@@ -77,7 +77,7 @@ interface Seen {
   readonly pttl: number;
 }
 
-/** Contents in two rounds: what is bounded at once, then what was found to be small enough. */
+/** Reads in two rounds: bounded commands and sizes first, then the values that are small enough. */
 async function readContents(
   sender: Sender,
   wanted: {
@@ -117,7 +117,7 @@ function sampleOf(count: unknown, scan: unknown, marker: unknown): unknown {
   return [count, ...fields, ...(marker === null ? [] : [Buffer.from(hashSample.marker), marker])];
 }
 
-/** The content as the scripts give it, or why it could not be had. */
+/** Returns the content in the scripts' format, or an error. */
 function contentOf(
   type: RedisType,
   [answer = 0, more]: readonly unknown[],
@@ -135,7 +135,7 @@ function contentOf(
   return big ? answer : [answer, ...members];
 }
 
-/** Sends all groups at once; their answers, grouped alike. */
+/** Sends all groups in one pipeline, and returns the replies in the same groups. */
 async function sendGrouped(
   sender: Sender,
   groups: readonly (readonly Command[])[],
@@ -153,7 +153,7 @@ function firstCommands({ key, type }: Seen, members: boolean): Command[] {
       ['HLEN', key],
       ['MEMORY', 'USAGE', key],
     ];
-  // Without members one of them is read all the same: it tells whether they are holders.
+  // Always read at least one member, to check whether the members are holders.
   const max = members ? contentLimits.members : 1;
   if (type === 'zset') {
     return [

@@ -1,4 +1,4 @@
-/** What this server is and what this account may do on it, found out by asking harmlessly. */
+/** Probes the server and the account's permissions without changing data. */
 import { known, type Known, valueOf } from '../../../domain/known.ts';
 import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
 import { stringToText } from '../../../domain/text.ts';
@@ -8,7 +8,7 @@ import { parseTime } from './page.ts';
 import { infoUnknown, readServerFacts, toServerView, type ServerFacts } from './server-view.ts';
 import { scriptlessMethods } from './scriptless/availability.ts';
 
-/** @throws {TargetError | PermissionError} unreachable, or not let in at all */
+/** @throws {TargetError | PermissionError} if the server is unreachable or the login fails */
 export async function probeServer(
   connection: RedisConnection,
   signal: AbortSignal,
@@ -69,7 +69,7 @@ function healthOf({ info, isProxy }: ServerFacts): Known<Ability> {
   return known({ can: true });
 }
 
-/** Half of the round trip is the error; for display only. */
+/** Accurate to half a round trip. For display only. */
 export async function clockOffset(
   connection: RedisConnection,
   how: RequestOptions,

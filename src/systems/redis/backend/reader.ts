@@ -1,7 +1,6 @@
 /**
- * Reads raw records: pages of the keyspace, or named keys. By one read-only script per page where
- * the account may run one, else by an ordinary script, else by pipelines; which one is found out by
- * trying, because the command table does not tell what an account may do.
+ * Reads raw records, by keyspace page or by name. Uses EVAL_RO, and falls back to EVAL and then to
+ * pipelines. It tries each, because the command table does not show an account's permissions.
  */
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
@@ -52,7 +51,7 @@ export class RecordReader {
   /** Some services run only scripts that declare their keys, which a page script cannot do. */
   readonly #methods: Record<'page' | 'keys', Method> = { page: 'EVAL_RO', keys: 'EVAL_RO' };
 
-  /** @param together keys of the same number may be read by one script (Redis Cluster: the slot) */
+  /** @param together groups the keys that one script may read (on Redis Cluster, by slot) */
   constructor(sender: Sender, together?: (key: Text) => number) {
     this.#sender = sender;
     this.#together = together;
@@ -75,7 +74,7 @@ export class RecordReader {
     );
   }
 
-  /** Named keys, each with the members of its list or sorted set. Absent keys come as type `none`. */
+  /** Reads named keys, including list and sorted set members. Absent keys have type `none`. */
   async keys(keys: readonly Text[], how: RequestOptions): Promise<Page> {
     return joined(
       await Promise.all(this.#groups(keys).map((group) => this.#keysTogether(group, how))),
@@ -120,7 +119,7 @@ export class RecordReader {
     return [...groups.values()];
   }
 
-  /** A script wants all its keys on one node; while a slot moves they may be on two. */
+  /** A script requires all keys on one node, so read them singly if a migration splits the slot. */
   async #keysTogether(keys: readonly Text[], how: RequestOptions): Promise<Page> {
     try {
       return await this.#keysAtOnce(keys, how);
@@ -159,7 +158,7 @@ export class RecordReader {
       } catch (error) {
         const next = nextMethod[method];
         if (next === undefined || !isScriptRejected(error)) throw error;
-        // Another request may have moved on already.
+        // A concurrent request may already have changed the method.
         if (this.#methods[kind] === method) this.#methods[kind] = next;
       }
     }

@@ -1,4 +1,4 @@
-/** Which layout a record is in, and whether it counts as a lock. */
+/** Determines a record's convention, and whether it counts as a lock. */
 import type { Confidence, ConventionId, Recognition } from '../../../domain/lock/lock.ts';
 import { unrecognised } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
@@ -28,8 +28,8 @@ export interface Recognised {
 const rank: Readonly<Record<Confidence, number>> = { high: 2, medium: 1, low: 0 };
 
 /**
- * The surest convention. A string is a lock by its name (`isLockName`), or, at low confidence, by a
- * value that looks like a random token; any other string is nobody's lock.
+ * Returns the best matching convention. A plain string matches by its name (`isLockName`) or, with
+ * low confidence, by a value that looks like a random token.
  */
 export function recognise(
   record: RedisRecord,
@@ -91,7 +91,7 @@ const unnamedOwnerMaxTtlMs = 120_000;
 type ByType = Partial<Record<RedisType, readonly RedisConvention[]>>;
 const indexes = new WeakMap<readonly RedisConvention[], ByType>();
 
-/** Those that can be of this type. Cached, because a listing needs them for every key. */
+/** The conventions for a Redis type. Cached, because a listing needs them for every key. */
 function ofType(
   conventions: readonly RedisConvention[],
   type: RedisType,
@@ -107,8 +107,9 @@ interface Claim {
 }
 
 /**
- * Of equally sure claims the first; the others that are as sure are its candidates. A plain string
- * has every other claim for a candidate, and is one only where nothing more is known.
+ * Selects the first claim with the highest confidence. Ties become its candidates. If the plain
+ * convention wins, all other claims are candidates. It is a candidate itself only at low
+ * confidence.
  */
 function surest(claims: readonly Claim[]): Recognised | undefined {
   let best: Claim | undefined;
@@ -134,7 +135,7 @@ function surest(claims: readonly Claim[]): Recognised | undefined {
 
 function plainConfidence(record: RedisRecord, isLockName: LockNameTest): Confidence | undefined {
   const { key, value } = record;
-  // What an operator holds is a lock whatever its name.
+  // An operator's hold is a lock, regardless of its name.
   if (value?.startsWith(operatorHoldPrefix) === true) return 'high';
   if (isLockName(key)) return hasLockValue(record) ? 'medium' : 'low';
   if (value === undefined) return undefined;
@@ -162,7 +163,7 @@ export function isLock(
   );
 }
 
-/** Whose helper this key is: that lock's key. */
+/** If the key is an auxiliary key, returns its lock's key and convention. */
 export function ownerOfHelper(
   key: Text,
   conventions: RedisConventions,
@@ -174,7 +175,7 @@ export function ownerOfHelper(
   return undefined;
 }
 
-/** How a recognition is shown. */
+/** Converts a match to its displayed form. */
 export function toRecognition(
   recognised: Recognised | undefined,
   decoded: Decoded | undefined,

@@ -1,4 +1,4 @@
-/** The Redis adapter: one server, named by its address or by sentinels. Wires the parts of this folder. */
+/** The backend for one Redis server, addressed directly or through sentinels. */
 import type { Endpoint, Target } from '../../../domain/target.ts';
 import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../conventions/built-in.ts';
@@ -36,7 +36,10 @@ import {
 import type { RedisBackend } from './types.ts';
 import { locate } from './locate.ts';
 
-/** Opens nothing yet: the first request connects. @throws {UsageError} on a bad database or TLS file */
+/**
+ * Connects on the first request.
+ * @throws {UsageError} if the database or a TLS file is invalid
+ */
 export function openRedisBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   const connection = new RedisConnection(target, options);
   return Promise.resolve({
@@ -46,8 +49,8 @@ export function openRedisBackend(target: Target, options: BackendOptions): Promi
 }
 
 /**
- * Opens nothing yet. Every new connection goes to whom the sentinels name then.
- * @throws {UsageError} when the target names no primary, or on a bad TLS file
+ * Connects lazily. Each new connection queries the sentinels for the current primary.
+ * @throws {UsageError} if the target names no primary, or a TLS file is invalid
  */
 export function openSentinelBackend(
   target: Target,
@@ -148,7 +151,9 @@ async function* withScope(
   if (!found) await noteOtherDatabases(target, [connection], tally, signal);
 }
 
-/** Releases and cleans only where the sentinels, asked once more, see the primary still. */
+/**
+ * Before each release or cleanup, confirms with the sentinels that the server is still the primary.
+ */
 function writesOn(
   backendContext: ReleaseContext,
   sentinels: Sentinels | undefined,
@@ -156,7 +161,7 @@ function writesOn(
   const { connection } = backendContext;
   const replaced = async (signal: AbortSignal): Promise<ReleaseResult | undefined> => {
     if (sentinels === undefined) return undefined;
-    // Connected first: until then there is no address to compare.
+    // Connect first, so that there is an address to compare.
     await connection.session(signal);
     const still = stillPrimary(await sentinels.view(signal), connection.endpoint);
     return still.can ? undefined : refused(still.reason, still.remedy);
@@ -175,7 +180,7 @@ function writesOn(
   };
 }
 
-/** What the sentinels add to the view of the server at this address. */
+/** The sentinels' agreement and warnings for the server at this address. */
 function named(
   view: SentinelView | undefined,
   endpoint: string,
@@ -196,7 +201,7 @@ function seenBySentinels(found: ServerInfo, view: SentinelView): Partial<ServerI
     topology: known(`${topology} (${agreement(view)})`),
     server: { ...found.server, ...named(view, endpoint) },
     writable: found.writable.can ? stillPrimary(view, endpoint) : found.writable,
-    // The server's own no first: it knows of a failover before the sentinels agree on one.
+    // The server's own report takes priority: it knows of a failover before the sentinels agree.
     healthy:
       serverHealth.kind === 'known' && !serverHealth.value.can ? serverHealth : known(health(view)),
   };

@@ -112,7 +112,7 @@ async function readLease(
   };
 }
 
-/** Layouts whose holders have parts of their own may keep them, or their times, in helpers. */
+/** Conventions with per-holder entries may store them, or their deadlines, in auxiliary keys. */
 async function withParts(
   { connection: sender, reader, signal }: Context,
   { convention }: StoredRecord,
@@ -123,7 +123,7 @@ async function withParts(
   return requireGrantRead(complete ?? record, convention);
 }
 
-/** Time left of the holder that is watched; undefined: it has no end. */
+/** The remaining TTL of the observed holder. Undefined if it has no expiry. */
 function leftFor(record: RedisRecord, { convention, holder }: StoredRecord): number | undefined {
   if (convention.grantOf === undefined) return record.ttlMs;
   const { holders, lease } = convention.decode(record);
@@ -142,14 +142,14 @@ function keyLease({ ttlMs }: RedisRecord): Lease {
     : { kind: 'ttl', ttlMs, grantedMs: unknown('not recorded') };
 }
 
-/** The name is taken by something else: no grant of this layout, and not gone either. */
+/** Returns the key's type if it exists but is not a grant of this convention. */
 function otherType({ type }: RedisRecord, convention: RedisConvention): string | undefined {
   return convention.grantOf !== undefined || type === 'none' ? undefined : type;
 }
 
 function sameOwners({ record: { fields }, convention }: StoredRecord, now: RedisSibling): boolean {
   if (fields === undefined || now.fields === undefined) return false;
-  // Where a grant has fields of its own (owner, fence), any other value is another grant.
+  // If specific fields (owner, fence) identify the grant, any change is a new grant.
   if (convention.grantFields !== undefined) return false;
   const names = (of: ReadonlyMap<string, string>): string => [...of.keys()].sort().join('\n');
   return names(fields) === names(now.fields);

@@ -1,6 +1,6 @@
 /**
- * Which server answers, and in which role: by ROLE and INFO, or by HELLO where the account may use
- * neither. A role is the server's present word; a failover may change it at any time.
+ * Identifies the server and its role with ROLE and INFO, or with HELLO if they are denied. A
+ * failover can change the role at any time.
  */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
@@ -24,7 +24,10 @@ export interface ServerFacts {
   readonly info: ReadonlyMap<string, string>;
 }
 
-/** @throws {TargetError} unreachable; a refused command only leaves its facts unknown */
+/**
+ * A denied command leaves its facts unknown.
+ * @throws {TargetError} `unreachable`
+ */
 export async function readServerFacts(sender: Sender, how: RequestOptions): Promise<ServerFacts> {
   const [server, replication, role] = await sender.sendAll(
     [['INFO', 'server'], ['INFO', 'replication'], ['ROLE']],
@@ -67,7 +70,7 @@ export function oneNode(endpoint: string): string {
   return `this is one node of a cluster, so locks on other nodes are not shown: use redis+cluster://${endpoint}`;
 }
 
-/** The view that goes with every answer of this one server. */
+/** Builds the server view that accompanies each result. */
 export function toServerView(connection: RedisConnection, facts: ServerFacts): ServerView {
   const { info, role, mode } = facts;
   const { endpoint } = connection;
@@ -101,7 +104,7 @@ function lastHeard(info: ReadonlyMap<string, string>): Known<number> {
   return seconds >= 0 ? known(seconds) : unknown('INFO was refused', 'needs +info');
 }
 
-/** Bytes received and not yet applied; what the primary has not sent yet cannot be seen from here. */
+/** Bytes received but not yet applied. A replica cannot see data that the primary has not sent. */
 function lag(info: ReadonlyMap<string, string>): Known<number> {
   const received = Number(info.get('slave_read_repl_offset'));
   const applied = Number(info.get('slave_repl_offset'));
@@ -143,7 +146,7 @@ function firstWord(reply: unknown): string | undefined {
   return Array.isArray(reply) ? String(reply[0]) : undefined;
 }
 
-/** A refusal leaves a fact unknown; anything else is a failure of the server. */
+/** Ignores denied and unsupported commands, and rethrows other errors. */
 function tolerated(error: Error): Map<string, string> {
   if (isRefusal(error) || isUnknownCommand(error)) return new Map();
   throw error;

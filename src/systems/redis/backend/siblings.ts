@@ -1,4 +1,4 @@
-/** Reads what conventions want to see beside a record: helper keys, and subscribers of channels. */
+/** Reads the siblings that a convention requests: auxiliary keys and channel subscribers. */
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
@@ -17,18 +17,20 @@ import { clientsUnknown } from '../client/refusals.ts';
 /** Keys or channels requested at once. */
 const batch = 200;
 
-/** For one lock in full, questions are asked that are too dear for each row of a listing. */
+/** `inFull` enables queries that are too expensive for each row of a listing. */
 export interface SiblingOptions extends RequestOptions {
   readonly inFull?: boolean;
 }
 
-/** A record that has still to be completed by what its convention requests. */
+/** A record whose siblings have not been read yet. */
 export interface Incomplete {
   readonly record: RedisRecord;
   readonly convention: RedisConvention;
 }
 
-/** The same records, in order, read in full and with their siblings; absent keys are missing from the map. */
+/**
+ * Returns the records in order, fully read and with their siblings. Absent siblings are omitted.
+ */
 export async function withSiblings(
   sender: Sender,
   reader: RecordReader,
@@ -103,8 +105,8 @@ function namesOf(
 }
 
 /**
- * Subscribers of each channel. The sharded kind counts too (7.0 and later): Redisson uses it where
- * it can. A failure leaves all of them unknown.
+ * Counts each channel's subscribers, including sharded ones (Redis 7.0), which Redisson prefers. If
+ * NUMSUB fails, the counts are unknown.
  */
 export async function countSubscribers(
   sender: Sender,
@@ -135,12 +137,12 @@ function notCounted(error: Error): Known<number> {
     : unknown(`subscribers could not be counted: ${tolerated(error).message}`);
 }
 
-/** NUMSUB answers {channel, count, channel, count, …} in the order asked. */
+/** NUMSUB returns {channel, count, channel, count, …} in request order. */
 function countAt(reply: unknown, index: number): number {
   return asNumber(asArray(reply, 'PUBSUB NUMSUB')[index * 2 + 1], 'PUBSUB NUMSUB');
 }
 
-/** Clients that sleep in a blocking pop of a list, whichever list it is. */
+/** Counts the clients that are blocked in a pop on any list. */
 async function countBlocked(sender: Sender, how: RequestOptions): Promise<Known<number>> {
   const [answer] = await sender.sendAll([['CLIENT', 'LIST']], how);
   if (answer instanceof Error) return clientsUnknown(answer);

@@ -1,4 +1,4 @@
-/** From a raw record and its decoder to the snapshot that the rest of fencepost sees. */
+/** Builds a `LockSnapshot` from a raw record and its convention. */
 import type { Lease } from '../../../domain/lock/lease.ts';
 import { unknown, valueOf } from '../../../domain/known.ts';
 import type {
@@ -21,7 +21,7 @@ export interface SnapshotContext extends GrantSource {
   readonly slotOf?: (key: Text) => number;
 }
 
-/** One lock, or with `recognised` undefined one record that is nobody's lock. */
+/** `recognised` is undefined for a record that matches no convention. */
 export function toSnapshot(
   context: SnapshotContext,
   record: RedisRecord,
@@ -43,7 +43,7 @@ export function toSnapshot(
     heldForMs: decoded.heldForMs,
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
-    // What lingers of a hold that is over is no grant.
+    // The leftovers of an ended hold are not a grant.
     identity:
       recognised === undefined || !hasGrant(decoded, named)
         ? undefined
@@ -60,7 +60,7 @@ function hasGrant({ state, holders }: Decoded, named: Text | undefined): boolean
   return named === undefined || (valueOf(holders) ?? []).some(({ owner }) => owner === named);
 }
 
-/** Keys in several slots cannot change in one step: neither can the lock with its fence or queue. */
+/** Warns about auxiliary keys in another slot, which cannot be updated atomically with the lock. */
 function splitNotes(
   { slotOf }: SnapshotContext,
   { key }: RedisRecord,
@@ -78,7 +78,7 @@ function splitNotes(
       ];
 }
 
-/** The name that people use, and what finds this very lock by it again. */
+/** The lock's display name, plus the convention and holder needed to find it again. */
 function refOf(
   { key }: RedisRecord,
   recognised: Recognised | undefined,
@@ -93,7 +93,7 @@ function refOf(
   };
 }
 
-/** Of several holders the one whose own time has run out: the one that a release would be about. */
+/** If exactly one of several holders has expired, it is the default for a release. */
 function onlyExpired({ holders }: Decoded): Text | undefined {
   const all = valueOf(holders) ?? [];
   if (all.length < 2) return undefined;
@@ -106,7 +106,7 @@ function onlyHolder({ holders }: Decoded): Text | undefined {
   return owners.size === 1 ? [...owners][0] : undefined;
 }
 
-/** Undefined: there is no record, or not all of it was read: a release could not compare it. */
+/** Undefined if the record is absent or incomplete, because a release could not compare it. */
 function identityOf(
   context: SnapshotContext,
   record: RedisRecord,
@@ -150,7 +150,7 @@ function undecoded(record: RedisRecord): Decoded {
   };
 }
 
-/** Owners of a snapshot, for telling that two locks share one. */
+/** The owner tokens of a snapshot, for detecting shared owners. */
 export function ownersOf(snapshot: LockSnapshot): readonly string[] {
   return (valueOf(snapshot.holders) ?? []).map((holder) => holder.owner);
 }

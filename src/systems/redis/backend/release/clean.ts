@@ -1,4 +1,4 @@
-/** Carries a cleaning out: requests the role, sends one script once, and says what happened. */
+/** Executes a cleanup: checks the role, sends one script once, and reports the result. */
 import { FencepostError, Interrupted } from '../../../../domain/errors.ts';
 import { known, unknown, type Known } from '../../../../domain/known.ts';
 import type { LockDetail } from '../../../../domain/lock/lock.ts';
@@ -133,7 +133,7 @@ function interpret(answer: readonly unknown[]): ReleaseResult {
     case 'changed':
       return { ...base, outcome: 'changed-hands', now: `${second} ${third}` };
     case 'refused':
-      // Before Redis 7 a refusal may come after some entries are gone.
+      // Before Redis 7, a denial can occur after some entries were removed.
       return third === '0'
         ? { ...refused(second), reply: base.reply }
         : { ...base, outcome: 'unknown', reason: `refused after ${third} entries: ${second}` };

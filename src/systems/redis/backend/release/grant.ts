@@ -1,8 +1,10 @@
-/** One grant on Redis: what of a record a release compares, and what it takes away. */
+/** A Redis grant: the part of a record that a release compares and removes. */
 import type { Text } from '../../../../domain/text.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from '../../conventions/types.ts';
 
-/** The grant of `holder`, or of the only one; undefined when there is none, or it was not read whole. */
+/**
+ * The grant of `holder`, or of the only holder. Undefined if it is absent or was not fully read.
+ */
 export function grantOf(
   record: RedisRecord,
   convention: RedisConvention,
@@ -26,7 +28,7 @@ function grantPairs(
     .sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** A grant as one string: equal strings are the same grant. Undefined: there is none. */
+/** Serializes a grant for comparison. Undefined if there is none. */
 export function grantBytes(
   record: RedisRecord,
   convention: RedisConvention,

@@ -1,7 +1,7 @@
 /**
- * The identity of a grant on Redis: the whole record as it was read, and whose part of it is meant.
- * A release compares that part in the step that deletes (grant.ts). Two successive grants with the same constant owner
- * are the same bytes, so they have the same identity: conventions warn of such owners.
+ * Identifies a Redis grant by the record as it was read, and the selected holder. A release
+ * compares that holder's part atomically with the deletion (grant.ts). Successive grants with a
+ * constant owner value have the same identity, so conventions warn about such values.
  */
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
@@ -34,27 +34,27 @@ const stored = lazySchema((z) => {
   });
 });
 
-/** A record with what its convention was, as kept in an identity. */
+/** The record and convention stored in an identity. */
 export interface StoredRecord {
   readonly database: number;
-  /** Server process that the snapshot was taken on, where the account could see it. */
+  /** The run ID of the server at the snapshot, if the account could read it. */
   readonly runId: string | undefined;
   readonly convention: RedisConvention;
   readonly record: RedisRecord;
-  /** Whose part of it is meant, where several hold it. */
+  /** The selected holder of a shared lock. */
   readonly holder?: Text;
 }
 
-/** Where and how a grant was read. */
+/** The database and server process that a grant was read from. */
 export interface GrantSource {
   readonly database: number;
   readonly runId: string | undefined;
 }
 
 /**
- * The grant, and the token `r1.` with 32 bits of its SHA-256. Both are made when first requested:
- * most rows of a long listing are never released. (A getter on each snapshot would do as well, but
- * gives each its own hidden class, which costs more than everything else in a listing.)
+ * The grant and its token: `r1.` plus 32 bits of its SHA-256. Both are computed lazily, because
+ * most listed locks are never released. A getter on each snapshot would give each its own hidden
+ * class, which would dominate the cost of a listing.
  */
 class RedisIdentity implements LockIdentity {
   readonly #source: GrantSource;
@@ -95,7 +95,7 @@ class RedisIdentity implements LockIdentity {
     );
   }
 
-  /** Accessors of a class are left out by JSON otherwise. */
+  /** JSON.stringify would otherwise omit the accessors. */
   toJSON(): LockIdentity {
     return { expect: this.expect, record: this.record };
   }
@@ -121,13 +121,13 @@ function brand(json: string): IdentityRecord {
 
 const withKey = lazySchema((z) => z.object({ key: z.string().transform(parseText) }));
 
-/** The key that the grant was read from; undefined when it is not one of ours. */
+/** The key that the grant was read from. Undefined if the identity has none. */
 export function storedKey(identity: IdentityRecord): Buffer | undefined {
   const parsed = withKey().safeParse(parseJson(identity));
   return parsed.success ? Buffer.from(textToBytes(parsed.data.key)) : undefined;
 }
 
-/** @throws {InternalError} when it is not one of ours */
+/** @throws {InternalError} if the identity belongs to another backend */
 export function readIdentity(
   identity: IdentityRecord,
   conventions: RedisConventions,
@@ -159,7 +159,7 @@ function parseJson(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    // Not JSON at all: the schema refuses it with the proper error.
+    // The caller's schema check handles this.
     return undefined;
   }
 }

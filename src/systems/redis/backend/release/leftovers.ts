@@ -1,4 +1,4 @@
-/** What is left of a lock on Redis, as a plan shows it, and as the cleaning compares it again. */
+/** The leftover entries of a Redis lock, for display in a plan and comparison during cleanup. */
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
 import { lazySchema } from '../../../../platform/lazy-schema.ts';
@@ -36,10 +36,10 @@ const stored = lazySchema((z) => {
   });
 });
 
-/** What a cleaning compares and takes away. */
+/** The entries that a cleanup compares and removes. */
 export type StoredLeftovers = z.output<ReturnType<typeof stored>>;
 
-/** `{ leftovers }` where something is left, else nothing. */
+/** Returns `{ leftovers }`, or an empty object if there are none. */
 export function leftoversIn(
   source: GrantSource,
   record: RedisRecord,
@@ -50,7 +50,7 @@ export function leftoversIn(
   const found = { ...all, entries: all.entries.slice(0, maxEntries) };
   const { database, runId } = source;
   const json = JSON.stringify({ database, runId, lock: record.key, ...found });
-  // Without the server process: a restart does not make other leftovers of them.
+  // Omit the run ID, so that a restart does not change the token.
   const named = JSON.stringify({ database, lock: record.key, ...found });
   const digest = createHash('sha256').update(named).digest('hex');
   const leftovers: Leftovers = {
@@ -88,7 +88,7 @@ function wakes({ counter, entries, wake }: RedisLeftovers): readonly string[] {
   return [...back, `PUBLISH ${where} ${message}, if the lock is free`];
 }
 
-/** @throws {InternalError} when there are none, or they are not ours */
+/** @throws {InternalError} if there are no leftovers, or they belong to another backend */
 export function readLeftovers({ leftovers }: LockDetail): StoredLeftovers {
   const parsed = stored().safeParse(
     leftovers === undefined ? undefined : (JSON.parse(leftovers.identity.record) as unknown),
@@ -101,7 +101,7 @@ export function readLeftovers({ leftovers }: LockDetail): StoredLeftovers {
   });
 }
 
-/** Key of the lock that they belong to: in a cluster it tells the node. */
+/** The key of the leftovers' lock. On a Cluster, it selects the node. */
 export function leftoversKey(seen: LockDetail): Text {
   return readLeftovers(seen).lock;
 }

@@ -1,4 +1,4 @@
-/** What a release would do, from the snapshot alone: nothing is read or written for it. */
+/** Previews a release from the snapshot, without querying the server. */
 import { known, unknown, valueOf, type Known } from '../../../../domain/known.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { Waiter } from '../../../../domain/lock/holder.ts';
@@ -15,7 +15,7 @@ import type { RedisConventions } from '../recognise.ts';
 import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisRecord, RedisRelease } from '../../conventions/types.ts';
 
-/** The layout's own plan for a record. */
+/** A convention's release plan for a record. */
 export interface ReleasePlan {
   readonly stored: StoredRecord;
   readonly grant: RedisGrant | undefined;
@@ -24,7 +24,6 @@ export interface ReleasePlan {
   readonly floor: bigint | undefined;
 }
 
-/** The plan for a record, by its convention. */
 export function planFor(stored: StoredRecord, record: RedisRecord): ReleasePlan {
   const { convention } = stored;
   const decoded = convention.decode(record);
@@ -51,7 +50,7 @@ interface Refusal {
   readonly remedy?: string;
 }
 
-/** Why a release is out of the question, or undefined. */
+/** Returns the reason if a release is impossible. */
 export function impossible(
   conventions: RedisConventions,
   seen: LockSnapshot,
@@ -148,7 +147,9 @@ export function previewRelease(
   };
 }
 
-/** Where a layout has a fence, the release raises that itself; where it has none, there is no last token. */
+/**
+ * Redis has no fence floor: a release raises the counter itself, or there are no fencing tokens.
+ */
 export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly can: false } {
   return {
     can: false,
@@ -160,7 +161,7 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
   };
 }
 
-/** Where another library may have written it, its waiters would not be notified. */
+/** Warns if the lock may belong to another library, whose waiters would not be notified. */
 function rivalWarnings(
   conventions: RedisConventions,
   { recognition }: LockSnapshot,
@@ -184,7 +185,7 @@ const nothing = {
   warnings: [],
 };
 
-/** The key, or one holder's part of it, and then what belongs to it. */
+/** The key, or one holder's part of it, followed by its auxiliary keys. */
 function deletesOf({ grant, stored, release }: ReleasePlan): ReleasePreview['deletes'] {
   if (grant === undefined) return [];
   const { key, part } = grant;
@@ -258,7 +259,7 @@ function nextHolder({ waiters }: LockSnapshot): Known<Waiter | 'nobody'> {
   return known(firstAlive(waiters.list) ?? 'nobody');
 }
 
-/** One whose time in the queue has passed is dropped by the next contender. */
+/** Skips expired waiters, which the next contender removes. */
 function firstAlive(queue: readonly Waiter[]): Waiter | undefined {
   return queue.find((one) => one.lease?.kind !== 'ttl' || one.lease.ttlMs > 0);
 }

@@ -1,4 +1,4 @@
-/** Spells the release script's arguments (scripts/release.ts says what they are). */
+/** Builds the arguments of the release script. See scripts/release.ts for the format. */
 import { InternalError } from '../../../../domain/errors.ts';
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
 import { parseText, textToBytes, type Text } from '../../../../domain/text.ts';
@@ -9,8 +9,8 @@ import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisRelease, WordPair } from '../../conventions/types.ts';
 
 /**
- * The one command that compares, deletes or replaces, and wakes.
- * @throws {InternalError} there is no grant: the caller has compared it before
+ * The single command that compares, deletes or replaces, and notifies waiters.
+ * @throws {InternalError} if the plan has no grant, which the caller must check first
  */
 export function releaseCommand(plan: ReleasePlan, how: Pick<ReleaseOptions, 'hold'>): Command {
   const { grant, release } = plan;
@@ -79,7 +79,7 @@ function literal(text: Text): Buffer {
   return Buffer.concat([Buffer.from('='), keyBytes(text)]);
 }
 
-/** The server's bytes of a name or value. */
+/** Converts a name or value to its raw bytes. */
 export function keyBytes(text: Text): Buffer {
   return Buffer.from(textToBytes(text));
 }

@@ -1,6 +1,6 @@
 /**
- * Carries a release out: rereads the lock, requests the role on the same connection, sends one script
- * once, and says what happened. A lost reply is never answered by sending it again.
+ * Executes a release: checks the role, rereads the lock, sends one script on the checked
+ * connection, and reports the result. The script is never resent after a lost reply.
  */
 import { fencedEntryTypes } from '../../conventions/fenced-layout.ts';
 import { FencepostError, InternalError, Interrupted } from '../../../../domain/errors.ts';
@@ -26,20 +26,21 @@ import { isCommandUnavailable } from '../../client/refusals.ts';
 import { releaseWithoutScript } from '../scriptless/release.ts';
 
 /**
- * Once sent, only the deadline ends the wait: an interruption must not leave the outcome open.
- * One signal per request: a shared signal would hold the listeners of all releases under way.
+ * Only the deadline ends a sent request, so that an interrupt cannot leave the outcome unknown.
+ * Each request gets its own signal, because a shared one would hold the listeners of all releases
+ * in flight.
  */
 export function unabortable(): AbortSignal {
   return new AbortController().signal;
 }
 
 export interface ReleaseContext {
-  /** To the server that has the lock, and takes the write. */
+  /** The server that stores the lock and receives the write. */
   readonly connection: RedisConnection;
   readonly conventions: RedisConventions;
-  /** Where what belongs to a lock may lie on other nodes; default: all is read on `connection`. */
+  /** Reads auxiliary keys that may be on other nodes. Defaults to `connection`. */
   readonly reading?: Reading;
-  /** On a Cluster: the node to which a key went ahead of its slot. */
+  /** On a Cluster, returns the connection for an ASK redirect. */
   readonly ahead?: (to: Endpoint) => RedisConnection;
 }
 
@@ -106,8 +107,8 @@ async function write(
 }
 
 /**
- * The one write. A node that answers ASK has done nothing, because the key has left it: only then is
- * the same sent to the node that has the key.
+ * Sends the write. Only an ASK reply, which means that nothing was executed, causes a resend to the
+ * node that has the key.
  */
 async function sendOnce(
   { ahead }: ReleaseContext,
@@ -128,8 +129,8 @@ async function sendOnce(
 const confirmedWithinMs = 500;
 
 /**
- * How many replicas have the release, which WAIT says of the connection that made it. It is no
- * promise: one that has not may be the one that is promoted. Undefined without replicas.
+ * Counts the replicas that confirmed the release, using WAIT on the connection that wrote it. A
+ * replica that did not confirm can still be promoted. Undefined if there are no replicas.
  */
 async function confirmations(
   by: Sender,
@@ -142,13 +143,13 @@ async function confirmations(
     const confirmed = await by.send(['WAIT', of, confirmedWithinMs], how);
     return known({ confirmed: asNumber(confirmed, 'WAIT'), of });
   } catch (error) {
-    // The lock is released all the same.
+    // The release itself has succeeded.
     if (!(error instanceof FencepostError)) throw error;
     return unknown(error.message, error.remedy);
   }
 }
 
-/** The role is asked on the connection that will carry the write, right before it. */
+/** Checks the role and run ID just before a write, on the connection that will carry it. */
 export async function roleProblem(
   session: Sender,
   stored: Pick<StoredRecord, 'runId'>,
@@ -179,7 +180,7 @@ function readingBy(sender: Sender): Reading {
   return { sender, reader: new RecordReader(sender) };
 }
 
-/** The record and its siblings as they are now: the head of a queue may have changed meanwhile. */
+/** Rereads the record and its siblings, because the head of a queue may have changed. */
 async function poll(
   { sender, reader }: Reading,
   stored: StoredRecord,
@@ -194,12 +195,12 @@ async function poll(
   return requireGrantRead(complete ?? record, convention);
 }
 
-/** Undefined: still the same grant. */
+/** Returns undefined if the grant is unchanged. */
 function compare(stored: StoredRecord, now: RedisRecord): ReleaseResult | undefined {
   const base = { reply: 'nothing was sent', fenceRaisedTo: undefined };
   const { convention, holder } = stored;
   const grant = grantBytes(now, convention, holder);
-  // Without a part of its own, a record that is no grant any more is another's.
+  // Unless holders have separate parts, an existing record without the grant has changed hands.
   const partRemoved = convention.grantOf !== undefined && convention.types.includes(now.type);
   if (grant === undefined && (now.type === 'none' || partRemoved)) {
     return { ...base, outcome: 'already-gone' };
@@ -264,7 +265,7 @@ function parseFence(text: string): bigint | undefined {
   return /^\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
-/** An error of the write: surely without effect, or to be settled by a read. */
+/** Handles a failed write. If it may have been applied, rereads the lock to find the outcome. */
 async function afterError(
   context: ReleaseContext,
   stored: StoredRecord,

@@ -1,4 +1,4 @@
-/** Which keys a release writes. */
+/** Lists the keys that a release writes. */
 import type { Text } from '../../../../domain/text.ts';
 import type { RedisRelease } from '../../conventions/types.ts';
 

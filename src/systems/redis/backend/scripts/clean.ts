@@ -1,14 +1,14 @@
 /**
- * The cleaning of what a lock left behind: looks at every entry first, and takes none away unless all
- * of them are what the plan saw, and the time of each has passed by this server's clock.
+ * Removes a lock's leftover entries. It removes none unless all of them still match the plan and
+ * have expired by the server's clock.
  *
  * KEYS: 1 lock; then those that ARGV names by their numbers.
- * ARGV: number of the counter that gets one back for each entry, or '' for none
+ * ARGV: number of the counter to increment for each entry, or '' for none
  *   channel, message; number of the list whose head is notified on 'channel:head', or ''
  *   then five for each entry: number of the sorted set of times; number of its list, or '';
  *   'head' (the next of that list), 'absent' (not in that list) or ''; member; time in epoch ms
  *
- * Nobody is notified while the lock is held; of a counter its new value is published in any case.
+ * Waiters are not notified while the lock is held, but a counter's new value is always published.
  * Returns {'changed', member, what}, {'refused', reason, entries removed before},
  * or {'cleaned', entries removed, clients notified, remark}.
  */

@@ -4,7 +4,7 @@
  */
 import { definePlainData } from './plain-data.ts';
 
-/** Longest string and most fields, members or bytes of a hash that are fetched. */
+/** Size limits for reading strings, hashes and collection members. */
 export const contentLimits = { stringBytes: 4096, hashFields: 64, hashBytes: 65_536, members: 100 };
 
 /** Sample of a large hash: this many fields, and the field that marks a read/write lock. */
@@ -15,15 +15,19 @@ const maxPageRecords = 1500;
 const maxScanCount = 500;
 
 /**
- * Defines `add(key, members)`. Nearly every key of a long listing is a string: those go packed into
- * two strings, because an element of a reply costs the client several times what a slice does.
- * `heads`: 16 bytes each, big-endian: length of the key, PTTL as a double, length of the value.
- * `bodies`: key, value, key, value …
- * Every other key: key, type code, PTTL, content are appended to `out`. Content: the flat fields of
- * a hash, preceded by the field count if they are a sample;
- * {count, member…} of a list when `members`, and of a zset (with scores) or set, of these one
- * member without `members`; else a number: the size that was too big, or 0. A server without `struct`
- * also has its strings there, content the string. A key that the account may not read is counted.
+ * Defines `add(key, members)`. Most keys are strings, so they are packed into two buffers: a reply
+ * element costs the client several times more than a slice.
+ * - `heads`: 16 bytes per key, big-endian: key length, PTTL as a double, value length
+ * - `bodies`: key, value, key, value …
+ *
+ * Other keys append key, type code, PTTL and content to `out`. The content is:
+ * - hash: the flat fields, preceded by the field count if they are a sample
+ * - zset (with scores) or set: {count, member…}, with only one member unless `members` is set
+ * - list, if `members` is set: {count, member…}
+ * - string, on a server without `struct`: the value
+ * - otherwise: the size that exceeded a limit, or 0
+ *
+ * Keys that the account cannot read are only counted.
  */
 const describe = `
 local call, pcall = redis.call, redis.pcall

@@ -1,7 +1,7 @@
 /**
- * The release: compares, raises the fence, deletes or replaces, tidies, enters the history and
- * wakes, in one step of the server. Redis does not undo a script that fails halfway, so everything
- * that can be refused is tried in an order in which a refusal leaves the lock as it was.
+ * Atomically compares the grant, raises the fence, deletes or replaces the lock, updates auxiliary
+ * keys and the history, and notifies waiters. Redis does not roll back a failed script, so the
+ * steps are ordered to leave the lock unchanged if a command is denied.
  *
  * KEYS: 1 lock; 2 fence counter; 3 history stream (2 and 3: the lock again where there is none);
  *       then the key of each tidying command; of each push; and the queue's list and deadlines.

@@ -1,6 +1,6 @@
 /**
- * The adapter of a Redis Cluster: every lock is read and released on the node that serves its slot,
- * by the same parts that serve a single server. A listing walks all primaries side by side.
+ * The Redis Cluster backend. It applies the single-server code to the node that serves each lock's
+ * slot. A listing scans all primaries in parallel.
  */
 import { Interrupted } from '../../../../domain/errors.ts';
 import { selectConventions } from '../../../../locks/conventions/convention-set.ts';
@@ -44,13 +44,16 @@ import type { RedisRecord } from '../../conventions/types.ts';
 import type { RedisBackend } from '../types.ts';
 import { noteOtherDatabases } from '../databases.ts';
 
-/** Opens nothing yet. @throws {UsageError} on a bad database number or TLS file */
+/**
+ * Connects lazily.
+ * @throws {UsageError} if the database or a TLS file is invalid
+ */
 export function openClusterBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   const conventions = selectConventions(redisConventions, options);
   return Promise.resolve(new ClusterBackend(new Cluster(target, options), conventions, target));
 }
 
-/** What one node is read by: its own pages, and whatever belongs to their locks, wherever it is. */
+/** Reads one node's pages, and their auxiliary keys on any node. */
 interface Shard {
   readonly connection: RedisConnection;
   readonly sender: ClusterSender;
@@ -133,7 +136,7 @@ class ClusterBackend implements Backend {
     yield* mergePages(streams, (error, index) => {
       failed += 1;
       const failure = tolerated(error);
-      // The others may be well; only when none is there is nothing to show.
+      // Fail the listing only if every primary fails.
       if (failed === streams.length) throw failure;
       const node = map.primaries[index];
       const where = node === undefined ? '?' : displayEndpoint(node.endpoint);
@@ -147,7 +150,7 @@ class ClusterBackend implements Backend {
     }
   }
 
-  /** A lock may have gone from a node not yet read to a part of another that was read already. */
+  /** Detects slot moves, which can take a lock from an unscanned range to a scanned one. */
   async #movedSince(
     before: ClusterMap,
     disputed: boolean,
@@ -157,7 +160,7 @@ class ClusterBackend implements Backend {
     if (now instanceof Error) {
       return `cannot confirm that no slot moved during the listing: ${now.message}`;
     }
-    // The nodes hear of a move one after the other.
+    // Nodes learn of a move at different times.
     const changed =
       differingSlot(before, now) !== undefined || (!disputed && this.#cluster.disputed);
     return changed ? 'slots moved during the listing: locks may be missing, list again' : undefined;
@@ -184,7 +187,7 @@ class ClusterBackend implements Backend {
     if (seen === undefined) return undefined;
     const key = seen.identity === undefined ? (seen.key ?? home) : this.#keyOf(seen);
     if (slotOf(key) === slotOf(home)) return withMove(seen, context.sender.aheadAt(key));
-    // Found under a key of another slot than the name's: then another node answers for it.
+    // The lock's key is in another slot than its name, so inspect it on that slot's node.
     const there = await this.#backendContext(key, signal);
     const again = await inspectLock(there, ref);
     return again && withMove(again, there.sender.aheadAt(key));
@@ -289,8 +292,8 @@ class ClusterBackend implements Backend {
 }
 
 /**
- * Pages of one node. A node may also hold keys that it does not serve: one that came ahead of its
- * slot is a lock, and read where it is; a copy that was left behind is none.
+ * Reads the pages of one node, which may store keys of slots that it does not serve. A key that has
+ * migrated ahead of its slot is listed. A stale copy is skipped.
  */
 class NodeReader extends RecordReader {
   readonly #cluster: Cluster;
@@ -314,7 +317,7 @@ class NodeReader extends RecordReader {
     return { ...page, records: [...page.records.filter(isOwn), ...elsewhere.records] };
   }
 
-  /** Whether the node that serves the slot, by the map, says that this key or the whole slot has gone. */
+  /** Whether the slot's owner in the map redirects requests for this key. */
   async #isAhead(key: Text, how: RequestOptions): Promise<boolean> {
     const owner = await this.#cluster.ownerOf(key, how.signal);
     const [answer] = await owner.sendAll([['EXISTS', Buffer.from(textToBytes(key))]], how);
@@ -322,14 +325,14 @@ class NodeReader extends RecordReader {
   }
 }
 
-/** The lock with where it is, when it has left the node that serves its slot. */
+/** Adds a note if the lock has already migrated to another node. */
 function withMove(seen: LockDetail, node: string | undefined): LockDetail {
   if (node === undefined) return seen;
   const text = `its slot is migrating to ${node}, and the lock has already moved`;
   return { ...seen, notes: [...seen.notes, { code: 'slot-moving', severity: 'info', text }] };
 }
 
-/** CLUSTER SLOTS leaves out replicas that fail, and nodes without slots. */
+/** CLUSTER SLOTS omits failed replicas and nodes without slots. */
 function clusterIdOf({ nodes }: ClusterMap): ServerInfo['clusterId'] {
   if (nodes.length === 0) return unknown('no Cluster node has any slot assigned');
   const ids = nodes.map(({ id }) => id);

@@ -1,8 +1,8 @@
-/** Several streams of pages as one: whichever has a page next. */
+/** Merges several page streams in arrival order. */
 
 /**
- * Each stream is one page ahead at most. A stream that fails is reported to `onFailure`, which may
- * throw to end them all; the others go on.
+ * Prefetches at most one page per stream. A failed stream is reported to `onFailure`, and the
+ * others continue unless it throws.
  */
 export async function* mergePages<T>(
   streams: readonly AsyncGenerator<T>[],

@@ -1,4 +1,4 @@
-/** The adapter of independent servers that share their locks by majority (Redlock). */
+/** The Redlock backend: independent servers that grant locks by majority. */
 import pLimit from 'p-limit';
 import { selectConventions } from '../../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../../conventions/built-in.ts';
@@ -64,12 +64,15 @@ import { serverTarget } from '../../target.ts';
 import type { RedisBackend } from '../types.ts';
 import { locate } from '../locate.ts';
 
-/** Opens nothing yet. @throws {UsageError} on a bad database or TLS file */
+/**
+ * Connects lazily.
+ * @throws {UsageError} if the database or a TLS file is invalid
+ */
 export function openRedlockBackend(target: Target, options: BackendOptions): Promise<RedisBackend> {
   return Promise.resolve(new RedlockBackend(target, options));
 }
 
-/** Locks of a page that are looked up on the other servers at once. */
+/** Maximum number of locks looked up concurrently on the other servers. */
 const atOnce = 64;
 
 class RedlockBackend implements Backend {
@@ -113,8 +116,8 @@ class RedlockBackend implements Backend {
   }
 
   /**
-   * Walks one server after the other; each lock is shown once, so their keys are kept in memory. A server that
-   * did not answer at first is unread in all of the listing: nothing waits for it again.
+   * Scans the servers in turn, keeping lock keys in memory to list each once. A server that fails
+   * the first request is skipped for the whole listing.
    */
   async *#pages(
     query: LockQuery,
@@ -145,7 +148,7 @@ class RedlockBackend implements Backend {
         tally.holes.push(`${member.endpoint}: ${failure.message}`);
       }
     }
-    // One of several is not who answered.
+    // No single server represents the listing.
     delete tally.server;
     if (!found)
       await noteOtherDatabases(
@@ -156,7 +159,7 @@ class RedlockBackend implements Backend {
         tally,
         signal,
       );
-    // None was seen, and a majority may have some: that is no empty listing.
+    // An empty result is unreliable if a majority could not be read.
     if (!found && failures.length >= majorityOf(this.#members.length)) {
       const whys = failures.map(({ message }) => message);
       throw majorityUnread(this.display, this.#members.length, whys);

@@ -13,7 +13,6 @@ import { firstGrant } from './redlock-release.ts';
 import { readIdentity } from '../release/identity.ts';
 import { readServerFacts, toServerView } from '../server-view.ts';
 
-/** One of the servers. */
 export interface Member {
   readonly endpoint: string;
   readonly connection: RedisConnection;

@@ -1,7 +1,7 @@
 /**
- * Releases one grant on every server of a Redlock, each by its own compare-and-delete: there is no
- * step that covers them all. It is released when a majority is known to lack it; what could not be
- * done or proven is reported server by server.
+ * Releases a grant with a separate compare-and-delete on each Redlock server, so it is not atomic.
+ * The release succeeds when a majority is known to lack the grant. Failures and unknown outcomes
+ * are reported per server.
  */
 import { FencepostError } from '../../../../domain/errors.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
@@ -18,16 +18,16 @@ import { readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
 import { majorityOf } from './redlock-votes.ts';
 import { refused } from '../release/release.ts';
 
-/** How one server came out of it. */
+/** The release result of one server. */
 export interface NodeOutcome {
   readonly endpoint: string;
-  /** `lacks`: it had no such grant to begin with. */
+  /** `lacks`: the server did not have the grant. */
   readonly result: ReleaseResult | { readonly outcome: 'lacks' };
   /** The record changed, but its owner did not: for example, the hold count rose. */
   readonly sameOwner?: boolean;
 }
 
-/** The snapshot as one server's own release wants it. */
+/** Narrows a Redlock snapshot to one server's grant. */
 export function grantOn(
   seen: LockSnapshot,
   grant: RedlockIdentity['grants'][number],
@@ -37,7 +37,7 @@ export function grantOn(
   return { ...seen, identity: { expect, record }, server: { endpoint, role } };
 }
 
-/** The lock as one of its servers has it; none where nobody holds it. */
+/** The snapshot of the first server's grant. Empty if there is no grant. */
 export function firstGrant(seen: LockSnapshot): readonly LockSnapshot[] {
   if (seen.identity === undefined) return [];
   const [first] = readRedlockIdentity(seen.identity.record).grants;
@@ -78,7 +78,7 @@ const noHold = {
   remedy: 'remove --hold',
 } as const;
 
-/** Joins what the servers answered. Pure. */
+/** Combines the per-server outcomes. Pure. */
 export function joinOutcomes(
   { nodes, grants }: RedlockIdentity,
   outcomes: readonly NodeOutcome[],
@@ -149,7 +149,7 @@ function highestFence(results: readonly NodeOutcome['result'][]): bigint | undef
   return highest;
 }
 
-/** The grant seen is not there (any more). */
+/** Whether the server is known not to have the grant. */
 function lacks({ result: { outcome }, sameOwner = false }: NodeOutcome): boolean {
   return !sameOwner && ['lacks', 'released', 'already-gone', 'changed-hands'].includes(outcome);
 }
@@ -170,7 +170,7 @@ function lineOf({ endpoint, result }: NodeOutcome): string {
   }
 }
 
-/** A server that cannot be reached: nothing was sent to it, and nothing is known of it. */
+/** The outcome for an unreachable server: nothing was sent, and its state is unknown. */
 export function unreached(endpoint: string, error: unknown): NodeOutcome {
   if (!(error instanceof FencepostError)) throw error;
   const reason = error.message;

@@ -1,7 +1,6 @@
 /**
- * The servers of a Redlock as a whole: each must be a server of its own, or its vote counts twice.
- * `localhost` and `127.0.0.1` are two names and one server, so names prove nothing; the run id does.
- * Pure: the servers were asked before.
+ * Checks that Redlock servers are distinct, so that none votes twice. It compares run IDs, because
+ * names such as `localhost` and `127.0.0.1` can be aliases. Pure.
  */
 import { groupId } from '../../../../domain/lock/cluster-id.ts';
 import { FencepostError, UsageError } from '../../../../domain/errors.ts';
@@ -9,10 +8,9 @@ import { known, unknown, valueOf } from '../../../../domain/known.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
 
-/** One that answered. */
 export interface AnsweringServer {
   readonly endpoint: string;
-  /** Random for each start of a server; undefined where the account may not read it. */
+  /** Changes on every server start. Undefined if the account cannot read it. */
   readonly runId: string | undefined;
 }
 
@@ -36,7 +34,7 @@ export function refuseTwice(display: string, servers: readonly AnsweringServer[]
   }
 }
 
-/** What is missing to the proof that they are different servers; undefined when nothing is. */
+/** Returns a warning if the servers cannot be shown to be distinct. */
 export function unprovenServers(servers: readonly AnsweringServer[]): string | undefined {
   const silent = servers.filter(({ runId }) => runId === undefined);
   if (silent.length === 0 || servers.length < 2) return undefined;
@@ -44,7 +42,7 @@ export function unprovenServers(servers: readonly AnsweringServer[]): string | u
   return `no run id from ${names}: two of the addresses may be one server that counts twice`;
 }
 
-/** The lock with what is not proven about the servers that were counted. */
+/** Adds the warning of `unprovenServers` to a lock. */
 export function withUnproven(
   lock: LockSnapshot,
   servers: readonly AnsweringServer[],
@@ -59,8 +57,8 @@ export function withUnproven(
 }
 
 /**
- * What the servers answered, as of one target. Undefined when none did.
- * @throws {UsageError} as `refuseTwice`
+ * Merges the servers' probes. Returns undefined if none replied.
+ * @throws {UsageError} `one-server-twice`
  */
 export function mergeServerInfo(
   display: string,

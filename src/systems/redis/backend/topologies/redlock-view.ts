@@ -1,6 +1,6 @@
 /**
- * One lock on several independent servers as one: it is held by the owner that a majority has. Pure:
- * the servers were read before. A server that could not be read counts neither for nor against.
+ * Combines the copies of a lock on independent servers. The holder is the owner with a majority. An
+ * unreadable server counts neither for nor against an owner. Pure.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
@@ -29,14 +29,14 @@ import {
 } from './redlock-votes.ts';
 import type { Text } from '../../../../domain/text.ts';
 
-/** What one server has. */
+/** The state of a lock on one server. */
 export type NodeView =
   | { readonly kind: 'has'; readonly endpoint: string; readonly lock: LockSnapshot }
   | { readonly kind: 'lacks'; readonly endpoint: string }
   | { readonly kind: 'unread'; readonly endpoint: string; readonly why: string };
 
 /**
- * Undefined when no server that could be read has it.
+ * Returns undefined if no readable server has the lock.
  * @param named the owner selected with `--holder`
  */
 export function combine(views: readonly NodeView[], named?: Text): LockSnapshot | undefined {
@@ -148,7 +148,7 @@ function notesOf(views: readonly NodeView[], leading: Vote | undefined): readonl
   ];
 }
 
-/** What each server has, in their order, and its clock. */
+/** Each server's record and clock offset, in server order. */
 export function copiesOf(
   views: readonly NodeView[],
   clocks: readonly (Known<number> | FencepostError)[],
@@ -172,7 +172,7 @@ function recordOf(view: NodeView): ServerCopy['record'] {
   return known({ owner: ownerOf(view.lock), lease: view.lock.lease });
 }
 
-/** `7a02… , 12 s left`: what one server has, for notes. */
+/** Describes one server's copy for a note, such as `7a02…, 12s left`. */
 function lineOf(view: NodeView): string {
   if (view.kind === 'lacks') return 'no record';
   if (view.kind === 'unread') return `unread: ${view.why}`;
@@ -227,7 +227,7 @@ function identityOf(
   return { expect: `rl1.${digest.slice(0, 8)}`, record };
 }
 
-/** @throws {InternalError} when it is not one of ours */
+/** @throws {InternalError} if the identity belongs to another backend */
 export function readRedlockIdentity(identity: IdentityRecord): RedlockIdentity {
   const parsed = shape.safeParse(JSON.parse(identity));
   if (!parsed.success) {
@@ -244,7 +244,7 @@ export function readRedlockIdentity(identity: IdentityRecord): RedlockIdentity {
   };
 }
 
-/** Who has it now, as a history that knows nobody else. */
+/** A history that contains only the current holders. */
 export function heldRecords(views: readonly NodeView[]): readonly FenceRecord[] {
   const lock = combine(views);
   if (lock === undefined) return [];
@@ -257,7 +257,7 @@ export function heldRecords(views: readonly NodeView[]): readonly FenceRecord[] 
   }));
 }
 
-/** Where a majority may have it, nobody can say that it is gone. */
+/** A lock cannot be reported as free while a majority is unreadable. */
 export function majorityUnread(
   display: string,
   servers: number,
