@@ -1,4 +1,4 @@
-/** The contexts of this user, with a word about a config file that is not only theirs. */
+/** Loads the user's contexts, and warns if other users can access the config file. */
 import type { ContextsFile } from './config/contexts-file.ts';
 import type { Context, PasswordPlace } from './config/contexts-schema.ts';
 import { UsageError } from '../domain/errors.ts';
@@ -15,7 +15,7 @@ export interface ConfigOption {
   readonly config?: string;
 }
 
-/** What was read for this process: asked for several times, it is read and warned about once. */
+/** Caches each file, so that it is read and warned about only once. */
 const read = new WeakMap<Io, Map<string | undefined, Promise<ContextsFile>>>();
 
 /**
@@ -43,9 +43,8 @@ async function readContexts(config: string | undefined, io: Io): Promise<Context
 }
 
 /**
- * The password at a place that a context names; undefined: it names none.
- * @throws {UsageError} as `passwordAt`; `exposed-config` rather than run a command that others may
- *   have written
+ * Reads a password from a context's source. Returns undefined if there is no source.
+ * @throws {UsageError} see `passwordAt`; `exposed-config` if other users can edit the command
  */
 export async function contextPassword(
   place: PasswordPlace | undefined,
@@ -60,7 +59,7 @@ export async function contextPassword(
   return passwordAt(place, `context "${context.name}"`, io);
 }
 
-/** @throws {UsageError} `exposed-config` rather than run what others may have written */
+/** @throws {UsageError} `exposed-config` if other users can edit the server commands */
 export function requireCustomCommands(context: Context, { exposure, file }: ContextsFile): void {
   if (context.servers.length === 0 || exposure !== 'writable') return;
   throw exposed(`the server commands of "${context.name}" are`, file);
@@ -74,7 +73,7 @@ function exposed(what: string, file: string): UsageError {
   });
 }
 
-/** A context as it is listed: where its passwords are, never the passwords. */
+/** Describes a context for listing, with password sources but no passwords. */
 export function listedContext(context: Context, current: string | undefined): ListedContext {
   const { name, target, password, release, servers, ...rest } = context;
   const url = urlWithoutPassword(target);
@@ -82,7 +81,7 @@ export function listedContext(context: Context, current: string | undefined): Li
     ...rest,
     name,
     current: name === current,
-    // A word that no password goes with may be one itself.
+    // A username without a password may actually be a password.
     target: printable(password === undefined ? redactSecrets(url) : url),
     password: placeWord(password),
     release: release && {
@@ -96,7 +95,7 @@ export function listedContext(context: Context, current: string | undefined): Li
   };
 }
 
-/** A command is not shown: a careless one has the password in it. */
+/** A command is not shown, because it may contain the password. */
 function placeWord(place: PasswordPlace | undefined): string {
   if (place === undefined) return 'none';
   if ('command' in place) return 'a command';

@@ -1,4 +1,4 @@
-/** How a command line ends: errors become one sentence on stderr and one exit code. */
+/** Converts errors to a message on stderr and an exit code. */
 import {
   exitCodes,
   failedPath,
@@ -11,7 +11,7 @@ import { redactSecrets } from '../domain/redact.ts';
 import { printable } from '../platform/terminal/escape.ts';
 import { lossSentence, type Io } from './io.ts';
 
-/** For the help of the whole program. */
+/** Shown in the top-level help. */
 export const exitCodeHelp = `Exit codes:
   0    done; every invariant held, every fault was proven
   1    an invariant was violated, or an audit check failed
@@ -24,7 +24,7 @@ export const exitCodeHelp = `Exit codes:
   70   a bug in fencepost
   130  interrupted; all changes were undone`;
 
-/** Tells an error on stderr, without a stack trace and without secrets, and gives its exit code. */
+/** Prints an error to stderr without a stack trace or secrets, and returns its exit code. */
 export function reportError(error: unknown, io: Io): ExitCode {
   if (io.signal.aborted && !isOwnResult(error)) return reportAbort(io);
   if (error instanceof FencepostError) {
@@ -39,16 +39,16 @@ export function reportError(error: unknown, io: Io): ExitCode {
 }
 
 /**
- * Tells why one of several targets is missing from an answer, and gives the exit code: whatever its
- * reason is, others were asked, and "nothing was touched" (2) would not be true. A bug stays one.
+ * Reports the failure of one of several targets. Returns the target exit code, except for a bug:
+ * other targets were queried, so "nothing was touched" (2) would be wrong.
  */
 export function reportMissing(error: unknown, io: Io): ExitCode {
   return reportError(error, io) === exitCodes.bug ? exitCodes.bug : exitCodes.target;
 }
 
 /**
- * The exit code once everything is written: output that went nowhere is no success. It is said once,
- * on stderr, where that still takes anything.
+ * Returns the final exit code, which is not success if output was lost. The loss is reported once,
+ * if stderr is still writable.
  */
 export function afterOutput(code: ExitCode, io: Io): ExitCode {
   const { lost } = io;
@@ -58,7 +58,7 @@ export function afterOutput(code: ExitCode, io: Io): ExitCode {
   return code === exitCodes.ok || byTheLoss ? exitCodes.inconclusive : code;
 }
 
-/** Room that ran out says nothing of what was asked (3); a place that cannot be used is input (2). */
+/** Exhausted resources are inconclusive (3). An unusable path is an input error (2). */
 const ranOut: ReadonlySet<string> = new Set([
   'ENOSPC',
   'EDQUOT',
@@ -78,7 +78,7 @@ function reportSystem(error: unknown, path: string, io: Io): ExitCode {
   return exitCodes.usage;
 }
 
-/** After Ctrl-C only these still say something: what was done, or could not be undone. */
+/** After Ctrl-C, only errors that describe a result or a failed undo are still reported. */
 function isOwnResult(error: unknown): boolean {
   if (!(error instanceof FencepostError)) return false;
   const code: ExitCode = error.exitCode;
@@ -86,7 +86,7 @@ function isOwnResult(error: unknown): boolean {
 }
 
 function reportAbort(io: Io): ExitCode {
-  // Lost output is told at the end. A terminal that closes takes it, too, but is no trouble with a file.
+  // Lost output is reported at exit. A closed terminal also loses output, but is an interrupt.
   const reason: unknown = io.signal.reason;
   if (reason === 'EPIPE' || (io.lost !== undefined && reason === io.lost.error))
     return exitCodes.ok;

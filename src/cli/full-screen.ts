@@ -1,6 +1,6 @@
 /**
- * A whole terminal to draw on: the alternate screen, keys one by one, frames of which only the
- * changed lines are written. Whatever happens, the terminal is given back as it was.
+ * Full-screen terminal: the alternate screen, raw key input, and frames that redraw only changed
+ * lines. The terminal is always restored.
  */
 import type { Io } from './io.ts';
 
@@ -9,7 +9,7 @@ export interface ScreenSize {
   readonly rows: number;
 }
 
-/** A key by its name, or a character as typed. */
+/** A named key or a typed character. */
 export type Key =
   | 'up'
   | 'down'
@@ -24,34 +24,34 @@ export type Key =
 
 export interface FullScreen {
   size(): ScreenSize;
-  /** Shows these lines; a frame that comes while the last one is still being written is dropped. */
+  /** Draws a frame, or drops it if the previous one is still being written. */
   draw(lines: readonly string[]): void;
-  /** Gives the terminal back for as long as `use` takes. */
+  /** Restores the normal terminal while `use` runs. */
   away(use: () => Promise<void>): Promise<void>;
   /** Idempotent. */
   readonly close: () => void;
 }
 
-/** As drawn for: a smaller terminal shows a part. */
+/** Returns the size to draw for. A terminal below the minimum shows only part of the frame. */
 export function terminalSize(): ScreenSize {
   const { columns, rows } = process.stdout;
   return { columns: Math.max(20, columns), rows: Math.max(12, rows) };
 }
 
-// Alternate screen, no cursor, no wrapping at the edge; and back.
+// Enter the alternate screen, hide the cursor and disable wrapping; `leave` reverses this.
 const enter = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const leave = '\u001b[?7h\u001b[?25h\u001b[?1049l';
-// One frame is shown at once by terminals that know this; the others ignore it.
+// Synchronized output shows a frame atomically. Terminals without support ignore it.
 const frameBegin = '\u001b[?2026h';
 const frameEnd = '\u001b[?2026l';
 
 export interface ScreenEvents {
   readonly key: (key: Key) => void;
-  /** The size changed, or the screen is back: draw anew. */
+  /** Called after a resize or a return to the screen. */
   readonly redraw: () => void;
 }
 
-/** Takes the terminal. The caller has made sure that there is one. */
+/** Takes over the terminal. The caller must check that there is one. */
 export function openFullScreen(io: Io, on: ScreenEvents): FullScreen {
   return new ProcessScreen(io, on);
 }
@@ -66,7 +66,7 @@ class ProcessScreen implements FullScreen {
   constructor(io: Io, on: ScreenEvents) {
     this.#io = io;
     this.#on = on;
-    // Also when an error nobody expected ends the process.
+    // Restore the terminal even after an uncaught error.
     process.on('exit', this.close);
     process.stdout.on('resize', this.#drawAnew);
     this.#takeOver();
@@ -132,7 +132,7 @@ class ProcessScreen implements FullScreen {
   readonly #read = (bytes: Buffer): void => {
     for (const key of keysOf(bytes.toString('utf8'))) {
       if (this.#state !== 'here') return;
-      // As without raw mode: whoever handles the signal ends the program.
+      // Raw mode suppresses SIGINT, so raise it for the usual handler.
       if (key === 'interrupt') process.kill(process.pid, 'SIGINT');
       else if (key === 'suspend') this.#suspend();
       else this.#on.key(key);
@@ -146,7 +146,7 @@ class ProcessScreen implements FullScreen {
   }
 }
 
-/** What turns a screen with `before` into one with `after`; empty when nothing changed. */
+/** Returns the output that changes `before` into `after`. It is empty if they are equal. */
 export function changedLines(before: readonly string[], after: readonly string[]): string {
   const whole = before.length !== after.length;
   const changed = after.map((line, at) => {
@@ -180,7 +180,7 @@ const controls: Readonly<Record<string, Key | 'interrupt' | 'suspend'>> = {
   '\u001a': 'suspend',
 };
 
-/** Keys in what a terminal sent at once. A sequence that is not known is no key. */
+/** Parses a chunk of terminal input into keys. Unknown sequences are ignored. */
 export function keysOf(text: string): readonly (Key | 'interrupt' | 'suspend')[] {
   const keys: (Key | 'interrupt' | 'suspend')[] = [];
   // eslint-disable-next-line no-control-regex -- escape sequences begin with a control character

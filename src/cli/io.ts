@@ -1,4 +1,4 @@
-/** The process as commands see it: streams, terminal facts, and the signal of Ctrl-C. */
+/** The process interface for commands: streams, terminal properties and the abort signal. */
 import { setMaxListeners } from 'node:events';
 import { closeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -7,11 +7,11 @@ import { systemReason } from '../domain/errors.ts';
 import { outputRedactor, type Redactor } from './output-redactor.ts';
 
 export interface Io {
-  /** Data. Resolves when the stream can take more (back-pressure). */
+  /** Writes data. Resolves when the stream can accept more (back-pressure). */
   out(text: string): Promise<void>;
   /**
-   * What an act on a server has to say: to stderr where stdout takes nothing more. The exit code of
-   * the command then stays as it is.
+   * Writes the outcome of a change to a server. If stdout fails, it falls back to stderr and the
+   * exit code is unaffected.
    */
   tell(text: string): Promise<void>;
   /** Progress and notes. */
@@ -20,22 +20,22 @@ export interface Io {
   /** stdout is a terminal. */
   readonly outIsTerminal: boolean;
   readonly errIsTerminal: boolean;
-  /** stdin is a terminal: only then may a question be asked. */
+  /** stdin is a terminal, which prompts require. */
   readonly inIsTerminal: boolean;
   /** Terminal width, or undefined when stdout is not a terminal. */
   readonly columns: number | undefined;
-  /** Colour on stdout: FORCE_COLOR, or a terminal without NO_COLOR and --no-color. */
+  /** Color on stdout: FORCE_COLOR, or a terminal without NO_COLOR and --no-color. */
   readonly color: boolean;
   /**
-   * Aborted by the first SIGINT, SIGTERM or SIGHUP, when nobody reads stdout any more (reason `EPIPE`), and
-   * when stdout cannot be written (reason: the system's error, also in `lost`).
+   * Aborted by the first SIGINT, SIGTERM or SIGHUP, by a closed stdout pipe (reason `EPIPE`), or by
+   * a stdout write error (the reason is that error, also in `lost`).
    */
   readonly signal: AbortSignal;
-  /** Of output that could not be written, a closed pipe aside: the system's error. */
+  /** The write error, if output failed for a reason other than a closed pipe. */
   readonly lost: Lost | undefined;
   /**
-   * Until the returned function is called, a second Ctrl-C does not end the process: something must
-   * be undone first.
+   * Keeps a second Ctrl-C from ending the process until the returned function is called, so that
+   * changes can be undone.
    */
   holdExit(): () => void;
 }
@@ -43,17 +43,17 @@ export interface Io {
 export interface Lost {
   readonly stream: 'standard output' | 'standard error';
   readonly error: Error;
-  /** What it would have said was told elsewhere. */
+  /** The output was written to the other stream. */
   readonly reportedElsewhere: boolean;
 }
 
 /**
- * Opens the real process streams. A closed stdout does not end the process on the spot (an undo
- * may be due): it aborts the signal, and what is still written goes nowhere.
+ * Opens the process streams. A closed stdout does not end the process, because an undo may be
+ * pending. It aborts the signal, and later output is discarded.
  */
 export function processIo(argv: readonly string[]): Io {
   const abort = new AbortController();
-  // Every request under way listens to it: more than ten are no leak.
+  // Every pending request adds a listener, so more than ten is not a leak.
   setMaxListeners(0, abort.signal);
   let lost: Lost | undefined;
   const redact = outputRedactor(argv, process.env);
@@ -71,9 +71,9 @@ export function processIo(argv: readonly string[]): Io {
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(name, () => {
       if (!requested) abort.abort(name);
-      // A terminal that closes sends it twice: by the kernel, and by the shell.
+      // When a terminal closes, both the kernel and the shell send SIGHUP.
       else if (name === 'SIGHUP') return;
-      // The second one means it, unless something would be left broken.
+      // A second signal exits immediately, unless an undo is pending.
       else if (undoing === 0) process.exit(130);
       else void stderr.write('fencepost: still undoing changes; wait for it to finish\n');
       requested = true;
@@ -98,7 +98,7 @@ export function processIo(argv: readonly string[]): Io {
     env,
     outIsTerminal,
     errIsTerminal: process.stderr.isTTY,
-    // A getter: opening stdin costs milliseconds, and few commands ask.
+    // Lazy, because opening stdin takes milliseconds and few commands need it.
     get inIsTerminal() {
       const { stdin } = process;
       if (stdin.isTTY) stdin.off('error', nothingNew).on('error', nothingNew);
@@ -117,8 +117,8 @@ export function processIo(argv: readonly string[]): Io {
 }
 
 /**
- * At its end Node gives the terminal its mode back, and crashes where that is gone: instead of an exit code
- * there would be a signal. Streams that are closed it leaves alone.
+ * At exit, Node restores the terminal mode and crashes if the terminal is gone, which replaces the
+ * exit code with a signal. It skips closed descriptors.
  */
 function leaveClosedTerminal(): void {
   const onTerminal = [0, 1, 2].filter(isatty);
@@ -127,12 +127,12 @@ function leaveClosedTerminal(): void {
   });
 }
 
-/** A terminal that closes sends SIGHUP, and ends what is typed: that it takes no more settings adds nothing. */
+/** Ignores stdin errors from setting the mode of a closed terminal. */
 function nothingNew(): void {
-  // Said above.
+  // SIGHUP and the end of input already report the closure.
 }
 
-/** What it means that stdout fails because nobody is there any more: a closed pipe, or terminal. */
+/** Returns the abort reason if stdout failed because its pipe or terminal closed. */
 function nobodyThere({ code }: NodeJS.ErrnoException): 'EPIPE' | 'SIGHUP' | undefined {
   if (code === 'EPIPE') return code;
   return code === 'EIO' && process.stdout.isTTY ? 'SIGHUP' : undefined;
@@ -158,7 +158,7 @@ function outputStream(
   };
 }
 
-/** One sentence: which stream, and the system's reason. */
+/** Describes which stream failed and why. */
 export function lossSentence({ stream, error }: Lost): string {
   return `fencepost: ${stream} could not be written: ${systemReason(error)}`;
 }

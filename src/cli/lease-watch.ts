@@ -1,12 +1,12 @@
-/** What somebody hears who waits while a lease is watched. */
+/** Progress messages for a lease observation. */
 import { formatDuration } from '../domain/duration.ts';
 
 /** An observation of at least this length is announced, on a terminal or not. */
 const timeoutMs = 5_000;
 
 /**
- * Takes the progress of the watching, and shows it by `say`. Before a long watch that nobody asked
- * for by its length, one line by `tell` says how long it takes, and how to go without.
+ * Returns a progress callback that prints through `say`. Before a long automatic observation,
+ * `tell` prints its duration and how to skip it.
  */
 export function leaseWatch(
   observe: number | 'auto' | 'off',

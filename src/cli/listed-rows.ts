@@ -1,4 +1,4 @@
-/** A list of rows in the form asked for: names, one JSON document, a JSON line for each, or a table. */
+/** Prints rows as names, one JSON document, JSON lines or a table. */
 import { schemaVersion, toJsonLine, toJsonText } from '../platform/terminal/json.ts';
 import { ColumnLayout, type Column } from '../platform/terminal/table.ts';
 import type { Io } from './io.ts';
@@ -10,11 +10,11 @@ export interface ListedRows<Row> {
   json(row: Row): object;
   /** For `-o name`. */
   name?(row: Row): string;
-  /** Where the rows stand in the document of `-o json`. */
+  /** The key of the rows in the `-o json` document. */
   readonly key: string;
-  /** What that document says beside them. */
+  /** Other fields of that document. */
   readonly document?: object;
-  /** What each line of `-o jsonl` says beside its row. */
+  /** Extra fields for each `-o jsonl` line. */
   readonly line?: object;
 }
 
@@ -23,7 +23,7 @@ export interface RowOptions {
   readonly headers: boolean;
 }
 
-/** Writes all to stdout. No rows are no table, but still a document. */
+/** Writes the rows to stdout. An empty list prints no table, but does print a JSON document. */
 export async function writeRows<Row>(
   listed: ListedRows<Row>,
   options: RowOptions,

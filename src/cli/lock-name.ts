@@ -1,8 +1,7 @@
 /**
- * `CONTEXT/NAME`: a lock by its context and its name. Names of locks have slashes of their own, so
- * that the first one parts them only where nothing else says what is asked, and where the config
- * file has a context of that name. A context may also call the lock of a resource by another name than
- * people do.
+ * Resolves `CONTEXT/NAME` arguments. Lock names can contain slashes, so the first slash is a
+ * separator only if no option selects a target and a context of that name exists. A context can
+ * also map a resource name to its lock name.
  */
 import { contextNamed } from './config/contexts-file.ts';
 import { lockOfResource } from './config/lock-names.ts';
@@ -12,17 +11,17 @@ import { printable } from '../platform/terminal/escape.ts';
 import type { Io } from './io.ts';
 
 export interface NamedLock<Options extends ChoiceOptions> {
-  /** As the server knows it. */
+  /** The name on the server. */
   readonly name: string;
-  /** They name the context that the word, or the config file, meant. */
+  /** Includes the context that the argument or the config file selected. */
   readonly options: Options;
 }
 
 /**
- * What a word means as the name of a lock. The context in front of a name comes before
- * FENCEPOST_TARGET and the current context: it stands in this very command line. Where one of those
- * is set, it is said on stderr how the word was read.
- * @throws {UsageError} the config file cannot be read @throws {InputFileError} it has errors
+ * Resolves a lock name argument. A context prefix is explicit, so it takes precedence over
+ * FENCEPOST_TARGET and the current context. If either is set, the choice is noted on stderr.
+ * @throws {UsageError} the config file cannot be read
+ * @throws {InputFileError} the config file is invalid
  */
 export async function namedLock<Options extends ChoiceOptions>(
   word: string,
@@ -62,7 +61,7 @@ async function partedName<Options extends ChoiceOptions>(
     }
     return { name, options: { ...options, context: [context] } };
   }
-  // What is typed next must mean the same, whichever context is the current one by then.
+  // Pin the context, so that suggested commands still apply if the current one changes.
   if (fromEnvironment || current === undefined) return whole;
   return { name: word, options: { ...options, context: [current] } };
 }

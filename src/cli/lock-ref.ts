@@ -1,4 +1,4 @@
-/** Which lock a command is about: its name, and the options that say how the name is meant. */
+/** Identifies the lock of a command from its name and options. */
 import type { LockRef } from '../domain/lock/lock.ts';
 import { parseText } from '../domain/text.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
@@ -17,7 +17,7 @@ export function lockRef(name: string, { convention, holder }: LockRefOptions): L
   };
 }
 
-/** The same options for a command to type next; with the holder that was found to be meant. */
+/** Repeats the options for a suggested command, with the resolved holder. */
 export function refFlags(
   { convention, pattern = [] }: LockRefOptions,
   { holder }: LockRef,

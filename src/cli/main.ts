@@ -19,7 +19,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   const code = await run(argv, io);
   await io.out('');
   await nextTurn();
-  // Not exitCode: a client library that left a timer behind must not keep the shell waiting.
+  // Setting exitCode is not enough: a client library's leftover timer would delay the exit.
   process.exit(afterOutput(code, io));
 }
 
@@ -39,7 +39,7 @@ async function run(argv: readonly string[], io: Io): Promise<ExitCode> {
   }
 }
 
-/** Whether a command is the one typed (or the one whose help is asked for). */
+/** Matches the command that was invoked, or whose help was requested. */
 function isNamedIn(argv: readonly string[]): (command: CommandEntry) => boolean {
   const words = argv.slice(2).filter((word) => !word.startsWith('-'));
   const [first, second] = words;
@@ -49,7 +49,7 @@ function isNamedIn(argv: readonly string[]): (command: CommandEntry) => boolean 
   return (command) => command.name === name;
 }
 
-/** A password in a target URL stays in the list of processes only until this line has run. */
+/** Removes URL passwords from the process list. They are visible until this runs. */
 function hidePasswords(argv: readonly string[]): void {
   const redact = outputRedactor(argv, {});
   const safe = argv.map((word, index) => withoutPassword(redact(word), argv[index - 1]));

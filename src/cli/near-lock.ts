@@ -1,15 +1,15 @@
-/** For a name that nobody holds: what is there and was perhaps meant. */
+/** Suggests an existing lock when a name is not found. */
 import type { Backend } from '../locks/backend.ts';
 import { isWholeName } from '../domain/glob.ts';
 import type { Text } from '../domain/text.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import { timeoutSignal } from '../domain/waiting.ts';
 
-/** An answer to a slip of the hand is not worth more of a server's time. */
+/** Limits the server load of a suggestion. */
 const maxNames = 5000;
 const forMs = 1000;
 
-/** As a sentence. Undefined: nothing is near, or not enough could be listed to say so. */
+/** Returns a hint, or undefined if no similar name is found within the limits. */
 export async function perhapsMeant(
   typed: Text,
   backend: Backend,
@@ -41,17 +41,16 @@ export async function perhapsMeant(
   return undefined;
 }
 
-/** Whether the lock is in the folder of this name, or has it as its prefix. */
+/** Whether `typed` is a parent folder or prefix of the lock name. */
 export function isAbove(typed: string, there: string): boolean {
-  // As a pattern, which it becomes, it must mean itself.
+  // The suggestion uses it in a pattern, so it must contain no wildcards.
   if (!there.startsWith(typed) || there === typed || !isWholeName(typed)) return false;
   return /[/:.]$/.test(typed) || /^[/:.]/.test(there.slice(typed.length));
 }
 
 /**
- * Whether somebody who meant `there` may have typed this: its beginning left out, a letter too many or
- * too few, or two letters in the wrong order. `shard-a` for `shard-b` and `job:7` for `job:17` are other
- * locks, not slips.
+ * Whether `typed` is a likely typo of `there`: a missing prefix, an extra or missing letter, or two
+ * swapped letters. `shard-a` for `shard-b` and `job:7` for `job:17` are different locks.
  */
 export function isSlip(typed: string, there: string): boolean {
   if (typed === there || typed.replace(/\D/g, '') !== there.replace(/\D/g, '')) return false;
@@ -60,7 +59,7 @@ export function isSlip(typed: string, there: string): boolean {
   return typed.length >= 6 && isOneSlipOff(typed, there);
 }
 
-/** One letter too many or too few, or two neighbours swapped. */
+/** One extra or missing letter, or two adjacent letters swapped. */
 function isOneSlipOff(typed: string, there: string): boolean {
   const missing = there.length - typed.length;
   if (Math.abs(missing) > 1) return false;

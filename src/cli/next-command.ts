@@ -1,4 +1,4 @@
-/** The exact next command to type, as `show` and the plans print it. */
+/** Builds the commands that `show` and the plans suggest. */
 import type { LockDetail } from '../domain/lock/lock.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import { refFlags, type LockRefOptions } from './lock-ref.ts';
@@ -6,14 +6,14 @@ import { targetFlag, type TargetOptions } from './target-options.ts';
 
 type Options = TargetOptions & LockRefOptions;
 
-/** Plans the release of exactly the grant that was shown; undefined where nothing can be released. */
+/** Returns the command that plans a release of this grant, or undefined if none is possible. */
 export function planReleaseCommand(lock: LockDetail, options: Options): string | undefined {
   if (lock.identity === undefined) return undefined;
   const expect = ['--expect', shellQuote(lock.identity.expect)];
   return releaseCommand(lock, options, [...expect, '--reason "…"']);
 }
 
-/** Releases what a plan is about: only a plan itself unless `more` has `--execute`. */
+/** Returns a `release` command. It only plans unless `more` has `--execute`. */
 export function releaseCommand(
   { ref }: LockDetail,
   options: Options,
@@ -26,7 +26,7 @@ export function releaseCommand(
   ]);
 }
 
-/** Cleans exactly what was seen to be left; only a plan unless `more` has `--execute`. */
+/** Returns a `clean` command for these leftovers. It only plans unless `more` has `--execute`. */
 export function cleanCommand(
   { ref, leftovers }: LockDetail,
   options: Options,
@@ -40,7 +40,7 @@ export function cleanCommand(
   ]);
 }
 
-/** A name that looks like an option stands last, behind the end of the options. */
+/** A name that looks like an option goes last, after `--`. */
 export function aboutLock(command: string, name: string, flags: readonly string[]): string {
   const words = name.startsWith('-')
     ? [...flags, '--', shellQuote(name)]

@@ -1,4 +1,4 @@
-/** Parsers of option values: what commander hands over as text, and a clear refusal of the rest. */
+/** Parses and validates option values. */
 import { InvalidArgumentError } from 'commander';
 import { parseWait } from '../domain/duration.ts';
 import { FencepostError, UsageError } from '../domain/errors.ts';
@@ -6,13 +6,13 @@ import { findScheme } from '../domain/target.ts';
 import { urlSchemes } from '../systems/registry.ts';
 import type { Shard } from '../domain/run/shard.ts';
 
-/** `2s`, `500ms` … as milliseconds, at most as long as a timer can wait. */
+/** Parses `2s`, `500ms` and so on to milliseconds, up to the maximum timer delay. */
 export function durationValue(text: string): number {
   try {
     return parseWait(text);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
-    // Commander adds which option it was.
+    // Commander adds the option name.
     throw new InvalidArgumentError([error.message, error.hint].join('; '));
   }
 }
@@ -29,7 +29,7 @@ export function commandValue(text: string): string {
   return text;
 }
 
-/** A whole number from 1. */
+/** A positive integer. */
 export function countValue(text: string): number {
   if (!/^[1-9]\d{0,14}$/.test(text)) {
     throw new InvalidArgumentError('write a whole number, 1 or more');
@@ -62,7 +62,7 @@ export function addressValue(text: string): {
   return { host: host === '' ? undefined : host, port };
 }
 
-/** A glob over names; a word that ends where a part of a name does is the beginning of many. */
+/** A glob over names. A trailing `/` or `:` makes it a prefix. */
 export function patternValue(text: string): string {
   const [, scheme = ''] = /^[\s"']*([\w:+-]+):\/\//.exec(text) ?? [];
   if (findScheme(scheme, urlSchemes()) !== undefined) {
@@ -76,12 +76,12 @@ export function patternValue(text: string): string {
   return /[/:]$/.test(text) ? `${text}*` : text;
 }
 
-/** Gathers the values of an option that may be given several times. */
+/** Collects the values of a repeatable option. */
 export function listValue(text: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), text];
 }
 
-/** As `listValue`, of words that commas part as well. */
+/** Like `listValue`, but also splits at commas. */
 export function wordsValue(text: string, before: readonly string[] | undefined): readonly string[] {
   const words = text.split(',').map((word) => word.trim());
   if (words.includes(''))
@@ -89,7 +89,7 @@ export function wordsValue(text: string, before: readonly string[] | undefined):
   return [...(before ?? []), ...words];
 }
 
-/** As `listValue`, of the given words only. */
+/** Like `listValue`, but accepts only `choices`. */
 export function choiceListValue(
   choices: readonly string[],
 ): (text: string, before: readonly string[] | undefined) => readonly string[] {

@@ -1,4 +1,4 @@
-/** Writing results: the `-o` option, lines in batches, colours, and progress that leaves no trace. */
+/** Output helpers: the `-o` option, batched lines, colors and transient progress. */
 import { Option, type Command } from 'commander';
 import { plainPaint, type Paint } from '../platform/terminal/paint.ts';
 import { countWord } from '../domain/amount.ts';
@@ -6,7 +6,7 @@ import { formatDuration } from '../domain/duration.ts';
 import { fitCells } from '../platform/terminal/width.ts';
 import type { Io } from './io.ts';
 
-/** Forms in which `run` and `report` tell a run; `text` is another name of `table`. */
+/** Output formats of `run` and `report`. `text` is an alias of `table`. */
 export const runFormats = ['table', 'text', 'json', 'junit', 'md', 'html'] as const;
 export type RunFormat = (typeof runFormats)[number];
 
@@ -17,7 +17,7 @@ export function addOutputOption(command: Command, formats: readonly string[]): C
   );
 }
 
-/** Colours for stdout, loaded only when they are wanted. */
+/** Returns the colors for stdout, loading them only if enabled. */
 export async function paintFor(io: Io): Promise<Paint> {
   if (!io.color) return plainPaint;
   const { colorPaint } = await import('../platform/terminal/paint.ts');
@@ -25,21 +25,21 @@ export async function paintFor(io: Io): Promise<Paint> {
 }
 
 export interface LineWriter {
-  /** Resolves when more may be written. Order is that of the calls. */
+  /** Writes in call order. Resolves when more may be written. */
   text(text: string): Promise<void>;
-  /** As `text`, with a line break. */
+  /** Like `text`, with a line break. */
   line(text: string): Promise<void>;
-  /** Writes what is left. */
+  /** Flushes the remaining output. */
   end(): Promise<void>;
 }
 
 const batchChars = 16_384;
-/** One for all: a promise for each of a million lines would cost more than the line. */
+/** Shared, because a promise per line would cost more than the line. */
 const written = Promise.resolve();
 
 /**
- * Writes lines to stdout in batches: a write for each of a million lines would cost more than
- * reading them. What has gathered goes out before the process waits for its next input.
+ * Writes lines to stdout in batches, because a write per line would cost more than reading it. The
+ * batch is flushed before the process waits for more input.
  */
 export function lineWriter(io: Io): LineWriter {
   let batch = '';
@@ -64,10 +64,10 @@ export function lineWriter(io: Io): LineWriter {
   return { text: write, line: (text) => write(`${text}\n`), end: flush };
 }
 
-/** One line on a terminal's stderr that is overwritten as things proceed; silent elsewhere. */
+/** A progress line on stderr that is overwritten in place. Shown only on a terminal. */
 export interface Progress {
   show(text: string): void;
-  /** Removes the line, before anything else is printed. */
+  /** Erases the line. Call it before printing anything else. */
   clear(): void;
 }
 
@@ -80,7 +80,7 @@ export function progressOn(io: Io): Progress {
   return {
     show: (text) => {
       if (!io.errIsTerminal) return;
-      // A second row would stay when the line is removed.
+      // Truncate, because a wrapped row would not be erased.
       io.err(`\r\u001b[K${fitCells(text, (io.columns ?? 80) - 1)}`);
       shown = true;
     },
@@ -88,17 +88,17 @@ export function progressOn(io: Io): Progress {
   };
 }
 
-/** How far a reading is. */
+/** Formats the progress of a read. */
 export function readWords(count: number, what = 'records'): string {
   return `${countWord(count)} ${what} read…`;
 }
 
-/** What lasts longer than this shows that it goes on, and how far it is. */
+/** Work that takes longer than this shows its progress. */
 const timeoutMs = 500;
 
 /**
- * Shows what `words` says, from half a second on and twice a second, until `work` has ended. What has
- * no count tells the seconds.
+ * Shows `words` every half second until `work` ends. Work without a count can show the elapsed
+ * time.
  */
 export async function ticking<T>(
   progress: Progress,
@@ -118,8 +118,8 @@ export async function ticking<T>(
 }
 
 /**
- * As `ticking`, for work that says by itself how far it is. Until it does, `what` is shown with the time
- * that it has taken. `tell` writes a line that stays, on a terminal or not.
+ * Like `ticking`, for work that reports its own progress through `say`. Until it does, `what` is
+ * shown with the elapsed time. `tell` writes a permanent line, even without a terminal.
  */
 export function telling<T>(
   what: string,

@@ -1,20 +1,23 @@
-/** Text that is longer than the terminal, a page at a time. */
+/** A pager for text that is longer than the terminal. */
 import { stripVTControlCharacters } from 'node:util';
 import { displayWidth } from '../platform/terminal/width.ts';
 import { terminalSize, type Key, type ScreenSize } from './full-screen.ts';
 import type { Io } from './io.ts';
 import { askKey } from './prompts.ts';
 
-/** An empty terminal; what it showed stays above, where terminals keep it. */
+/** Clears the terminal by moving its contents into the scrollback. */
 export async function clearTerminal(io: Io): Promise<void> {
   const { rows } = terminalSize();
   await io.out(`\u001b[${rows};1H${'\n'.repeat(rows)}\u001b[H`);
 }
 
-/** Rows that no line of a page may have: the question has one, and an empty one before it. */
+/** Rows reserved for the prompt and the blank line before it. */
 const footRows = 2;
 
-/** Lines for each page. The first line is the heading of every page; painted lines may be longer than the terminal. */
+/**
+ * Splits lines into pages. The first line is the heading of every page. Lines may be colored and
+ * wider than the terminal.
+ */
 export function pagesOf(
   lines: readonly string[],
   { columns, rows }: ScreenSize,
@@ -37,7 +40,7 @@ export function pagesOf(
 }
 
 /**
- * Shows the pages until the person goes back. `goesBack` is the question after the last.
+ * Shows the pages until the user leaves. `goesBack` is the prompt on the last page.
  * @throws {Interrupted} on Ctrl-C
  */
 export async function showPages(lines: readonly string[], goesBack: string, io: Io): Promise<void> {
@@ -68,7 +71,7 @@ const steps: Partial<Readonly<Record<Exclude<Key, object>, number | 'leave'>>> =
 };
 const charSteps: Readonly<Record<string, number | 'leave'>> = { ' ': 1, q: 'leave' };
 
-/** Pages to go on; a key that means nothing shows the same page again. */
+/** Returns the number of pages to advance, which is 0 for an unbound key. */
 function stepOf(key: Key): number | 'leave' {
   return (typeof key === 'string' ? steps[key] : charSteps[key.char]) ?? 0;
 }

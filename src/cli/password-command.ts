@@ -1,4 +1,4 @@
-/** A password that a command prints: that of a secret store, which may ask its user on the terminal. */
+/** Reads a password from a command, such as a secret store that may prompt on the terminal. */
 import { spawn } from 'node:child_process';
 import { formatDuration } from '../domain/duration.ts';
 import { Interrupted, UsageError } from '../domain/errors.ts';
@@ -6,15 +6,15 @@ import { Secret } from '../domain/target.ts';
 import type { Io } from './io.ts';
 import { timeoutSignal } from '../domain/waiting.ts';
 
-/** Somebody may have to type a passphrase meanwhile. */
+/** Allows time to type a passphrase. */
 const timeoutMs = 60_000;
 const maxChars = 65_536;
 
 /**
- * Runs the command by `sh -c`; the first line of its stdout is the password. Its stderr is that of
- * this process: a store asks and complains there.
+ * Runs the command with `sh -c` and returns its first stdout line. It inherits stderr for prompts
+ * and errors.
  * @param whose for errors: `context "prod"`
- * @throws {UsageError} `password-command` when it fails, says nothing, or takes longer than a minute
+ * @throws {UsageError} `password-command` if it fails, prints nothing or takes over a minute
  * @throws {Interrupted} on Ctrl-C
  */
 export async function passwordOf(command: string, whose: string, io: Io): Promise<Secret> {
@@ -47,7 +47,7 @@ export async function passwordOf(command: string, whose: string, io: Io): Promis
   return new Secret(password);
 }
 
-/** The command is not shown: a careless one has the password in it. */
+/** The command is not shown, because it may contain the password. */
 function failed(whose: string, why: string): UsageError {
   return new UsageError(`the password command of ${whose} failed: ${why}`, {
     code: 'password-command',

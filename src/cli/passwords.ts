@@ -1,4 +1,4 @@
-/** Where the password of a target comes from: a flag, its context, or the environment. */
+/** Reads a target's password from a flag, its context or the environment. */
 import type { PasswordPlace } from './config/contexts-schema.ts';
 import { systemReason, UsageError } from '../domain/errors.ts';
 import { Secret, type Target } from '../domain/target.ts';
@@ -13,7 +13,7 @@ export interface PasswordOptions {
 
 export interface GivenPassword {
   readonly secret: Secret;
-  /** A flag of this very command line beats the target's own; the environment only fills a gap. */
+  /** A flag overrides the target's password. The environment is only a fallback. */
   readonly overrides: boolean;
 }
 
@@ -32,7 +32,7 @@ export function clientPassword({ scheme }: Target, { env }: Io): GivenPassword |
 }
 
 /**
- * What the command line or FENCEPOST_PASSWORD gives.
+ * Returns the password from the command line or FENCEPOST_PASSWORD.
  * @throws {UsageError} `password-file`
  */
 export async function givenPassword(
@@ -52,7 +52,7 @@ export async function givenPassword(
 }
 
 /**
- * The password that a context's place holds.
+ * Reads the password from a context's source.
  * @param whose for errors: `context "prod"`
  * @throws {UsageError} `password-file`, `password-variable`, `password-command`
  */
@@ -87,7 +87,7 @@ async function readPasswordFile(file: string, whose = ''): Promise<Secret> {
       },
     );
   });
-  // Editors end a file with a line break; a password that ends with one must come from elsewhere.
+  // Strip the line break that editors add, even if it could be part of the password.
   const password = text.replace(/\r?\n$/, '');
   if (password === '') {
     throw new UsageError(`the password file "${file}"${whose} is empty`, {

@@ -1,4 +1,4 @@
-/** The tree of commands, as commander has it. */
+/** Builds the Commander command tree. */
 import { Command, Option } from 'commander';
 import { InternalError, type ExitCode } from '../domain/errors.ts';
 import { blot, redactSecrets } from '../domain/redact.ts';
@@ -15,8 +15,8 @@ const firstSteps = `To find and release a stuck lock:
   fencepost release NAME --execute         # asks for confirmation`;
 
 /**
- * The whole program. Commands for which `wanted` is false are there by name only, so that the
- * list of commands costs no module.
+ * Builds the program. Commands for which `wanted` is false are stubs, so that listing them loads no
+ * modules.
  */
 export async function buildProgram(
   io: Io,
@@ -55,7 +55,7 @@ export async function buildProgram(
   return program;
 }
 
-/** What follows each complaint about a command line: the help of exactly that command. */
+/** Makes each usage error point to the help of its command. */
 function nameHelp(command: Command, before = ''): void {
   const words = `${before}${command.name()}`;
   const what = command.commands.length > 0 ? 'commands and options' : 'options';
@@ -63,7 +63,7 @@ function nameHelp(command: Command, before = ''): void {
   for (const one of command.commands) nameHelp(one, `${words} `);
 }
 
-/** Also behind the command's name; processIo has seen it there. */
+/** Accepts `--no-color` after the command name too. `processIo` has already applied it. */
 function acceptNoColor(command: Command): void {
   if (command.commands.length === 0) command.addOption(new Option('--no-color').hideHelp());
   for (const one of command.commands) acceptNoColor(one);
@@ -75,7 +75,7 @@ function addStub(program: Command, entry: CommandEntry): void {
   });
 }
 
-/** Commander's complaint in our form; it quotes arguments, which may hold anything. */
+/** Reformats a Commander error and sanitizes the arguments that it quotes. */
 function usageMessage(text: string): string {
   const sentence = text
     .replace(/^error: /, 'fencepost: ')

@@ -1,4 +1,4 @@
-/** Questions to the person at the terminal. Without a terminal there is nobody to ask, and they fail. */
+/** Interactive prompts. They fail without a terminal. */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { Interrupted, UsageError } from '../domain/errors.ts';
@@ -18,20 +18,20 @@ export async function askLine(question: string, io: Io): Promise<string> {
   try {
     return await ask(question, io, shown);
   } catch (error) {
-    // What is told next has a line of its own.
+    // Start the next message on a new line.
     if (error instanceof Interrupted) io.err('\n');
     throw error;
   }
 }
 
 /**
- * As `askLine`, without showing what is typed.
+ * Like `askLine`, without echo.
  * @throws {UsageError} `no-terminal`
  * @throws {Interrupted} on Ctrl-C, Esc or end of input
  */
 export async function askSecret(question: string, io: Io): Promise<Secret> {
   const shown = writableTo(() => undefined);
-  // The question comes last: once it stands, nothing typed is echoed, and nothing is dropped.
+  // Print the prompt last, so that input typed after it is neither echoed nor dropped.
   const stands = (): void => {
     io.err(question);
   };
@@ -85,7 +85,7 @@ export async function askKey(question: string, io: Io): Promise<Key> {
   }
 }
 
-/** @param stands called once what is typed is read */
+/** @param stands called once input is being read */
 async function ask(
   question: string,
   io: Io,
@@ -128,14 +128,13 @@ async function ask(
   });
 }
 
-/** What the terminal holds is read within one turn of the event loop. */
+/** Buffered terminal input is read within one turn of the event loop. */
 const dropMs = 30;
 const ctrlC = 3;
 
 /**
- * Keys typed before a question stands are no answer to it. The terminal stays in raw mode, for who
- * asks.
- * @throws {Interrupted} one was Ctrl-C
+ * Discards keys typed before the prompt. Leaves the terminal in raw mode for the caller.
+ * @throws {Interrupted} if one of them was Ctrl-C
  */
 async function dropTypedAhead(): Promise<void> {
   const { stdin } = process;

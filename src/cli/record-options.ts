@@ -1,4 +1,4 @@
-/** Which records are taken for locks: the same options wherever many are read. */
+/** Lock recognition options, shared by the commands that scan records. */
 import { Option, type Command } from 'commander';
 import { listValue, wordsValue } from './option-values.ts';
 

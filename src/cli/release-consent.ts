@@ -1,4 +1,4 @@
-/** Who acts, on exactly which lock, and that a person meant it: shared by `release` and `clean`. */
+/** Operator identity, lock selection and confirmation for `release` and `clean`. */
 import { hostname, userInfo } from 'node:os';
 import type { Backend } from '../locks/backend.ts';
 import { GuardRefused, PermissionError, UsageError } from '../domain/errors.ts';
@@ -16,7 +16,7 @@ import { outputRedactor } from './output-redactor.ts';
 import { askLine } from './prompts.ts';
 import type { TargetOptions } from './target-options.ts';
 
-/** What both commands take. */
+/** Options shared by both commands. */
 export interface ActOptions extends TargetOptions, LockRefOptions {
   readonly execute?: true;
   readonly expect?: string;
@@ -28,7 +28,10 @@ export interface ActOptions extends TargetOptions, LockRefOptions {
   readonly output: string;
 }
 
-/** What the command line alone asks for. @throws {UsageError} a bad override */
+/**
+ * Builds the part of a request that comes from the command line.
+ * @throws {UsageError} an override is invalid
+ */
 export function requestedAction(
   name: string,
   options: ActOptions,
@@ -51,7 +54,7 @@ export function requestedAction(
   };
 }
 
-/** @throws {UsageError} `no-reason` an act whose record would lack what its operator meant to say */
+/** @throws {UsageError} `no-reason` when executing with a `--reason` that has no content */
 function requireReason({ execute, reason }: ActOptions): Text | undefined {
   const given = givenReason(reason);
   if (execute !== true || reason === undefined || given !== undefined) return given;
@@ -62,7 +65,7 @@ function requireReason({ execute, reason }: ActOptions): Text | undefined {
   });
 }
 
-/** A reason that says nothing is none: who pastes `--reason "…"` as it was printed gave none. */
+/** Returns undefined for a reason without content, such as a pasted `--reason "…"`. */
 export function givenReason(text: string | undefined): Text | undefined {
   return text !== undefined && isReason(text)
     ? stringToText(withoutPasswords(text.trim()))
@@ -74,7 +77,7 @@ function withoutPasswords(text: string): string {
   return outputRedactor([text], {})(text);
 }
 
-/** The context of the target, and which production one sets its rules, if any. */
+/** Returns the target's context, and the production context whose rules apply, if any. */
 export async function contextRules(
   chosen: ChosenTarget,
   options: ActOptions,
@@ -85,7 +88,7 @@ export async function contextRules(
   return { context: chosen.context?.name, production };
 }
 
-/** The log that the act is recorded in; a chain that somebody broke is told. */
+/** Opens the release log, and warns if its chain is broken. */
 export async function openAuditLog({ auditLog, auditCopy }: ActOptions, io: Io): Promise<AuditLog> {
   const fromEnvironment = io.env['FENCEPOST_AUDIT_COPY'] ?? '';
   const copyTo = auditCopy ?? (fromEnvironment.trim() === '' ? undefined : fromEnvironment);
@@ -98,13 +101,13 @@ export async function openAuditLog({ auditLog, auditCopy }: ActOptions, io: Io):
   return log;
 }
 
-/** `--confirm` takes the place of typing; not in production, where somebody can type. */
+/** `--confirm` replaces the prompt, except in production on a terminal. */
 export function mustType({ production }: PlanRequest, { confirm }: ActOptions, io: Io): boolean {
   return confirm === undefined || (production !== undefined && io.inIsTerminal);
 }
 
 /**
- * A pattern would make a list of locks out of one confirmation.
+ * Rejects patterns, so that one confirmation cannot cover many locks.
  * @throws {UsageError}
  */
 export function refusePattern(name: string): void {
@@ -117,8 +120,9 @@ export function refusePattern(name: string): void {
 }
 
 /**
- * A context may have made another name of the one given, which is that of a lock, too: as `ls` prints it.
- * @throws {UsageError} `two-locks`: nobody can say which of them is meant
+ * Rejects a name that is both an existing lock and a resource that the context maps to another
+ * lock.
+ * @throws {UsageError} `two-locks`
  */
 export async function refuseTwoLocks(
   backend: Backend,
@@ -130,13 +134,13 @@ export async function refuseTwoLocks(
   const [own, made] = [parseText(readableName), parseText(name)];
   const find = (one: Text): Promise<LockDetail | undefined> =>
     backend.inspect({ name: one }, signal).catch((error: unknown) => {
-      // No name that a lock can have here, or one that is hidden from this account.
+      // The name is invalid on this backend, or hidden from this account.
       if (error instanceof UsageError || error instanceof PermissionError) return undefined;
       throw error;
     });
   const other = await find(own);
   if (other === undefined || other.recognition.convention === unrecognised) return;
-  // Some layouts put the same beginning before a name as the context does.
+  // Some conventions add the same prefix as the context does.
   const meant = await find(made);
   const { convention } = other.recognition;
   if (meant?.ref.name === other.ref.name && meant.recognition.convention === convention) return;
@@ -154,19 +158,19 @@ export function operator(): Operator {
   return { user: userName(), host: hostname() };
 }
 
-/** A container may run under a user id that no name belongs to. */
+/** A container may run under a user ID that has no name. */
 export function userName(): string {
   try {
     return userInfo().username;
   } catch {
-    // Nothing is lost: the id is what identifies the user.
+    // The ID still identifies the user.
     return `uid ${process.getuid?.() ?? '?'}`;
   }
 }
 
 /**
- * Asks for the name of the lock, letter by letter the same; that of its resource will do.
- * @throws {GuardRefused} another one was typed
+ * Prompts for the exact name of the lock or of its resource.
+ * @throws {GuardRefused} the typed name does not match
  */
 export async function typeName(
   name: Text,

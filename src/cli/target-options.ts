@@ -1,4 +1,4 @@
-/** The options that say which lock service to ask, shared by every command that asks one. */
+/** Options that select a lock service, shared by every command that queries one. */
 import { Option, type Command } from 'commander';
 import type { Backend } from '../locks/backend.ts';
 import { checkPatterns } from './config/contexts-file.ts';
@@ -23,17 +23,17 @@ import type { PasswordOptions } from './passwords.ts';
 import { openBackend, parseTarget, urlSchemes } from '../systems/registry.ts';
 import { findScheme } from '../domain/target.ts';
 
-/** What commander hands to the action of a command with target options. */
+/** The parsed target options. */
 export interface TargetOptions extends ChoiceOptions {
   readonly connectTimeout: number;
   readonly timeout: number;
-  /** File of the team's own conventions. */
+  /** File of custom conventions. */
   readonly conventions?: string;
   /** Names that make a plain record a lock. Overrides the patterns of the context. */
   readonly pattern?: readonly string[];
 }
 
-/** Adds `--target` and its companions. A command that takes several targets reads them all. */
+/** Adds `--target` and related options. They repeat for commands that take several targets. */
 export function addTargetOptions(command: Command): Command {
   const chosen = command
     .addOption(
@@ -56,7 +56,7 @@ export function addTargetOptions(command: Command): Command {
 
 const defaults = { connectTimeout: 1500, timeout: 5000 } as const;
 
-/** Adds how long a server is waited for. */
+/** Adds the connection and request timeouts. */
 export function addTimeouts(command: Command): Command {
   return command
     .addOption(
@@ -89,7 +89,7 @@ export async function openTarget(options: TargetOptions, io: Io): Promise<Backen
   return open(chosen, options, await loadConventions(options.conventions, io.env));
 }
 
-/** A target that may be asked; `context` names it where it was not named by its URL. */
+/** An open target. `context` is set unless the target was given by URL. */
 export interface OpenedTarget {
   readonly backend: Backend;
   readonly context: Context | undefined;
@@ -107,8 +107,8 @@ export async function openTargets(options: TargetOptions, io: Io): Promise<reado
 }
 
 /**
- * As `openTargets`; one of several contexts that fails by itself is one of the answers.
- * @throws {UsageError} as `openTarget`
+ * Like `openTargets`, but returns the failure of one of several contexts as an entry.
+ * @throws {UsageError} see `openTarget`
  */
 export async function openEach(
   options: TargetOptions,
@@ -127,14 +127,14 @@ export async function openEach(
 }
 
 /**
- * The one target named by flag or environment, with its password, not opened.
- * @throws {UsageError} as `openTarget`
+ * Resolves the single target and its password without opening it.
+ * @throws {UsageError} see `openTarget`
  */
 export function namedTarget(options: TargetOptions, io: Io): Promise<ChosenTarget> {
   return oneTarget(options, io);
 }
 
-/** Opens the target, hands it to `use`, and closes it whatever happens. */
+/** Opens the target, passes it to `use`, and always closes it. */
 export async function withTarget<T>(
   options: TargetOptions,
   io: Io,
@@ -151,8 +151,8 @@ export async function withTarget<T>(
 }
 
 /**
- * The words of these options for a command to type next, quoted for a shell. The password itself is
- * never among them: one that stood in a URL is asked for.
+ * Returns these options, shell-quoted, for a suggested command. A password in a URL is replaced by
+ * `--ask-password`.
  */
 export function targetFlag(options: TargetOptions): readonly string[] {
   const { target = [], context = [], config, conventions } = options;
@@ -172,7 +172,7 @@ export function targetFlag(options: TargetOptions): readonly string[] {
   ];
 }
 
-/** A word alone before the `@` may be a password itself: a user name is one that a password goes with. */
+/** Redacts a lone word before the `@`, which may be a password, unless a password was given. */
 function typedUrl(url: string, options: TargetOptions): string {
   const typed = withoutPassword(url);
   if (findScheme(url.replace(/:\/\/.*/s, ''), urlSchemes())?.scheme.requiresUser === true)

@@ -1,14 +1,14 @@
 /**
- * Counts for people: `1,204 locks`. Not by toLocaleString: its first call loads the tables of every
- * language, which takes longer than many a listing.
+ * Formats counts, such as `1,204 locks`. Avoids toLocaleString, whose first call loads locale data
+ * and takes longer than many listings.
  */
 
-/** A whole number with a comma at every thousand. */
+/** Formats an integer with thousands separators. */
 export function countWord(count: number): string {
   return String(count).replace(/\B(?=(?:\d{3})+$)/g, ',');
 }
 
-/** The count with its noun, in the plural where it is not one. */
+/** Formats a count with its singular or plural noun. */
 export function amount(count: number, noun: string): string {
   return `${countWord(count)} ${noun}${count === 1 ? '' : 's'}`;
 }

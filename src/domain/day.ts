@@ -1,16 +1,16 @@
-/** Days as people write them in files, `2027-01-31`, always in UTC. */
+/** Calendar dates such as `2027-01-31`, always in UTC. */
 
 const dayMs = 86_400_000;
 
-/** Milliseconds of the day's beginning since the epoch; undefined for what is no day of the calendar. */
+/** Returns the start of the day in epoch milliseconds, or undefined for an invalid date. */
 export function dayStartMs(day: string): number | undefined {
   const startMs = /^\d{4}-\d{2}-\d{2}$/.test(day) ? Date.parse(`${day}T00:00:00Z`) : NaN;
-  // The 30th of February is read as the 2nd of March.
+  // Date.parse rolls February 30 over into March.
   const whole = !Number.isNaN(startMs) && new Date(startMs).toISOString().startsWith(day);
   return whole ? startMs : undefined;
 }
 
-/** Whether the day, to its very end, lies before `atMs`. */
+/** Whether the day has ended by `atMs`. */
 export function isPast(day: string, atMs: number): boolean {
   return (dayStartMs(day) ?? 0) + dayMs <= atMs;
 }

@@ -1,4 +1,4 @@
-/** Durations as people write them (`2s`, `500ms`, `1h30m`): the only place that knows the units. */
+/** Parses and formats durations (`2s`, `500ms`, `1h30m`). Units are defined only here. */
 import { UsageError } from './errors.ts';
 
 const unitsMs: Readonly<Record<string, number>> = {
@@ -57,8 +57,8 @@ export function parseDuration(text: string): number {
 export const longestTimerMs = 2 ** 31 - 1;
 
 /**
- * As `parseDuration`, for what somebody waits for.
- * @throws {UsageError} `wait-too-long` when no timer is that long
+ * Like `parseDuration`, for timer delays.
+ * @throws {UsageError} `wait-too-long` above the maximum timer delay
  */
 export function parseWait(text: string): number {
   const ms = parseDuration(text);
@@ -85,7 +85,7 @@ export function formatDuration(ms: number): string {
   return sign + pair(Math.floor(hours / 24), 'd', hours % 24, 'h');
 }
 
-/** To the last millisecond, for a command to type: `25h30m` is `1d1h30m`. */
+/** Formats to the millisecond, for suggested commands: `25h30m` becomes `1d1h30m`. */
 export function exactDuration(ms: number): string {
   let leftMs = Math.round(ms);
   let text = '';

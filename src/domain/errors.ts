@@ -1,4 +1,4 @@
-/** The errors of fencepost: a stable code, one sentence with the value, a hint, one exit code. */
+/** Error types. Each has a stable code, a one-sentence message, a hint and an exit code. */
 
 /** Exit codes, the same for every command. */
 export const exitCodes = {
@@ -22,7 +22,7 @@ export interface ErrorDetails {
   /** What to do next, one or two lines. */
   readonly hint?: string;
   readonly cause?: unknown;
-  /** Whether the failed operation surely had no effect on the server. Default false. */
+  /** Whether the failed operation definitely had no effect on the server. Default false. */
   readonly definite?: boolean;
 }
 
@@ -41,7 +41,7 @@ export class FencepostError extends Error {
     this.definite = details.definite ?? false;
   }
 
-  /** First line of the hint, for a place that has room for no more. */
+  /** The first line of the hint, for compact output. */
   get remedy(): string | undefined {
     return this.hint?.split('\n', 1)[0];
   }
@@ -71,12 +71,12 @@ export class InputFileError extends FencepostError {
   }
 }
 
-/** The target could not be reached, or answered with something that is not its protocol. */
+/** The target is unreachable, or its reply violates the protocol. */
 export class TargetError extends FencepostError {
   override readonly exitCode = exitCodes.target;
 }
 
-/** The target refused us: wrong password, or an account that may not do this. */
+/** The target denied access: a wrong password or a missing permission. */
 export class PermissionError extends FencepostError {
   override readonly exitCode = exitCodes.target;
 }
@@ -96,7 +96,7 @@ export class FaultNotApplied extends FencepostError {
   override readonly exitCode = exitCodes.inconclusive;
 }
 
-/** Evidence that was kept is gone or was changed since: what it showed is not known any more. */
+/** Saved evidence is missing or has been modified. */
 export class EvidenceLost extends FencepostError {
   override readonly exitCode = exitCodes.inconclusive;
 }
@@ -116,17 +116,17 @@ export class Interrupted extends FencepostError {
   }
 }
 
-/** A state that our own code promised could not occur. */
+/** An internal invariant was violated. */
 export class InternalError extends FencepostError {
   override readonly exitCode = exitCodes.bug;
 }
 
-/** What the system calls a failure, as `ENOENT`; `otherwise` where the error carries no code. */
+/** Returns the system error code, such as `ENOENT`, or `otherwise` if there is none. */
 export function systemCode(error: unknown, otherwise: string): string {
   return error instanceof Error && 'code' in error ? String(error.code) : otherwise;
 }
 
-/** What goes wrong with a disk or a folder outside of us, in words. */
+/** Descriptions of file system errors caused by the environment. */
 const systemWords: ReadonlyMap<string, string> = new Map([
   ['ENOSPC', 'no space left on device'],
   ['EDQUOT', 'the disk quota is exceeded'],
@@ -142,7 +142,7 @@ const systemWords: ReadonlyMap<string, string> = new Map([
   ['ENFILE', 'too many open files in the system'],
 ]);
 
-/** What is wrong with a name that was given: said in words, too, but no trouble of the system's. */
+/** Descriptions of errors caused by a given path or address. */
 const givenWords: ReadonlyMap<string, string> = new Map([
   ['ENOENT', 'no such file or folder'],
   ['EEXIST', 'it already exists'],
@@ -151,7 +151,7 @@ const givenWords: ReadonlyMap<string, string> = new Map([
   ['EADDRNOTAVAIL', 'this machine has no such address'],
 ]);
 
-/** `ENOSPC, no space left on device`; the error's own words where the code has none. */
+/** Returns text like `ENOSPC, no space left on device`, or the message for other codes. */
 export function systemReason(error: unknown): string {
   const code = systemCode(error, '');
   const words = systemWords.get(code) ?? givenWords.get(code);
@@ -159,7 +159,7 @@ export function systemReason(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Of an error that the system gave for a file or folder: which; undefined for every other error. */
+/** Returns the path of a file system error, or undefined for any other error. */
 export function failedPath(error: unknown): string | undefined {
   if (!(error instanceof Error) || !systemWords.has(systemCode(error, ''))) return undefined;
   if (!('syscall' in error)) return undefined;

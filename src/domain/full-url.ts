@@ -1,9 +1,9 @@
-/** A target as a URL that connects to it again once its password is given: for journals and workers. */
+/** Serializes a target, without its password, for journals and workers. */
 import { displayEndpoint, targetUrl, tlsParams, type Target } from './target.ts';
 
 /**
- * All of the target but its password, its options too. For programs: a word alone before the `@`
- * stays, though it may be a password that lacks its colon.
+ * Returns the full URL with its options and no password. Not for display: a lone word before the
+ * `@` is kept, although it may be a password that lacks its colon.
  */
 export function urlWithoutPassword(target: Target): string {
   const options = new URLSearchParams();

@@ -1,17 +1,17 @@
-/** Globs over names, as Redis reads them: `*`, `?`, `[abc]`, `[^a-z]`, and `\` before a literal. */
+/** Globs in Redis syntax: `*`, `?`, `[abc]`, `[^a-z]`, and `\` before a literal. */
 import type { Text } from './text.ts';
 
 /** The default lock names. conventions/lock-names.ts narrows these globs to words. */
 export const defaultLockPatterns: readonly string[] = ['*lock*', '*mutex*', '*lease*', '*leader*'];
 
-/** Whether a pattern has no wildcard, and so means one name only. */
+/** Whether a pattern has no wildcard, and so matches only one name. */
 export function isWholeName(pattern: string): boolean {
   return !/[*?[\\]/.test(pattern);
 }
 
 /**
- * Compiles patterns into one test of a name. A pattern without wildcards is the whole name.
- * `letters: 'any-case'` is for names that people gave; servers tell cases apart.
+ * Compiles patterns into one predicate that matches whole names. `any-case` is for user-supplied
+ * names; servers are case-sensitive.
  */
 export function globMatcher(
   patterns: readonly string[],
@@ -38,7 +38,7 @@ function characterClass(part: string): string {
   const inverted = part.startsWith('[^');
   const body = part.slice(inverted ? 2 : 1, -1);
   const ranges = [...body.matchAll(/\\?(.)(?:-\\?(.))?/gsu)].map(([, from = '', to = from]) => {
-    // A range the wrong way round (`[z-a]`) is legal in Redis and an error in a RegExp.
+    // A reversed range (`[z-a]`) is valid in Redis but an error in a RegExp.
     const [low, high] = from <= to ? [from, to] : [to, from];
     return `${codePoint(low)}-${codePoint(high)}`;
   });

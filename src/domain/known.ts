@@ -1,6 +1,6 @@
 /**
- * What we know, and what we do not. `unknown` (not allowed to look, or nobody keeps it) is never
- * written as null, zero or none; it carries the reason and, where there is one, the remedy.
+ * A value that may be partial or unknown. An unknown value (access denied, or not stored) is never
+ * written as null, zero or none. It carries a reason and an optional remedy.
  */
 
 export type Known<T> =
@@ -18,12 +18,12 @@ export function known<T>(value: T): Known<T> {
   return { kind: 'known', value };
 }
 
-/** A fact that was read with holes: `value` is a lower bound or a part. */
+/** A fact that was partly read: `value` is a lower bound or a subset. */
 export function partial<T>(value: T, reason: string, remedy?: string): Known<T> {
   return { kind: 'partial', value, reason, ...(remedy === undefined ? {} : { remedy }) };
 }
 
-/** A fact that could not be read. `remedy` says what would fill the hole (a permission, a flag). */
+/** A fact that could not be read. `remedy` names the permission or flag required. */
 export function unknown(reason: string, remedy?: string): Known<never> {
   return remedy === undefined ? { kind: 'unknown', reason } : { kind: 'unknown', reason, remedy };
 }

@@ -1,14 +1,14 @@
-/** Splits a stream of text chunks into lines, wherever the chunks are cut. */
+/** Splits a stream of text chunks into lines, across chunk boundaries. */
 
-/** Keeps the unfinished end between chunks; `\n` ends a line and is not part of it. */
+/** Buffers an incomplete line between chunks. Lines exclude the terminating `\n`. */
 export class LineSplitter {
   readonly #maxLength: number;
   readonly #tooLong: (reason: string) => Error;
   #rest = '';
 
   /**
-   * @param maxLength of one line in UTF-16 code units; a longer one makes `push` throw
-   * @param tooLong what it throws then
+   * @param maxLength the maximum line length in UTF-16 code units
+   * @param tooLong creates the error that `push` throws for a longer line
    */
   constructor(maxLength = 1_000_000, tooLong = (reason: string): Error => new RangeError(reason)) {
     this.#maxLength = maxLength;
@@ -20,7 +20,7 @@ export class LineSplitter {
    * @throws {Error} `tooLong`, when an unfinished line grows beyond the maximum
    */
   push(chunk: string): readonly string[] {
-    // What has begun is not searched again with each chunk: a long line would take its square.
+    // Do not rescan the buffered text, which would take quadratic time for a long line.
     const [first = '', ...others] = chunk.split('\n');
     const begun = this.#rest + first;
     const lines = others.length === 0 ? [] : [begun, ...others];

@@ -1,4 +1,4 @@
-/** Finds the known name a person probably meant, for "did you mean" hints. */
+/** Finds the closest known name, for "did you mean" hints. */
 import { distance } from 'fastest-levenshtein';
 
 /** Longer input is not a misspelled name. */

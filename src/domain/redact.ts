@@ -1,18 +1,17 @@
 /**
- * Texts without what could be a password: URLs as people typed them, and messages that hold some. One
- * rule for both: before the `@` a name is shown only with a password beside it, as `name:***@`. A word
- * alone is `***@`: it may be a password that lacks its colon, and nobody can tell.
+ * Removes possible passwords from URLs and messages. A name before the `@` is shown only if a
+ * password follows it, as `name:***@`. A lone word becomes `***@`, because it may be a password
+ * that lacks its colon.
  */
 import { findPasswordSettings } from './find-passwords.ts';
 
-/** What stands for a password, or for what may be one. */
+/** The replacement for a possible password. */
 export const blot = '***';
 
 /**
- * What may be printed of a URL that a person typed, well-formed or not: everything that could be
- * part of a password becomes `***`. The password may hold any character, so it reaches to the last
- * `@`; without one, what stands at the place of a port and is none may be half a password. Options
- * (`?password=…`) go too.
+ * Replaces every possible part of a password with `***`, even in a malformed URL. A password may
+ * contain any character, so it extends to the last `@`. Without an `@`, an invalid port may be part
+ * of a password. Query options (`?password=…`) are also removed.
  */
 export function redactUrl(url: string): string {
   // Settings come first, because their password may contain an `@`. The `@` is kept, because the
@@ -37,14 +36,14 @@ export function redactUrl(url: string): string {
   if (/[?&,;]password=/i.test(rest.slice(0, at))) return `${scheme}${blot}`;
   const [, user] = /^([^/?#@:]*):/.exec(rest.slice(0, at)) ?? [];
   if (user === undefined) return `${scheme}${blot}@${tail}`;
-  // Without a scheme the first word may be anything, also a password.
+  // Without a scheme, the first word may also be a password.
   return `${scheme}${scheme === '' ? blot : user}:${blot}@${tail}`;
 }
 
 /**
- * Blots out the password of every URL in a message: whatever stands between `user:` and the last `@`
- * of the word, or of the line when the password holds a space. A port is no password. `USER@` stays:
- * our own hints say so where a name belongs.
+ * Redacts the password of every URL in a message: the text from `user:` to the last `@` of the
+ * word, or of the line if the password contains a space. Ports are kept, and so is the `USER@`
+ * placeholder in hints.
  */
 export function redactSecrets(text: string): string {
   return text

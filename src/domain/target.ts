@@ -57,7 +57,7 @@ export interface UrlScheme {
   readonly passwordVariable?: string;
   /** Reads `passwordVariable` if no password is given. Otherwise it appears only in hints. */
   readonly readsPasswordVariable?: true;
-  /** Every login has a user name, so a word alone before the `@` of a working URL is no password. */
+  /** Every login has a user name, so a lone word before a working URL's `@` is not a password. */
   readonly requiresUser?: true;
   readonly defaultPort: number;
   /** The default port in `nat=`, if it differs from `defaultPort`. */
@@ -111,7 +111,7 @@ export interface Endpoint {
   readonly port: number;
 }
 
-/** Whether only this machine reaches it. */
+/** Whether the endpoint is reachable only from this machine. */
 export function isLoopback({ host }: Endpoint): boolean {
   return /^(?:127(?:\.\d+){3}|::1|localhost)$/.test(host);
 }
@@ -146,7 +146,7 @@ export interface NatEntry {
   readonly reachable: Endpoint;
 }
 
-/** Where an announced address is reached from here: as mapped, else as announced. */
+/** Applies the NAT map to an announced address. An unmapped address is returned unchanged. */
 export function reachableAt(target: Target, announced: Endpoint): Endpoint {
   const entry = target.natMap.find(
     (one) => one.announced.host === announced.host && one.announced.port === announced.port,
@@ -162,8 +162,9 @@ export const tlsParams = {
 } as const;
 
 /**
- * A target as a URL for people, with its options left out: `name:***@` where a password was given, and
- * `***@` for a word alone (see redact.ts). `parseTarget` reads it back, and takes `***` for not given.
+ * Formats a target for display, without options. Shows `name:***@` if there is a password, and
+ * `***@` for a lone word (see redact.ts). `parseTarget` accepts the result and treats `***` as
+ * absent.
  */
 export function displayTarget(target: Target): string {
   const user = shownUser(target);
@@ -171,12 +172,12 @@ export function displayTarget(target: Target): string {
   return targetUrl(target, `${encodeURIComponent(user)}:${blot}`);
 }
 
-/** The user name, where it is surely one; `***` for a word alone. */
+/** Returns the user name, or `***` for a lone word, which may be a password. */
 export function shownUser({ username, password }: Target): string | undefined {
   return username === undefined || password !== undefined ? username : blot;
 }
 
-/** @param account what stands before the `@`, escaped; empty: none */
+/** @param account the escaped text before the `@`, or empty for none */
 export function targetUrl(target: Target, account: string): string {
   const { name, tlsName = name } = target.scheme;
   const user = account === '' ? '' : `${account}@`;

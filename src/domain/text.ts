@@ -1,8 +1,7 @@
 /**
- * Server bytes made safe. Everything a server sent (key names, owners, error texts) is
- * attacker-controlled; adapters turn it into `Text` at the edge, and only `Text` travels inward.
- * The escape is lossless: `textToBytes(bytesToText(b))` gives `b` back, so a name copied from the
- * screen can be given to the next command.
+ * Escapes server bytes. All server data (key names, owners, error texts) is untrusted, so adapters
+ * convert it to `Text` at the boundary. The escape is lossless: `textToBytes(bytesToText(b))`
+ * equals `b`, so a printed name can be passed to the next command.
  */
 
 declare const textBrand: unique symbol;
@@ -22,7 +21,7 @@ function escapeString(value: string): string {
   });
 }
 
-/** Nothing but printable ASCII without the backslash: most names, and their own escape. */
+/** Printable ASCII without the backslash. It needs no escaping and covers most names. */
 const harmless = /^[ -[\]-~]*$/;
 const encoder = new TextEncoder();
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -33,7 +32,7 @@ export function bytesToText(bytes: Uint8Array): Text {
     const decoded = strict.decode(bytes);
     return (harmless.test(decoded) ? decoded : escapeString(decoded)) as Text;
   } catch {
-    // Not UTF-8 as a whole: decode what can be decoded, byte by byte for the rest.
+    // Invalid UTF-8: decode the valid sequences and escape the other bytes.
     return escapeMixed(bytes) as Text;
   }
 }
@@ -70,10 +69,7 @@ function sequenceLength(bytes: Uint8Array, at: number): number {
 const escapes = /\\(?:x([0-9a-fA-F]{2})|u\{([0-9a-fA-F]{1,6})\}|([nrt\\]))/g;
 const named: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, '\\': 92 };
 
-/**
- * Reads a name as typed by a person or copied from our output back into bytes.
- * An escape that is not ours (`\q`) stands for itself.
- */
+/** Converts a typed or printed name back to bytes. An unknown escape (`\q`) is literal. */
 export function textToBytes(text: string): Uint8Array {
   if (!text.includes('\\')) return encoder.encode(text);
   const parts: Uint8Array[] = [];
@@ -105,7 +101,7 @@ function concat(parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/** Normalises a name given by a person: whatever escapes were typed, one canonical `Text`. */
+/** Normalizes a typed name to its canonical `Text`, regardless of the escapes used. */
 export function parseText(typed: string): Text {
   if (harmless.test(typed)) return typed as Text;
   return bytesToText(textToBytes(typed));

@@ -1,10 +1,10 @@
-/** Waiting that ends early: when the caller gives up, or when something came up. */
+/** Waits that can be aborted or woken early. */
 import { longestTimerMs } from './duration.ts';
 import { Interrupted } from './errors.ts';
 
 /**
- * Gives up waiting when `signal` is aborted; what was sent is not taken back.
- * @param how what the interruption says: by default that nothing was changed, as of a read
+ * Stops waiting when `signal` is aborted. The work itself is not canceled.
+ * @param how the error details; the default, for reads, states that nothing was changed
  * @throws {Interrupted}
  */
 export async function untilAborted<T>(
@@ -44,7 +44,7 @@ export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
   await new Wakeable(signal).sleep(ms);
 }
 
-/** A sleeper that others wake. A call that comes while nobody sleeps is not forgotten. */
+/** A sleep that can be woken early. A wake-up between sleeps applies to the next one. */
 export class Wakeable {
   readonly #signal: AbortSignal;
   #called = false;
@@ -59,7 +59,10 @@ export class Wakeable {
     this.#wake?.();
   }
 
-  /** Until `ms` have passed or `up` was called. @throws {Interrupted} */
+  /**
+   * Sleeps until `ms` have passed or `up` is called.
+   * @throws {Interrupted}
+   */
   async sleep(ms: number): Promise<void> {
     if (!this.#called && ms > 0 && !this.#signal.aborted) await this.#rest(ms);
     this.#called = false;
@@ -67,7 +70,7 @@ export class Wakeable {
     throw new Interrupted({ definite: true });
   }
 
-  /** Timers and listeners are taken back by hand: a watch goes on for days. */
+  /** Removes its timer and listener explicitly, because a watch can run for days. */
   #rest(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {

@@ -1,4 +1,4 @@
-/** Every convention that fencepost knows, built in or a team's own: for lists, completion and checks. */
+/** All built-in and custom conventions, for lists, completion and validation. */
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { UsageError } from '../../domain/errors.ts';
 import { unrecognised, type ConventionId } from '../../domain/lock/lock.ts';
@@ -6,7 +6,7 @@ import { nearestName } from '../../domain/nearest.ts';
 import { conventionCatalogs } from '../../systems/registry.ts';
 import type { ConventionInfo } from '../../locks/conventions/convention.ts';
 
-/** By system, in the order in which they are tried: custom ones first. */
+/** Returns the conventions by system, in the order they are tried: custom ones first. */
 export async function allConventions(
   custom: CustomConventions,
 ): Promise<readonly ConventionInfo[]> {
@@ -17,8 +17,7 @@ export async function allConventions(
 }
 
 /**
- * Refuses names that no convention of any system has: a listing restricted to one would be empty,
- * and say nothing of why.
+ * Rejects unknown convention names, which would silently produce an empty listing.
  * @throws {UsageError} `unknown-convention`
  */
 export async function checkConventionNames(

@@ -1,7 +1,4 @@
-/**
- * The form of `fencepost.checklist.yaml`. Text in, checklist out, or one error that reports everything
- * wrong with its line and column.
- */
+/** Schema and parser of `fencepost.checklist.yaml`. */
 import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import {
@@ -55,8 +52,9 @@ const fileShape = z.strictObject({
 });
 
 /**
- * Parses and validates the text of a checklist.
- * @param checks that may be named @param nowMs the present, since the epoch
+ * Parses and validates a checklist.
+ * @param checks the checks that it may refer to
+ * @param nowMs the current time since the epoch
  * @throws {InputFileError} with every error found, each with line and column
  */
 export function parseChecklist(

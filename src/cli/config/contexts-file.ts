@@ -1,4 +1,4 @@
-/** Finds the config file and gives the contexts that were named. */
+/** Loads the config file and looks up contexts by name. */
 import { stat } from 'node:fs/promises';
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { UsageError } from '../../domain/errors.ts';
@@ -16,21 +16,22 @@ const configFile: UserFile = {
   code: 'config-file',
 };
 
-/** What the config file gives, and where it is. */
+/** The contents and location of the config file. */
 export interface ContextsFile extends Contexts {
-  /** Where it is, or would be. */
+  /** The path, even if the file does not exist. */
   readonly file: string;
   readonly exists: boolean;
-  /** What others than its owner may do to it. */
+  /** The access that other users have. */
   readonly exposure: Exposure;
 }
 
 export type Exposure = 'private' | 'readable' | 'writable';
 
 /**
- * The file that was named, else that of FENCEPOST_CONFIG, else `~/.config/fencepost/config.yaml`
- * (XDG_CONFIG_HOME); no contexts where there is no file.
- * @throws {UsageError} the file cannot be read @throws {InputFileError} it is not as it should be
+ * Loads the named file, else FENCEPOST_CONFIG, else `~/.config/fencepost/config.yaml`
+ * (XDG_CONFIG_HOME). Without a file, there are no contexts.
+ * @throws {UsageError} the file cannot be read
+ * @throws {InputFileError} the file is invalid
  */
 export async function loadContexts(
   named: string | undefined,
@@ -52,9 +53,9 @@ export function contextsPlace(named: string | undefined, env: Environment): stri
   return placeOf(configFile, named, env);
 }
 
-/** Whoever may write the file decides which command gives the password. */
+/** Any user who can write the file controls the password command. */
 async function exposureOf(file: string): Promise<Exposure> {
-  // Nothing to warn of: Windows has no such modes, and a file that is just gone is nobody's.
+  // No warning on Windows, which has no such modes, or for a file that was just deleted.
   const facts = process.platform === 'win32' ? undefined : await stat(file).catch(() => undefined);
   if (facts === undefined) return 'private';
   const foreign = facts.uid !== 0 && facts.uid !== process.getuid?.();
@@ -80,8 +81,8 @@ export function contextNamed(name: string, { byName, file }: ContextsFile): Cont
 }
 
 /**
- * Refuses patterns of a context that fit no convention: with a misspelt one, locks would go
- * unrecognised without a word.
+ * Rejects context patterns that match no convention. A typo would silently leave locks
+ * unrecognized.
  * @throws {UsageError} `unknown-convention`
  */
 export async function checkPatterns(

@@ -1,7 +1,4 @@
-/**
- * The form of `config.yaml`: named targets. Text in, contexts out, or one error that tells
- * everything wrong with its line and column. Strict: what is not known is refused.
- */
+/** Schema and parser of `config.yaml`, which names targets. Unknown keys are rejected. */
 import { z } from 'zod';
 import { UsageError } from '../../domain/errors.ts';
 import { checkOwnerLink, type OwnerLink } from '../../domain/lock/owner-link.ts';
@@ -17,14 +14,14 @@ import {
 import { problemOf, type LockNames } from './lock-names.ts';
 import { parseTarget } from '../../systems/registry.ts';
 
-/** Where a password is: the file itself holds none. */
+/** The source of a password. The config file contains no passwords. */
 export type PasswordPlace =
   | { readonly env: string }
   | { readonly file: string }
   /** Run by `sh -c`; the first line that it prints is the password. */
   | { readonly command: string };
 
-/** Locks by a glob over their names, and the key in which their resource reads the fence floor. */
+/** Maps a glob over lock names to the key from which the resource reads the fence floor. */
 export interface FenceKey {
   readonly locks: string;
   /** `{name}` stands for the name of the lock. */
@@ -35,30 +32,30 @@ export interface FenceKey {
 export interface Context {
   readonly name: string;
   readonly target: Target;
-  /** Undefined: nowhere. */
+  /** Undefined if no source is configured. */
   readonly password: PasswordPlace | undefined;
-  /** The account that releases, where it is another. */
+  /** An optional separate account for releases. */
   readonly release:
     { readonly username: string; readonly password: PasswordPlace | undefined } | undefined;
-  /** Globs over ids of conventions: records are read in these only. Undefined: in all. */
+  /** Globs over the IDs of the conventions to recognize. Undefined means all. */
   readonly conventions: readonly string[] | undefined;
-  /** Names that make a plain record a lock. Undefined: the usual ones. */
+  /** Name patterns that make a plain record a lock. Undefined means the defaults. */
   readonly patterns: readonly string[] | undefined;
-  /** The first whose glob fits counts. */
+  /** The first matching glob wins. */
   readonly fenceKeys: readonly FenceKey[];
   readonly ownerLinks: readonly OwnerLink[];
-  /** What the locks of resources are called; the first whose glob fits counts. */
+  /** Maps resource names to lock names. The first matching glob wins. */
   readonly lockNames: readonly LockNames[];
-  /** A release wants the grant, a reason and the typed name. */
+  /** A release requires the expected grant, a reason and the typed name. */
   readonly production: boolean;
   readonly chaosAllowed: boolean;
-  /** Commands by which faults may end, start and promote its servers. */
+  /** Commands that faults use to stop, start and promote its servers. */
   readonly servers: readonly HookedServer[];
 }
 
 export interface Contexts {
   readonly byName: ReadonlyMap<string, Context>;
-  /** Name of the context that is meant where none is named. */
+  /** Name of the default context. */
   readonly current: string | undefined;
 }
 
@@ -93,7 +90,7 @@ const placeShape = z.union([
   z.strictObject({ command: word }),
 ]);
 
-/** Whatever else stands there may be the password itself: it is not shown. */
+/** An invalid value may be the password itself, so the error omits it. */
 const passwordShape = z.unknown().transform((value, context): PasswordPlace => {
   const place = placeShape.safeParse(value);
   if (place.success) return place.data;
@@ -177,8 +174,8 @@ const fileShape = z.strictObject({
 const contextName = /^[A-Za-z0-9][A-Za-z0-9._-]{0,60}$/;
 
 /**
- * Parses and validates the text of a config file.
- * @param file as it shall be named in errors
+ * Parses and validates a config file.
+ * @param file the name to use in errors
  * @throws {InputFileError} with every error found, each with line and column
  */
 export function parseContexts(text: string, file: string): Contexts {
@@ -203,7 +200,7 @@ export function parseContexts(text: string, file: string): Contexts {
   return { byName, current };
 }
 
-/** One entry of the file, as plain YAML gives it. What is wrong with it goes to `problems`. */
+/** Validates one parsed YAML entry and adds its errors to `problems`. */
 export function checkContext(
   key: string,
   value: unknown,

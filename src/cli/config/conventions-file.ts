@@ -1,4 +1,4 @@
-/** Finds a team's conventions file and makes conventions of it. */
+/** Finds and loads the custom conventions file. */
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { readUserFile, type Environment, type UserFile } from './user-file.ts';
 import { conventionCatalogs } from '../../systems/registry.ts';
@@ -12,9 +12,10 @@ const conventionsFile: UserFile = {
 };
 
 /**
- * The conventions of the file that was named, else of FENCEPOST_CONVENTIONS, else of
- * `~/.config/fencepost/conventions.yaml` (XDG_CONFIG_HOME) where there is one. Never of several.
- * @throws {UsageError} the file cannot be read @throws {InputFileError} it is not as it should be
+ * Loads the named file, else FENCEPOST_CONVENTIONS, else `~/.config/fencepost/conventions.yaml`
+ * (XDG_CONFIG_HOME) if it exists. Files are never merged.
+ * @throws {UsageError} the file cannot be read
+ * @throws {InputFileError} the file is invalid
  */
 export async function loadConventions(
   named: string | undefined,
@@ -22,7 +23,7 @@ export async function loadConventions(
 ): Promise<CustomConventions> {
   const found = await readUserFile(conventionsFile, named, env);
   if (found === undefined) return [];
-  // Decoders and schema are only needed where there is a file.
+  // Load the decoders and the schema only if there is a file.
   const { parseConventions } = await import('./conventions-schema.ts');
   return parseConventions(found.text, found.file, await conventionCatalogs());
 }

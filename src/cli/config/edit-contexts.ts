@@ -1,6 +1,6 @@
 /**
- * Changes the config file for the `context` command: one entry or the current name at a time; what
- * else stands in it stays, comments too.
+ * Edits one entry or the current context for the `context` command. The rest of the config file is
+ * preserved, including comments.
  */
 import { isCollection, isMap, parseDocument, YAMLMap, type Document } from 'yaml';
 import { FencepostError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
@@ -8,7 +8,7 @@ import type { Problem } from '../../platform/files/yaml-source.ts';
 import { replaceFile } from '../../platform/files/replace-file.ts';
 import { checkContext, parseContexts, type PasswordPlace } from './contexts-schema.ts';
 
-/** An entry as it is written. Undefined fields are left out. */
+/** An entry to write. Undefined fields are omitted. */
 export interface ContextEntry {
   readonly target: string;
   readonly username?: string | undefined;
@@ -24,9 +24,9 @@ export interface ContextEntry {
 }
 
 /**
- * Adds a context, or replaces it. The first one of a file becomes the current one only on request.
+ * Adds or replaces a context. It becomes current only on request, even if it is the first.
  * @throws {UsageError} `bad-context`, `context-exists`, `unwritable-config`
- * @throws {InputFileError} the file as it is has errors
+ * @throws {InputFileError} the existing file is invalid
  */
 export async function addContext(
   file: string,
@@ -49,8 +49,9 @@ export async function addContext(
 }
 
 /**
- * Takes a context out. True: it was the current one, and none is now.
- * @throws {UsageError} `unknown-context`, `unwritable-config` @throws {InputFileError} as `addContext`
+ * Removes a context. Returns true if it was current, which leaves no current context.
+ * @throws {UsageError} `unknown-context`, `unwritable-config`
+ * @throws {InputFileError} the existing file is invalid
  */
 export async function removeContext(file: string, name: string): Promise<boolean> {
   let wasCurrent = false;
@@ -71,7 +72,7 @@ export async function useContext(file: string, name: string): Promise<void> {
   });
 }
 
-/** Checked again here: between the look at the file and its change another may have changed it. */
+/** Checks again, because another process may have changed the file since it was read. */
 function requireKnown(name: string, known: readonly string[]): void {
   if (known.includes(name)) return;
   throw new UsageError(`context "${name}" no longer exists`, {
@@ -93,7 +94,7 @@ function checkEntry(name: string, entry: ContextEntry): void {
   });
 }
 
-/** Without its undefined fields. */
+/** Removes undefined fields. */
 function plain(entry: ContextEntry): unknown {
   return JSON.parse(JSON.stringify(entry));
 }
@@ -110,7 +111,7 @@ async function edit(
       const document = parseDocument(before, { version: '1.2' });
       change(document, known);
       const after = document.toString({ lineWidth: 0 });
-      // What cannot be read again must not be written.
+      // Never write a file that cannot be parsed.
       parseContexts(after, file);
       return after;
     });
@@ -129,13 +130,13 @@ function contextsIn(document: Document): YAMLMap {
   const found = document.get('contexts');
   if (isMap(found) && found.items.length > 0) return found;
   const made = new YAMLMap();
-  // Comments of an empty map stay with the new one.
+  // Preserve the comments of an empty map.
   if (isMap(found) && found.commentBefore != null) made.commentBefore = found.commentBefore;
   document.set('contexts', made);
   return made;
 }
 
-/** In one line where it is short, as people write it. */
+/** Writes short fields on one line, in flow style. */
 function entryNode(document: Document, entry: ContextEntry): YAMLMap {
   const node = document.createNode(plain(entry));
   if (!isMap(node)) throw new TypeError('an entry must be a mapping');
@@ -146,7 +147,7 @@ function entryNode(document: Document, entry: ContextEntry): YAMLMap {
   return node;
 }
 
-/** Stands before the contexts: a file is read from above. */
+/** Places `current` before the contexts, for readability. */
 function setCurrent(document: Document, name: string): void {
   if (document.has('current') || !isMap(document.contents)) {
     document.set('current', name);

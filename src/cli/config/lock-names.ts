@@ -1,13 +1,13 @@
 /**
- * Readable names of resources, and the names that their locks have on the server: many services hash
- * one into the other to keep keys short. `{name}` is the readable name; `{sha256}`, `{sha1}` and `{md5}`
- * are its digests in hex, `{sha256:32}` the first 32 digits of one.
+ * Maps readable resource names to lock names on the server. Many services hash the name to keep
+ * keys short. `{name}` is the readable name. `{sha256}`, `{sha1}` and `{md5}` are its hex digests,
+ * and `{sha256:32}` is the first 32 digits.
  */
 import { createHash } from 'node:crypto';
 import { globMatcher } from '../../domain/glob.ts';
 import { parseText } from '../../domain/text.ts';
 
-/** Resources by a glob over their names, and what the lock of each is called. */
+/** A glob over resource names and the template of their lock names. */
 export interface LockNames {
   readonly resources: string;
   readonly lock: string;
@@ -17,7 +17,7 @@ const digits = { sha256: 64, sha1: 40, md5: 32 } as const;
 type Digest = keyof typeof digits;
 const placeholder = /\{(name|sha256|sha1|md5)(?::([1-9]\d?))?\}/g;
 
-/** Why it cannot be used, or undefined. */
+/** Returns why the mapping is invalid, or undefined. */
 export function problemOf({ resources, lock }: LockNames): string | undefined {
   if (/[{}]/.test(lock.replace(placeholder, '')))
     return `"${lock}" contains an unknown placeholder`;
@@ -28,8 +28,8 @@ export function problemOf({ resources, lock }: LockNames): string | undefined {
 }
 
 /**
- * What the lock of a resource is called, by the first glob that fits its name. Undefined: nothing is said
- * of it, or it is the name of such a lock already.
+ * Returns the lock name from the first matching glob. Returns undefined if none matches or
+ * `resource` is already a lock name.
  */
 export function lockOfResource(resource: string, names: readonly LockNames[]): string | undefined {
   if (names.some(({ lock }) => madeBy(lock).test(resource))) return undefined;
@@ -43,7 +43,7 @@ export function lockOfResource(resource: string, names: readonly LockNames[]): s
   });
 }
 
-/** Fits whatever the template makes. */
+/** Matches every name that the template can produce. */
 function madeBy(template: string): RegExp {
   let pattern = '';
   let end = 0;

@@ -1,4 +1,4 @@
-/** Finds the profile of a target's locks: only where it was named, since it can make findings milder. */
+/** Loads an audit profile. It has no default path, because it can lower a finding's severity. */
 import type { Profile } from '../../domain/audit/profile.ts';
 import { readUserFile, type Environment, type NamedFile } from './user-file.ts';
 import type { AuditSuite } from '../../audit/suite.ts';
@@ -11,8 +11,9 @@ const profileFile: NamedFile = {
 };
 
 /**
- * The profile that was named, by option or FENCEPOST_PROFILE; undefined where none was.
- * @throws {UsageError} the file cannot be read @throws {InputFileError} it is not as it should be
+ * Loads the profile named by the option or FENCEPOST_PROFILE, if any.
+ * @throws {UsageError} the file cannot be read
+ * @throws {InputFileError} the file is invalid
  */
 export async function loadProfile(
   named: string | undefined,

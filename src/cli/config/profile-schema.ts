@@ -1,7 +1,4 @@
-/**
- * The form of a profile: what the locks are for, and moved thresholds. Text in, profile out, or one
- * error that reports everything wrong with its line and column.
- */
+/** Schema and parser of a profile: lock purposes and threshold overrides. */
 import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import {
@@ -46,7 +43,7 @@ const fileShape = z.strictObject({
   locks: z.array(z.unknown()).max(500).optional(),
 });
 
-/** `85%`, or a share of 1. */
+/** A percentage such as `85%`, or a fraction. */
 const shareShape = z.union([z.string(), z.number()]).transform((value, context) => {
   const percent = /^(\d{1,3}(?:\.\d+)?)\s?%$/.exec(String(value))?.[1];
   const share = percent === undefined ? Number(value) : Number(percent) / 100;

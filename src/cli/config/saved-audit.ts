@@ -1,4 +1,4 @@
-/** Audits that were saved as JSON (`fencepost audit -o json`), read again for the checklist. */
+/** Reads audits saved with `fencepost audit -o json`, for the checklist. */
 import { z } from 'zod';
 import { severities } from '../../domain/audit/audit-report.ts';
 import type { SavedAudit } from '../../domain/audit/checklist.ts';
@@ -22,7 +22,7 @@ const auditShape = z.object({
   checks: z.array(checkShape),
 });
 
-/** As `audit` writes one target, and several. */
+/** Accepts the output of `audit` for one target or for several. */
 const fileShape = z.union([
   auditShape.extend({ schemaVersion: z.literal(1) }).transform((audit) => [audit]),
   z
@@ -30,7 +30,10 @@ const fileShape = z.union([
     .transform(({ audits }) => audits),
 ]);
 
-/** The audits of one file. @throws {UsageError} `audit-file`: it cannot be read, or is no audit */
+/**
+ * Reads the audits in one file.
+ * @throws {UsageError} `audit-file` if it is unreadable or not an audit report
+ */
 export async function readSavedAudits(file: string): Promise<readonly SavedAudit[]> {
   const text = await readText(file, writtenByPrograms).catch((cause: unknown) => {
     throw wrong(`cannot read the audit "${file}": ${systemReason(cause)}`, cause);
@@ -55,7 +58,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // Said by the caller, with the file's name.
+    // The caller reports the error with the file name.
     return undefined;
   }
 }

@@ -1,4 +1,4 @@
-/** Finds a file of the user's: named on the command line, in the environment, or at its usual place. */
+/** Finds a user file from the command line, the environment or its default path. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
@@ -8,11 +8,11 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A file that is read only when it is named. */
 export interface NamedFile {
-  /** What it is called in errors: `conventions file`. */
+  /** The description in errors, such as `conventions file`. */
   readonly what: string;
   readonly flag: string;
   readonly variable: string;
-  /** Code of the error when it cannot be read. */
+  /** The error code for a read failure. */
   readonly code: string;
 }
 
@@ -22,9 +22,9 @@ export interface UserFile extends NamedFile {
 }
 
 /**
- * The first of the three that is given; never several. Undefined when nobody asked for it and it is
- * not at its usual place.
- * @throws {UsageError} it cannot be read
+ * Reads the file from the flag, else the variable, else the default path. Returns undefined if none
+ * was requested and the default does not exist.
+ * @throws {UsageError} the file cannot be read
  */
 export async function readUserFile(
   kind: NamedFile | UserFile,
@@ -57,12 +57,12 @@ function requestedFor(
   return named ?? (fromEnvironment === '' ? undefined : fromEnvironment);
 }
 
-/** Where `readUserFile` looks, whether the file is there or not. */
+/** Returns the path that `readUserFile` reads, even if it does not exist. */
 export function placeOf(kind: UserFile, named: string | undefined, env: Environment): string {
   return requestedFor(kind, named, env) ?? usualPlace(kind, env);
 }
 
-/** Where the file is when nobody names it. */
+/** Returns the default path. */
 export function usualPlace({ usual }: UserFile, env: Environment): string {
   const config = env['XDG_CONFIG_HOME'] ?? '';
   return join(config === '' ? join(homedir(), '.config') : config, 'fencepost', usual);

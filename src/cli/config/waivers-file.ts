@@ -1,4 +1,4 @@
-/** Finds the waivers: only in a file that was named. */
+/** Loads the waiver file. It has no default path. */
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import type { Waiver } from '../../domain/audit/waiver.ts';
 import { readUserFile, type Environment, type NamedFile } from './user-file.ts';
@@ -11,8 +11,9 @@ const waiverFile: NamedFile = {
 };
 
 /**
- * The waivers of the file that was named, by option or FENCEPOST_WAIVERS; none where none was.
- * @throws {UsageError} the file cannot be read @throws {InputFileError} it is not as it should be
+ * Loads the waivers from the file named by the option or FENCEPOST_WAIVERS, if any.
+ * @throws {UsageError} the file cannot be read
+ * @throws {InputFileError} the file is invalid
  */
 export async function loadWaivers(
   named: string | undefined,

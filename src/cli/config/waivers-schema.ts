@@ -1,7 +1,4 @@
-/**
- * The form of a waiver file. Text in, waivers out, or one error that reports everything wrong with its
- * line and column.
- */
+/** Schema and parser of a waiver file. */
 import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import { dayStartMs, daysUntil } from '../../domain/day.ts';
@@ -16,7 +13,7 @@ import {
 
 const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'no server was contacted' };
 
-/** What is excused for longer is no exception, but how things are. */
+/** Keeps a waiver from becoming permanent. */
 const maxDays = 180;
 
 const waiverShape = z.strictObject({
@@ -33,8 +30,9 @@ const fileShape = z.strictObject({
 });
 
 /**
- * Parses and validates the text of a waiver file.
- * @param checks that may be waived @param nowMs the present, since the epoch
+ * Parses and validates a waiver file.
+ * @param checks the checks that may be waived
+ * @param nowMs the current time since the epoch
  * @throws {InputFileError} with every error found, each with line and column
  */
 export function parseWaivers(

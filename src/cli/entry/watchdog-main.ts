@@ -1,9 +1,9 @@
 /**
- * A small program beside every run: when the run is gone, however it ended, it heals what the
- * journal says is left: stopped workers are killed, keys and schemas removed. A run that stays
- * stopped (SIGSTOP, Ctrl-Z) ends no fault in its time: it is killed first.
+ * A watchdog process that accompanies every run. When the run ends for any reason, it undoes the
+ * remaining journal entries: it kills stopped workers and removes keys and schemas. A run that
+ * stays stopped (SIGSTOP, Ctrl-Z) cannot end its faults on time, so it is killed first.
  *
- * Usage: node watchdog-main.js JOURNAL_FILE, with standard input a pipe from the run. Passwords
+ * Usage: node watchdog-main.js JOURNAL_FILE, with a pipe from the run as standard input. Passwords
  * come from FENCEPOST_PASSWORD and FENCEPOST_RESOURCE.
  */
 import { endStopped, healJournal, secretsFrom } from '../../chaos/recovery/heal.ts';
@@ -12,14 +12,14 @@ import { chaosSystems } from '../../systems/registry.ts';
 
 /** The pipe closes when the run ends. A stopped run is detected by polling. */
 const pollIntervalMs = 500;
-/** Once the pipe is closed the run is about to be gone: its files close before it ends. */
+/** The interval after the pipe closes, which happens just before the run exits. */
 const pollSoonMs = 50;
 /** Long enough for Ctrl-Z and bg. */
 const mayBeStoppedForMs = 5000;
 
 async function main(file: string): Promise<void> {
   process.title = 'fencepost-watchdog';
-  // Ctrl-C and a closing terminal are for the run, which undoes everything itself.
+  // The run handles Ctrl-C and a closed terminal itself.
   for (const name of ['SIGINT', 'SIGHUP'] as const) process.on(name, () => undefined);
   let pauseMs = pollIntervalMs;
   let wake = (): void => undefined;
@@ -33,7 +33,7 @@ async function main(file: string): Promise<void> {
     if (journal === undefined) return;
     const owner = await ownerOf(journal);
     if (owner === 'gone') break;
-    // Counted in polls, not by the clock: when the whole machine slept, we slept as well.
+    // Count polls instead of clock time, so that a system suspend does not count.
     stoppedForMs = owner === 'stopped' ? stoppedForMs + pauseMs : 0;
     if (stoppedForMs > mayBeStoppedForMs) {
       await endStopped(journal);

@@ -1,7 +1,7 @@
 /**
- * The default worker process: worker protocol on stdin and stdout, one lock client, one resource
- * connection. It ends when stdin ends, at once and without releasing anything, so that a runner
- * that dies leaves no worker behind.
+ * The default worker process: the worker protocol on stdin and stdout, one lock client and one
+ * resource connection. When stdin closes, it exits immediately without releasing anything, so that
+ * a dead runner leaves no workers.
  */
 import { FencepostError, UsageError } from '../../domain/errors.ts';
 import { LineSplitter } from '../../domain/line-splitter.ts';
@@ -33,7 +33,7 @@ import { parseTarget, openProtocol } from '../../systems/registry.ts';
 let session: WorkerSession | undefined;
 const connections = new ConnectionQueue();
 
-// Pipes are written synchronously on POSIX: a message is out before the request that follows it.
+// Pipe writes are synchronous on POSIX, so a message is sent before the next request.
 function emit(message: WorkerMessage): void {
   process.stdout.write(encodeMessage(message));
 }
@@ -83,7 +83,7 @@ async function start(init: InitMessage): Promise<void> {
   startHeartbeat(init.heartbeatEveryMs);
 }
 
-/** The broken variant of the protocol; undefined where none, or the worker itself, is broken. */
+/** Returns the protocol mutation, or undefined if there is none or it applies to the worker. */
 function mutationOf(name: string | null, protocol: LockProtocol): MutationRole | undefined {
   if (name === null || workerMutationOf(name) !== undefined) return undefined;
   const role = mutationRoles.find((known) => known === name);

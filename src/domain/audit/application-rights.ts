@@ -1,27 +1,27 @@
-/** What the account of an application may do with its locks, by the server's own rules. */
+/** The permissions that the server grants an application's account on its locks. */
 import type { Text } from '../text.ts';
 
-/** A step of its library that the server would refuse. */
+/** A lock operation that the server would deny. */
 export interface DeniedStep {
   readonly lock: Text;
   readonly step: 'take' | 'renew' | 'release';
-  /** What would be sent: the command, with its key or node. */
+  /** The command, with its key or node. */
   readonly command: Text;
   readonly why: Text;
 }
 
 export interface ApplicationRights {
   readonly user: Text;
-  /** Locks that it was tried on, as far as they seem to be its own. */
+  /** The number of checked locks that appear to belong to this application. */
   readonly locks: number;
   readonly denied: readonly DeniedStep[];
-  /** What it may do beside, that ends locks of others, in words. */
+  /** Descriptions of extra permissions that can end other clients' locks. */
   readonly harm: readonly string[];
 }
 
-/** One lock, tried. */
+/** The result for one lock. */
 export interface LockTrial {
-  /** Whether the account may change anything of it: else it is that of another application. */
+  /** Whether the account may modify the lock. If not, it belongs to another application. */
   readonly own: boolean;
   readonly denied: readonly DeniedStep[];
 }

@@ -1,8 +1,8 @@
-/** Results of an audit: what each check said, from what evidence, and what to do about it. */
+/** Audit results: the outcome, evidence and fix of each check. */
 import type { Purpose, Threshold } from './profile.ts';
 import type { Excuse } from './waiver.ts';
 
-/** From harmless to urgent. */
+/** In increasing order of severity. */
 export const severities = ['low', 'med', 'high', 'crit'] as const;
 export type Severity = (typeof severities)[number];
 
@@ -18,11 +18,11 @@ export interface AuditEvidence {
   readonly value: string;
 }
 
-/** What one check says of the facts. What was refused is unknown, and never a pass. */
+/** The result of one check. Denied access gives `unknown`, never a pass. */
 export type Judgement =
   | {
       readonly state: 'pass' | 'fail';
-      /** The value found, in words. */
+      /** A description of the value found. */
       readonly found: string;
       readonly wanted: string;
       readonly evidence: readonly AuditEvidence[];
@@ -31,7 +31,7 @@ export type Judgement =
       readonly state: 'unknown';
       /** Why the check could not be evaluated. */
       readonly reason: string;
-      /** The permission or the question that would answer it. */
+      /** The permission or information needed to evaluate it. */
       readonly remedy: string;
       readonly evidence: readonly AuditEvidence[];
     }
@@ -46,34 +46,34 @@ export interface AuditResult {
   readonly id: string;
   readonly title: string;
   readonly severity: Severity;
-  /** The purpose that made the severity what it is, and whose; undefined where it plays no part. */
+  /** The locks and purpose that determined the severity, if any. */
   readonly basis?: string | undefined;
   readonly why: string;
   readonly fix: string;
   readonly judgement: Judgement;
-  /** Who answers for a failure, or for what is unknown, until when: it is no reason for exit 1 or 3. */
+  /** The active waiver. A waived failure or unknown result does not cause exit 1 or 3. */
   readonly waiver?: Excuse | undefined;
-  /** A waiver that has ended, in words: the failure counts again. */
+  /** Describes an expired waiver. The failure counts again. */
   readonly expiredWaiver?: string | undefined;
-  /** `--allow-unknown` names it: shown, and no reason for exit 3. */
+  /** Listed in `--allow-unknown`: it is shown, but does not cause exit 3. */
   readonly unknownAllowed: boolean;
 }
 
 export interface AuditReport {
-  /** Target as it may be printed. */
+  /** The target, safe to print. */
   readonly target: string;
-  /** `host:port` that answered, and when (ISO, by this machine's clock). */
+  /** The `host:port` that replied, and when (ISO, by the local clock). */
   readonly server: string;
   readonly at: string;
   readonly failOn: Severity;
   /** In the order of the registry. */
   readonly results: readonly AuditResult[];
   readonly verdict: 'passed' | 'failed' | 'unknown';
-  /** Waivers of this target that excuse nothing, in words. */
+  /** Descriptions of this target's unused waivers. */
   readonly idleWaivers?: readonly string[];
 }
 
-/** What a result is shown as, and counts as. */
+/** The state of a result after waivers are applied. */
 export type ResultState = Judgement['state'] | 'waived';
 
 export function stateOf({ judgement, waiver }: AuditResult): ResultState {
@@ -85,7 +85,7 @@ export function countsFrom(failOn: Severity, { severity }: AuditResult): boolean
   return severities.indexOf(severity) >= severities.indexOf(failOn);
 }
 
-/** A check for `--list` and `--explain`: all but its judgement. */
+/** The metadata of a check, for `--list` and `--explain`. */
 export interface CheckDescription {
   readonly id: string;
   readonly title: string;
@@ -93,8 +93,8 @@ export interface CheckDescription {
   readonly reads: readonly string[];
   readonly why: string;
   readonly fix: string;
-  /** Limits that a profile may move. */
+  /** Limits that a profile can override. */
   readonly thresholds?: readonly Threshold[];
-  /** Where the purpose of the locks decides how bad a failure is; undefined where it does not. */
+  /** Set if the severity depends on the purpose of the locks. */
   readonly weights?: Weights;
 }

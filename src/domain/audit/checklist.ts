@@ -20,7 +20,7 @@ export type PointId = (typeof pointIds)[number];
 /** A manual sign-off. */
 export interface Answer {
   readonly who: string;
-  /** Day on which it was given, and the last one on which it counts, in UTC: `2027-01-31`. */
+  /** The sign-off date and the last valid date, in UTC: `2027-01-31`. */
   readonly when: string;
   readonly expires: string;
   readonly text: string;
@@ -44,7 +44,7 @@ export interface Checklist {
   readonly points: ReadonlyMap<PointId, PointSources>;
 }
 
-/** What the checklist takes from an audit that was saved as JSON. */
+/** The parts of a saved JSON audit that the checklist uses. */
 export interface SavedAudit {
   readonly target: string;
   readonly at: string;
@@ -53,17 +53,17 @@ export interface SavedAudit {
     readonly id: string;
     readonly severity: Severity;
     readonly state: ResultState;
-    /** What was found, in words. */
+    /** A description of the finding. */
     readonly text: string;
   }[];
 }
 
 /**
- * - `ok`: says yes, and is young enough
- * - `contradicted`: says no
+ * - `ok`: supports the point and is recent enough
+ * - `contradicted`: contradicts the point
  * - `below-threshold`: a check failed below its audit's `--fail-on`; it does not block the point
- * - `unknown`: could not be evaluated; a person may answer in its place
- * - `missing`, `stale`: not there, or too old
+ * - `unknown`: could not be evaluated; a manual sign-off can replace it
+ * - `missing`, `stale`: absent, or too old
  * - `idle`: does not apply
  */
 export type SourceState =
@@ -80,7 +80,7 @@ export interface SourceResult {
   readonly source: string;
   readonly state: SourceState;
   readonly text: string;
-  /** What to do where it is not ok. */
+  /** The next step if the state is not `ok`. */
   readonly next?: string;
   /** True if there is no result at all, not even an inconclusive one. */
   readonly absent?: boolean;
@@ -95,7 +95,7 @@ export interface PointResult {
   readonly sources: readonly SourceResult[];
 }
 
-/** Where a lock is the wrong tool, or not enough: from the cost of doing it twice to what to use. */
+/** Recommends a mechanism by the cost of duplicate work, if a lock is unsuitable or not enough. */
 export interface DecisionSeed {
   readonly problem: string;
   readonly cost: string;

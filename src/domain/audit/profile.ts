@@ -1,6 +1,6 @@
 /** A profile declares the purpose and fence source of locks, and overrides audit thresholds. */
 
-/** What a lock is for decides how bad it is when two hold it at once. */
+/** A lock's purpose determines how severe it is to have two holders. */
 export const purposes = ['efficiency', 'correctness', 'leadership', 'long-task'] as const;
 export type Purpose = (typeof purposes)[number];
 
@@ -20,30 +20,29 @@ export interface LockGroup {
   /** The name of a `FenceSource`, `sql-column` (the resource's database) or `none`. */
   readonly fenceSource: string;
   readonly fenceIsOptional?: true | undefined;
-  /** The resource that refuses an older fence, such as `orders.last_fence`; undefined: none is named. */
+  /** The resource that rejects older fencing tokens, such as `orders.last_fence`, if declared. */
   readonly checkedBy: string | undefined;
 }
 
-/** In what a threshold is measured. */
 export type ThresholdUnit = 'duration' | 'share' | 'count' | 'version';
 
-/** A limit of one check that a profile may move. */
+/** A limit of one check that a profile can override. */
 export interface Threshold {
-  /** Within its check: `maxTtl`. */
+  /** The name within its check, such as `maxTtl`. */
   readonly name: string;
   readonly unit: ThresholdUnit;
-  /** The default: milliseconds, a share of 1, a number, or a version as `versionNumber` gives it. */
+  /** The default: milliseconds, a fraction, a count, or a result of `versionNumber`. */
   readonly value: number;
   readonly about: string;
 }
 
-/** Versions in their order: `7.2` is 7,002. What is no version is NaN. */
+/** Converts a version to a comparable number: `7.2` is 7002. Returns NaN if it is invalid. */
 export function versionNumber(text: string): number {
   const [, major, minor = '0'] = /^(\d{1,4})(?:\.(\d{1,3}))?(?!\d)/.exec(text) ?? [];
   return Number(major) * 1000 + Number(minor);
 }
 
-/** The text of such a number. */
+/** The inverse of `versionNumber`. */
 export function versionWord(number: number): string {
   return `${Math.floor(number / 1000)}.${number % 1000}`;
 }

@@ -1,9 +1,9 @@
-/** Findings that somebody answers for until a day: shown as waived, never hidden. */
+/** Accepted findings, each with an owner and expiry date. Shown as waived, never hidden. */
 
 export interface Excuse {
   readonly reason: string;
   readonly owner: string;
-  /** Last day on which it holds, in UTC: `2027-01-31`. */
+  /** The last valid date, in UTC: `2027-01-31`. */
   readonly expires: string;
 }
 

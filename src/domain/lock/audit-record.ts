@@ -1,15 +1,15 @@
-/** One release as the audit log tells it. */
+/** One release in the audit log. */
 import type { Text } from '../text.ts';
 
 export interface AuditRecord {
-  /** Line of the outcome, as `release` names it: `2026-12-02#4`; without one, of the intent. */
+  /** The log position of the outcome, or else of the intent, such as `2026-12-02#4`. */
   readonly place: string;
   /** When the intent was written: RFC 3339, by the clock of the machine that released. */
   readonly at: Text;
   readonly lock: Text;
-  /** Undefined: none was recorded, so the program ended in between and anything may have happened. */
+  /** Undefined if the process ended before recording it. The outcome is then unknown. */
   readonly outcome: Text | undefined;
-  /** Whose grant it was, as far as that was seen. */
+  /** The known owners of the grant. */
   readonly owners: readonly Text[];
   readonly user: Text | undefined;
   readonly host: Text | undefined;

@@ -1,4 +1,4 @@
-/** What a capture says about itself: the locks of one listing, kept in a file to be read elsewhere. */
+/** The metadata of a capture, which is a listing saved to a file. */
 import type { Known } from '../known.ts';
 import type { LockSnapshot } from './lock.ts';
 import type { Text } from '../text.ts';
@@ -13,7 +13,7 @@ export interface CapturedTarget {
   readonly clusterId: Known<string>;
 }
 
-/** What the listing asked for: another one compares only when it asks for the same. */
+/** The query of the listing. Only listings with the same query can be compared. */
 export interface CapturedQuery {
   readonly pattern?: Text;
   readonly lockPatterns: readonly string[];
@@ -23,7 +23,7 @@ export interface CapturedQuery {
   readonly conventions?: readonly string[];
 }
 
-/** What stands before the locks. */
+/** The capture header. */
 export interface CaptureFacts {
   /** RFC 3339, by the clock of the machine that took it. */
   readonly takenAt: string;
@@ -33,9 +33,9 @@ export interface CaptureFacts {
   readonly targets: readonly CapturedTarget[];
 }
 
-/** What the listing of one target went through. */
+/** Scan counters for one target. */
 export interface CaptureTally {
-  /** Its place among the targets of the header. */
+  /** An index into the header's targets. */
   readonly target: number;
   readonly read: number;
   readonly others: number;

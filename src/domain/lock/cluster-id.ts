@@ -1,20 +1,20 @@
 /**
- * The identity of a group of servers that has no id of its own (Redis Cluster, Redlock). Servers
- * fail, come back and are replaced while the group stays the same, so it is made of several
- * servers, and two ids tell the same group when they have a server in common.
+ * Identifies a server group that has no ID of its own (Redis Cluster, Redlock). Members fail and
+ * are replaced, so the ID lists several of them. Two IDs refer to the same group if they share a
+ * member.
  */
 
 const separator = '.';
-/** So many servers must go at once before the group looks like another one. */
+/** This many servers must disappear at once for the group to appear different. */
 const named = 4;
 
-/** @param ids of the servers that are seen now: 40 hex digits each */
+/** @param ids the IDs of the currently visible servers, 40 hex digits each */
 export function groupId(kind: 'nodes' | 'servers', ids: readonly string[]): string {
   const short = [...new Set(ids.map((id) => id.slice(0, 8)))].sort().slice(0, named);
   return `${kind}-${short.join(separator)}`;
 }
 
-/** Whether both tell the same server, cluster or group. Unknown equals unknown alone. */
+/** Whether both IDs refer to the same server, cluster or group. Unknown equals only unknown. */
 export function isSameCluster(one: string | undefined, other: string | undefined): boolean {
   if (one === other) return true;
   const [left, right] = [membersOf(one), membersOf(other)];

@@ -1,6 +1,6 @@
-/** What the columns of a listing mean on one kind of lock service: same words, other sources. */
+/** The meaning of the listing columns on each kind of lock service. */
 
-/** Columns whose meaning depends on where the lock is. */
+/** Columns whose meaning depends on the lock service. */
 export type ServedColumn = 'NAME' | 'STATE' | 'OWNER' | 'TTL' | 'HELD' | 'WAITERS' | 'FENCE';
 
 /** One or two sentences for each, without a line break. */

@@ -1,4 +1,4 @@
-/** Decides whether a lock needs attention, why, and what cures it. Pure; `ls` and `show` share it. */
+/** Decides whether a lock needs attention, why, and how to fix it. Shared by `ls` and `show`. */
 import { formatDuration } from '../duration.ts';
 import { valueOf } from '../known.ts';
 import type { RenewalSample } from './lease.ts';
@@ -68,7 +68,7 @@ export function withNotes<L extends LockSnapshot>(
   return added.length === 0 ? lock : { ...lock, notes: [...lock.notes, ...added] };
 }
 
-/** Adds what one snapshot shows. It runs for every listed row, so a healthy lock is not copied. */
+/** Adds notes from one snapshot. It runs for every listed row, so a healthy lock is not copied. */
 export function diagnose<L extends LockSnapshot>(lock: L): L {
   const lease = leaseNote(lock);
   const deadline = deadlineNote(lock);
@@ -76,7 +76,7 @@ export function diagnose<L extends LockSnapshot>(lock: L): L {
   return withNotes(lock, [lease, deadline]);
 }
 
-/** Adds what the owner's evidence and an observation of the lease show. */
+/** Adds notes from the owner evidence and the lease observation. */
 export function diagnoseHolder<L extends LockSnapshot>(
   lock: L,
   evidence: readonly OwnerEvidence[],

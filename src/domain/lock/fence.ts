@@ -1,9 +1,9 @@
-/** Fencing tokens: numbers that only grow, one per grant, checked by the resource. */
+/** Fencing tokens: increasing numbers, one per grant, checked by the resource. */
 import type { Known } from '../known.ts';
 import type { OwnerToken } from './holder.ts';
 import type { Text } from '../text.ts';
 
-/** Always a bigint: etcd revisions and zxids pass 2^53. */
+/** Always a bigint: etcd revisions and zxids can exceed 2^53. */
 export type FencingToken = bigint;
 
 /** Where a token comes from. */
@@ -11,14 +11,14 @@ export type FenceSource = 'counter' | 'create-revision' | 'czxid' | 'attempt' | 
 
 export type Fence =
   | { readonly kind: 'token'; readonly token: FencingToken; readonly source: FenceSource }
-  /** This layout has none: a paused owner can still write. */
+  /** This convention has no token, so a paused owner can still write. */
   | { readonly kind: 'none' }
   | { readonly kind: 'unknown'; readonly reason: string; readonly remedy?: string };
 
 export interface SeenGrant {
-  /** The first look that saw it, RFC 3339, by the clock of who looked. */
+  /** The time of the first poll that saw the grant: RFC 3339, by the recorder's clock. */
   readonly at: string;
-  /** The look before did not see it: granted between the two. Else any time before. */
+  /** True if it was granted since the previous poll. Otherwise it may be arbitrarily older. */
   readonly afterGrant: boolean;
 }
 
@@ -29,7 +29,7 @@ export interface FenceRecord {
   readonly record?: Text;
   /** ISO time by the server's clock, where the server keeps one. */
   readonly grantedAt: Known<string>;
-  /** What a recording adds: when somebody looked is not when the lock was granted. */
+  /** When a recording first saw the grant, which differs from when it was granted. */
   readonly seen?: SeenGrant;
   readonly ended:
     | { readonly how: 'holding' }
@@ -41,7 +41,7 @@ export interface FenceRecord {
           | 'deleted'
           | 'expired'
           | 'lease-ended-or-deleted'
-          /** Before its lease could have run out. */
+          /** Ended before its lease could expire. */
           | 'released-or-deleted'
           | 'force-released';
         readonly at?: string;
@@ -50,7 +50,7 @@ export interface FenceRecord {
     | { readonly how: 'unknown'; readonly reason: string };
   /** `etcd revisions`, `acquire stream`, `present contenders`, `recording` … */
   readonly source: string;
-  /** Something that must not be: a fence that fell, a renewal in the last third of the lease. */
+  /** Anomalies, such as a decreasing token or a renewal in the last third of the lease. */
   readonly flags?: readonly string[];
 }
 

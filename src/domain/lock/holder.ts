@@ -1,4 +1,4 @@
-/** Who holds a lock, and who waits for it, as the lock service says. */
+/** The holders and waiters of a lock, as reported by the lock service. */
 import type { Known } from '../known.ts';
 import type { Lease } from './lease.ts';
 import type { Text } from '../text.ts';
@@ -6,7 +6,7 @@ import type { Text } from '../text.ts';
 /** Random value that proves the releaser is the acquirer. It has no order. */
 export type OwnerToken = Text;
 
-/** What the owner value (or node data, or a session) tells about where the owner runs. */
+/** Where the owner runs, according to its value, node data or session. */
 export interface OwnerPlace {
   readonly host?: Text;
   readonly pid?: number;
@@ -19,19 +19,19 @@ export interface Holder {
   readonly owner: OwnerToken;
   /** `unknown` when the value names no host (a random token). */
   readonly place: Known<OwnerPlace>;
-  /** Reentrant holds; 1 when the layout has no count. */
+  /** Reentrant hold count; 1 if the convention has none. */
   readonly holds: number;
   /** Per-holder lease where it differs from the record's (read/write locks, semaphores). */
   readonly lease?: Lease;
   readonly mode?: 'read' | 'write';
-  /** The record this holder is (etcd key, ZooKeeper node), where holders have their own. */
+  /** The holder's own record (etcd key, ZooKeeper node), if it has one. */
   readonly record?: Text;
 }
 
 export interface Waiter {
   /** 1 is next. */
   readonly position: number;
-  /** Undefined when only the place in the queue is known. */
+  /** Undefined if only the queue position is known. */
   readonly owner: OwnerToken | undefined;
   readonly record?: Text;
   readonly lease?: Lease;
@@ -42,7 +42,7 @@ export interface Waiter {
   readonly note?: string;
 }
 
-/** Waiters in order, a bare count, or a layout that keeps no record of them. */
+/** An ordered list, a count, or unknown if the convention does not store waiters. */
 export type Waiters =
   | { readonly kind: 'exact'; readonly list: readonly Waiter[] }
   | { readonly kind: 'count'; readonly count: number; readonly source: string }

@@ -1,4 +1,4 @@
-/** Leases: what bounds a hold, and what a window of observation says about its renewal. */
+/** Leases, and observations of their renewal. */
 import type { Known } from '../known.ts';
 import type { Text } from '../text.ts';
 
@@ -6,9 +6,9 @@ export type Lease =
   | {
       /** The record has a time to live, counted by the server. */
       readonly kind: 'ttl';
-      /** Left at the time of observation, in milliseconds by the server's clock. */
+      /** Remaining time when observed, in milliseconds by the server's clock. */
       readonly ttlMs: number;
-      /** Granted length where the server or record tells (etcd grantedTTL). */
+      /** The granted duration, if the server or record reports it (etcd grantedTTL). */
       readonly grantedMs: Known<number>;
       /** Server-side id of the lease (etcd: hex), if leases have ids. */
       readonly id?: Text;
@@ -26,32 +26,32 @@ export type Lease =
       readonly shared?: Known<readonly Text[]>;
     }
   | {
-      /** Nothing ends it but a deletion. */
+      /** The record lasts until it is deleted. */
       readonly kind: 'never';
     }
   | { readonly kind: 'unknown'; readonly reason: string; readonly remedy?: string };
 
-/** One look at the lease. `atMs` is this machine's monotonic clock, `ttlMs` the server's count. */
+/** One poll of the lease. `atMs` is local monotonic time; `ttlMs` comes from the server. */
 export interface LeaseObservation {
   readonly atMs: number;
   readonly ttlMs: number | undefined;
-  /** Which incarnation was seen; a change of it ends the window. */
+  /** The incarnation seen. A change ends the observation. */
   readonly incarnation: string | undefined;
   /** Raft term, run id, leader … when it changes, observations across it are discarded. */
   readonly epoch: string | undefined;
 }
 
-/** What watching a lease for a while showed. */
+/** The result of observing a lease. */
 export interface RenewalSample {
-  /** How long we watched. */
+  /** The duration of the observation. */
   readonly windowMs: number;
-  /** The window after which a renewal is overdue. Unknown: silence is no evidence of death. */
+  /** When a renewal becomes overdue. If unknown, the absence of a renewal proves nothing. */
   readonly neededMs: Known<number>;
   readonly observations: readonly LeaseObservation[];
   /** Number of times the deadline moved forward beyond jitter. Unknown where nothing renews. */
   readonly renewals: Known<number>;
   readonly outcome:
     'renewed' | 'not-renewed' | 'changed-hands' | 'gone' | 'not-applicable' | 'discarded';
-  /** One sentence for people, e.g. "TTL fell from 30 s to 11 s without a renewal". */
+  /** One sentence, such as "TTL fell from 30 s to 11 s without a renewal". */
   readonly note: string;
 }

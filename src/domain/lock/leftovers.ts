@@ -1,8 +1,8 @@
-/** Cleaning of what a lock leaves behind when its holder or its waiters die. */
+/** Cleanup of the state that dead holders and waiters leave behind. */
 import type { LockDetail } from './lock.ts';
 import type { ReleaseResult, Preflight } from './release.ts';
 
-/** Whether a kind of lock service keeps anything that outlives its holder, and how it is cleaned. */
+/** Whether a lock service can have leftovers, and how to clean them. */
 export type Cleaning =
   | { readonly can: false; readonly reason: string; readonly remedy?: string }
   | {
@@ -10,10 +10,9 @@ export type Cleaning =
       /** Checks, without changing anything, that the server would accept `clean`. */
       preflight(seen: LockDetail, signal: AbortSignal): Promise<Preflight>;
       /**
-       * Removes exactly `seen.leftovers`, in one atomic step of the server that compares all of them
-       * and removes nothing when one differs or its time has not passed. Outcomes are those of a
-       * release: `released` means cleaned. Never sent twice.
-       * @throws {TargetError} when the server cannot be reached: nothing was sent
+       * Atomically compares and removes `seen.leftovers`. Removes nothing if any entry differs or
+       * has not expired. The outcome `released` means cleaned. The request is never retried.
+       * @throws {TargetError} the server is unreachable; nothing was sent
        */
       clean(
         seen: LockDetail,

@@ -1,4 +1,4 @@
-/** Joins a renewal sample and the owner's evidence into one verdict about the holder. Pure. */
+/** Combines a renewal sample and owner evidence into a verdict about the holder. Pure. */
 import type { OwnerEvidence } from './lock.ts';
 import type { RenewalSample } from './lease.ts';
 import { formatDuration } from '../duration.ts';
@@ -14,8 +14,8 @@ export interface Liveness {
 }
 
 /**
- * `alive` needs a renewal seen or a server that says so; `likely-dead` needs an overdue
- * renewal, or evidence that points there and none that contradicts. Contradiction is `undecided`.
+ * `alive` requires an observed renewal or the server's confirmation. `likely-dead` requires an
+ * overdue renewal or other evidence of death. Conflicting evidence gives `undecided`.
  */
 export function judgeLiveness(
   evidence: readonly OwnerEvidence[],
@@ -64,7 +64,7 @@ export function renewalIsOverdue(sample: RenewalSample | undefined): boolean {
   return neededMs !== undefined && sample.windowMs >= neededMs;
 }
 
-/** What a window without a renewal says about the holder. */
+/** Explains what the absence of a renewal implies about the holder. */
 export function explainSilence(sample: RenewalSample): string {
   const { neededMs } = sample;
   if (neededMs.kind === 'unknown') return `the holder may be alive: ${neededMs.reason}`;
@@ -90,7 +90,7 @@ export class ObservationFailed extends TargetError {
   }
 }
 
-/** What had been observed before this error. */
+/** Returns the sample collected before this error. */
 export function sampleBefore(error: FencepostError): RenewalSample {
   return error instanceof ObservationFailed
     ? error.sample

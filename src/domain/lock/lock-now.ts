@@ -1,9 +1,9 @@
-/** A lock some time after it was read: what is left of its leases is what is left now. Pure. */
+/** Adjusts a lock's leases for the time elapsed since it was read. Pure. */
 import { mapKnown, valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import type { LockDetail, LockSnapshot, ServerCopy } from './lock.ts';
 
-/** The lease of the holder that is meant, where holders have their own; else that of the record. */
+/** Returns the selected holder's own lease, or else the record's. */
 export function watchedLease({
   ref,
   holders,
@@ -15,9 +15,8 @@ export function watchedLease({
 }
 
 /**
- * The watched lease as the watching saw it last, and all others less the time gone since they were
- * read. Both times are of this machine's monotonic clock. What was renewed while it was watched was
- * renewed on every server that has it.
+ * Updates the watched lease from its last observation, and reduces the others by the elapsed time.
+ * Both times are local monotonic time. An observed renewal is applied to every server's copy.
  */
 export function lockNow(
   lock: LockDetail,
@@ -55,19 +54,19 @@ export function lockNow(
   };
 }
 
-/** Left of the watched lease by what was seen last; undefined: nothing was seen of it. */
+/** Returns the remaining TTL based on the last observation, or undefined without one. */
 function leftNow(sample: RenewalSample | undefined, nowMs: number): number | undefined {
   if (sample?.outcome === 'gone' || sample?.outcome === 'changed-hands') return 0;
   const last = sample?.observations.at(-1);
   return last?.ttlMs === undefined ? undefined : last.ttlMs - (nowMs - last.atMs);
 }
 
-/** While it was watched it stopped telling when it ends. */
+/** Whether the lease stopped reporting a TTL during the observation. */
 function lostItsEnd(sample: RenewalSample | undefined): sample is RenewalSample {
   return sample?.outcome === 'not-applicable' && sample.observations.length > 0;
 }
 
-/** What ran out has nothing left, and not less. */
+/** Shifts a TTL, stopping at zero. */
 function moved(lease: Lease, byMs: number): Lease {
   if (lease.kind !== 'ttl') return lease;
   const min = Math.min(0, lease.ttlMs);

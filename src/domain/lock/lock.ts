@@ -6,18 +6,18 @@ import type { Lease } from './lease.ts';
 import type { ReleasedRecord } from './release.ts';
 import type { Text } from '../text.ts';
 
-/** Stable id of a layout, e.g. `plain`, `redisson`, `curator-mutex`, `etcd-concurrency`. */
+/** Stable ID of a convention, e.g. `plain`, `redisson`, `curator-mutex`, `etcd-concurrency`. */
 export type ConventionId = string;
 
-/** Convention of a record that nothing recognises as a lock: it has no identity to release. */
+/** The convention of a record that is not recognized as a lock. It has no identity to release. */
 export const unrecognised: ConventionId = 'none';
 
 export type Confidence = 'high' | 'medium' | 'low';
 
-/** Which library's layout this is, how sure we are, and what else it could be. */
+/** The detected convention, its confidence, and the alternatives. */
 export interface Recognition {
   readonly convention: ConventionId;
-  /** Name of the library or variant for people, e.g. `Redisson fair lock`. */
+  /** Display name of the library or variant, e.g. `Redisson fair lock`. */
   readonly title: string;
   readonly confidence: Confidence;
   /** Other conventions that match the same record; empty when unambiguous. */
@@ -26,11 +26,11 @@ export interface Recognition {
   readonly forced: boolean;
 }
 
-/** Names one lock on one target. `name` is what people type: the key, prefix or parent path. */
+/** Identifies one lock on one target. `name` is the key, prefix or parent path that users type. */
 export interface LockRef {
   readonly name: Text;
   readonly convention?: ConventionId;
-  /** Of several holders that share it, the one that is meant, as `Holder.owner` shows it. */
+  /** Selects one of several holders by `Holder.owner`. */
   readonly holder?: Text;
   /** Read only this key, not the other keys that the name can refer to. */
   readonly key?: Text;
@@ -52,7 +52,7 @@ export interface LockIdentity {
   readonly record: IdentityRecord;
 }
 
-/** Something worth saying about a lock. `code` is stable, `text` is for people. */
+/** A note about a lock. `code` is stable; `text` is for display. */
 export interface LockNote {
   readonly code: string;
   readonly severity: 'info' | 'warn';
@@ -77,22 +77,22 @@ export function isOtherRecord({ recognition, notes }: LockSnapshot): boolean {
   );
 }
 
-/** Which server answered. Shown with every answer. */
+/** The server that replied. Shown with every result. */
 export interface ServerView {
   readonly endpoint: string;
-  /** Role in the field's word: `primary`, `replica`, `leader`, `follower`, `standalone` … */
+  /** The system's own term: `primary`, `replica`, `leader`, `follower`, `standalone` … */
   readonly role: Known<string>;
-  /** Who named this server, e.g. `Sentinel mymaster, 3 of 3 agree`. */
+  /** How the server was discovered, e.g. `Sentinel mymaster, 3 of 3 agree`. */
   readonly via?: string;
-  /** What speaks against trusting this answer, e.g. that the sentinels disagree. */
+  /** Reasons to distrust the result, e.g. that the sentinels disagree. */
   readonly doubts?: readonly string[];
   /** Redis Cluster: the hash slot of the lock. */
   readonly slot?: number;
-  /** Set on a replica: whose, and whether its link is up. */
+  /** Set on a replica: its primary and the link status. */
   readonly replicaOf?: {
     readonly primary: string;
     readonly link: 'up' | 'down';
-    /** Seconds since the last word from the primary. */
+    /** Seconds since the last contact with the primary. */
     readonly lastHeardS: Known<number>;
     readonly lagBytes: Known<number>;
   };
@@ -120,46 +120,46 @@ export interface LockSnapshot {
   readonly server: ServerView;
 }
 
-/** One piece of evidence about whether the owner lives. */
+/** One piece of evidence about whether the owner is alive. */
 export interface OwnerEvidence {
   /** Kebab-case name, also used by guards: `owner-connection`, `idle-time`, `session` … */
   readonly name: string;
   readonly source: string;
-  /** What this points to; `none` proves nothing either way. */
+  /** The conclusion that it supports; `none` proves nothing either way. */
   readonly points: 'alive' | 'likely-alive' | 'likely-dead' | 'dead' | 'none';
-  /** `known` sentence, or why it could not be had. */
+  /** A sentence, or the reason it is unavailable. */
   readonly finding: Known<string>;
   /** Connections that may be renewing the lock. They do not count as evidence. */
   readonly suspects?: readonly string[];
 }
 
-/** What is left of a lock whose holder or waiters died, and what cleaning it would do. */
+/** State left by dead holders or waiters, and the plan to clean it. */
 export interface Leftovers {
-  /** Names exactly these leftovers; its token begins with `c1.`. */
+  /** Identifies exactly these leftovers. Its token begins with `c1.`. */
   readonly identity: LockIdentity;
-  /** Entries that would go, each with what is compared in the same step. Empty: somebody sleeps. */
+  /** Entries to remove, each with its atomic condition. Empty if waiters only need notifying. */
   readonly removes: readonly ReleasedRecord[];
-  /** What would be sent afterwards, in order. */
+  /** Notifications to send afterward, in order. */
   readonly wakes: readonly string[];
 }
 
-/** What one of several independent servers has of a lock (Redlock). */
+/** A lock's state on one of several independent servers (Redlock). */
 export interface ServerCopy {
   readonly endpoint: string;
   readonly record: Known<{ readonly owner: string; readonly lease: Lease } | 'none'>;
-  /** Its wall clock minus ours; half of a round trip is the error. */
+  /** The server's wall clock minus the local one, accurate to half a round trip. */
   readonly clockOffsetMs: Known<number>;
 }
 
-/** One lock in full: what `inspect` returns. */
+/** The full details of a lock, returned by `inspect`. */
 export interface LockDetail extends LockSnapshot {
   /** The key that was read, on backends where one name can refer to several keys. */
   readonly key?: Text;
   readonly evidence: readonly OwnerEvidence[];
-  /** What `clean` would take away; undefined: nothing is left behind, or nothing can be here. */
+  /** The state that `clean` would remove, if any. */
   readonly leftovers?: Leftovers;
-  /** Where servers that know nothing of each other share the lock: each of them. */
+  /** One entry per server, if the lock spans independent servers. */
   readonly copies?: readonly ServerCopy[];
-  /** Raw facts for `-o json` and the curious, already escaped. */
+  /** Raw facts for `-o json`, already escaped. */
   readonly facts: Readonly<Record<string, string>>;
 }

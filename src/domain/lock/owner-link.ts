@@ -1,22 +1,22 @@
-/** Links from a lock's owner to where a team looks at it: its pod, its log, its trace. */
+/** Links from a lock's owner to its pod, log or trace. */
 import { UsageError } from '../errors.ts';
 import { valueOf } from '../known.ts';
 import type { Holder } from './holder.ts';
 import { textToBytes } from '../text.ts';
 
-/** A template such as `https://logs.internal/search?q={host}`, by the name that the team gave it. */
+/** A named template, such as `https://logs.internal/search?q={host}`. */
 export interface OwnerLink {
   readonly name: string;
   readonly template: string;
 }
 
-/** A link as it can be opened, or what of the owner is not known to make it. */
+/** A complete URL, or the placeholder whose value is unknown. */
 export type FilledLink =
   | { readonly name: string; readonly url: string }
   | { readonly name: string; readonly missing: string };
 
 /**
- * Refuses what would make no link, or one whose server the lock's owner could choose.
+ * Rejects an invalid template, or one whose host the lock's owner could control.
  * @throws {UsageError} `bad-owner-link`
  */
 export function checkOwnerLink({ name, template }: OwnerLink): void {
@@ -58,7 +58,7 @@ export function fillOwnerLink({ name, template }: OwnerLink, holder: Holder): Fi
   return { name, url };
 }
 
-/** `text` is a server's `Text` or plain digits: its bytes are what is encoded. */
+/** Encodes the original bytes of `text`, which is a `Text` or plain digits. */
 function percentEncode(text: string): string {
   return [...textToBytes(text)].map(encodeByte).join('');
 }

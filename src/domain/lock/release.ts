@@ -1,41 +1,41 @@
-/** Outcomes of a guarded release, and what a backend tells about it before and after. */
+/** Previews, options and outcomes of a guarded release. */
 import type { FencingToken } from './fence.ts';
 import type { OwnerToken, Waiter } from './holder.ts';
 import type { Known } from '../known.ts';
 import type { Text } from '../text.ts';
 
-/** A record of the grant, and what is compared in the step that deletes it. */
+/** A record of the grant, and the condition checked atomically with its deletion. */
 export interface ReleasedRecord {
   readonly record: Text;
   readonly condition: string;
-  /** Where the library lets go by writing, not by deleting: what is written in its place. */
+  /** The replacement value, if the library releases by writing instead of deleting. */
   readonly writes?: Text;
 }
 
-/** What executing would do. Pure knowledge of the snapshot: nothing is read or written for it. */
+/** The effects of a release, computed from the snapshot without any I/O. */
 export interface ReleasePreview {
   /** Records that would be deleted (or replaced), each with the condition checked in the same step. */
   readonly deletes: readonly ReleasedRecord[];
   /** Messages and list pushes the owning library would send, in order; empty when waiters poll or watch. */
   readonly wakes: readonly string[];
-  /** Who gets the lock next, where the layout tells. */
+  /** The next holder, if the convention determines it. */
   readonly next: Known<Waiter | 'nobody'>;
   /** The fence that would be raised in the same step, if there is one. */
   readonly raisesFence:
     { readonly from: FencingToken; readonly to: FencingToken; readonly record: Text } | undefined;
-  /** Only where `fenceFloor` was asked for; undefined then: this target cannot write one. */
+  /** Set only if `fenceFloor` was requested and the target supports it. */
   readonly fenceFloor?: FloorPreview;
   /** How the server makes it atomic, one sentence. */
   readonly atomicity: string;
-  /** Other records that fall with it (blast radius). Empty when none. */
+  /** Other records that would also be removed. */
   readonly alsoFalls: Known<readonly Text[]>;
   /** The lock has no record: `deletes` names a session, and ending it is the only release. */
   readonly endsSession?: true;
-  /** With `endSession`: what a second step would do, to follow `Then would`. */
+  /** With `endSession`: describes the second step, continuing `Then would`. */
   readonly afterwards?: string;
-  /** Warnings specific to the layout, e.g. `its renewal re-creates a deleted key`. */
+  /** Warnings specific to the convention, e.g. `its renewal re-creates a deleted key`. */
   readonly warnings: readonly string[];
-  /** False when this layout or server cannot be released safely: HARD, with the reason. */
+  /** A hard refusal, with its reason, if this convention or server allows no safe release. */
   readonly possible:
     | { readonly can: true }
     | { readonly can: false; readonly reason: string; readonly remedy?: string };
@@ -47,20 +47,20 @@ export type FloorPreview =
   | { readonly can: false; readonly reason: string; readonly remedy?: string };
 
 export interface ReleaseOptions {
-  /** Replace instead of delete: the operator's record, so that the queue cannot rush in. */
+  /** Replaces the record with the operator's instead of deleting it, to keep waiters blocked. */
   readonly hold?: { readonly owner: OwnerToken; readonly ttlMs: number };
-  /** Also end the owner's lease or session; separate, not atomic, own guard. */
+  /** Also ends the owner's lease or session, in a separate step with its own guard. */
   readonly endSession?: boolean;
   /**
-   * Key of a number that the resource reads: the smallest token that it may accept. Raised in the
-   * same step above the token of the released grant, never lowered.
+   * The key that stores the smallest token the resource may accept. It is atomically raised above
+   * the released grant's token, and never lowered.
    */
   readonly fenceFloor?: Text;
   /** Deadline for the write. After it the outcome is decided by a read, or unknown. */
   readonly timeoutMs: number;
 }
 
-/** What a preview depends on. */
+/** The options that affect a preview. */
 export type PreviewOptions = Pick<ReleaseOptions, 'hold' | 'endSession' | 'fenceFloor'>;
 
 /**
@@ -80,40 +80,43 @@ export type Preflight = {
     }
 );
 
-/** What became of a session that was to be ended after a release. */
+/** The result of ending a session after a release. */
 export interface EndedSession {
-  /** Its end tells the owner; while it lives the owner has not been told. */
+  /** The owner is notified only if its session ended. */
   readonly ended: Known<boolean>;
-  /** What was done and what fell with it, for people. */
+  /** Describes the action and any other records that it removed. */
   readonly text: string;
 }
 
-/** What one attempt to delete did. `fenceRaisedTo` is set when a counter or floor was raised, whatever else happened. */
+/**
+ * The result of one delete attempt. `fenceRaisedTo` is set if a counter or floor was raised,
+ * regardless of the outcome.
+ */
 export type ReleaseResult = {
-  /** The server's exact answer, escaped. */
+  /** The server's exact reply, escaped. */
   readonly reply: string;
   readonly fenceRaisedTo: FencingToken | undefined;
-  /** With `endSession`, once the record was released: what became of the owner's session. */
+  /** Set with `endSession`, once the record is released. */
   readonly session?: EndedSession;
 } & (
   | {
       readonly outcome: 'released';
       readonly woken: Known<number>;
-      /** Where others may take the server's place: how many of them had heard of it in time. */
+      /** How many replicas confirmed in time, if the server has any that could be promoted. */
       readonly replicas?: Known<{ readonly confirmed: number; readonly of: number }>;
     }
-  /** The record was no longer the grant seen. `now` describes what is there. Nothing was deleted. */
+  /** The grant changed, and nothing was deleted. `now` describes the current record. */
   | { readonly outcome: 'changed-hands'; readonly now: string }
   | { readonly outcome: 'already-gone' }
-  /** The reply was lost and a read could not settle it. */
+  /** The reply was lost, and a read could not determine the outcome. */
   | { readonly outcome: 'unknown'; readonly reason: string }
-  /** With `endSession`: a record created after our delete fell too. */
+  /** With `endSession`: a record created after the delete was also removed. */
   | { readonly outcome: 'foreign-removed'; readonly removed: readonly Text[] }
   /** The server refused before anything happened (permission, read-only replica). */
   | { readonly outcome: 'refused'; readonly reason: string; readonly remedy?: string }
 );
 
-/** With this begins the owner value of what an operator holds in a lock's place (`--hold`). */
+/** The prefix of the owner value that `--hold` writes. */
 export const operatorHoldPrefix = 'fencepost-hold:';
 
 export type ReleaseOutcome = ReleaseResult['outcome'] | 'taken-over-by' | 'came-back';

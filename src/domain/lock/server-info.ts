@@ -1,8 +1,8 @@
-/** What a target is and what this account may do on it. */
+/** Properties of a target and the capabilities of this account. */
 import type { Known } from '../known.ts';
 import type { ServerView } from './lock.ts';
 
-/** Whether something can be done here, with the reason and the permission or flag that would help. */
+/** Whether an operation is possible. If not, the reason and the required permission or flag. */
 export type Ability =
   | { readonly can: true }
   | { readonly can: false; readonly reason: string; readonly remedy?: string };
@@ -10,7 +10,7 @@ export type Ability =
 export interface Capabilities {
   /** Deleting locks with this account, on this server. */
   readonly release: Ability;
-  /** Replacing a record by the operator's own in one step. */
+  /** Atomically replacing a record with the operator's. */
   readonly hold: Ability;
   /** Ending the owner's whole session or lease. */
   readonly endSession: Ability;
@@ -18,7 +18,7 @@ export interface Capabilities {
   readonly history: Ability;
   /** Seeing client connections or sessions. */
   readonly clients: Ability;
-  /** Seeing waiters where the layout keeps them. */
+  /** Seeing waiters, if the convention stores them. */
   readonly waiters: Ability;
 }
 
@@ -29,11 +29,11 @@ export interface ServerInfo {
   readonly topology: Known<string>;
   /** Run id, etcd cluster id or ZooKeeper ensemble fingerprint: proves which cluster this is. */
   readonly clusterId: Known<string>;
-  /** The server that answers for writes, and its role. */
+  /** The server that handles writes, and its role. */
   readonly server: ServerView;
   /** Whether writes go to the writable side (primary, quorum with a leader). */
   readonly writable: Ability;
-  /** A leader is present and no failover is under way. `can: false` names what was seen. */
+  /** A leader is present and no failover is in progress. `can: false` gives the reason. */
   readonly healthy: Known<Ability>;
   /** Server wall clock minus ours. For display only: no decision uses it. */
   readonly clockOffsetMs: Known<number>;

@@ -196,12 +196,12 @@ export function trialId({ fault, point, timing, pair }: TrialSpec): string {
   return `${fault}:${point.id}${timing === 'after' ? ':after' : ''}${pair === undefined ? '' : `+${pair.id}`}`;
 }
 
-/** Where a fault is injected, for people. */
+/** Describes where a fault is injected. */
 export function placeText({ point, timing }: Pick<TrialSpec, 'point' | 'timing'>): string {
   return timing === undefined ? pointText(point) : `${timing} ${pointText(point)}`;
 }
 
-/** The request of a point, for people. */
+/** Describes the request of a point. */
 export function pointText({ request, occurrence, lockEffect }: PausePoint): string {
   const text = lockEffect === undefined ? request : `${lockEffect} (${request})`;
   return occurrence > 1 ? `#${occurrence} ${text}` : text;

@@ -1,10 +1,10 @@
-/** The result of `fencepost check`: histories of any program, judged offline. Plain JSON data. */
+/** The result of `fencepost check`, which checks histories offline. Plain JSON data. */
 import type { CheckResult, Verdict } from './verdict.ts';
 
 export interface JudgedResult extends CheckResult {
-  /** The witness's events as lines for people. */
+  /** The witness events as readable lines. */
   readonly witnessLines: readonly string[];
-  /** The invariant was asked for by name: not to be exercised is then no pass. */
+  /** The invariant was requested by name, so it must be exercised to pass. */
   readonly named: boolean;
 }
 
@@ -14,9 +14,9 @@ export interface JudgedHistory {
   readonly files?: readonly string[];
   readonly events: number;
   readonly locks: number;
-  /** What was filled in or assumed while reading. */
+  /** Defaults and assumptions applied while reading. */
   readonly notes: readonly string[];
   readonly results: readonly JudgedResult[];
-  /** Of the whole history; `not-exercised` where nothing was put to the test. */
+  /** The verdict of the whole history; `not-exercised` if no invariant was exercised. */
   readonly verdict: Verdict;
 }

@@ -7,9 +7,12 @@ import type { Evidence } from '../lock/evidence.ts';
 import type { FencingToken } from '../lock/fence.ts';
 import type { InvariantSpec } from './scenario.ts';
 
-// What an event leaves out may be there as undefined: a row of a table has every field of its kind.
+// Omitted fields may be present as undefined: a table row has every field of its event kind.
 
-/** ok: took effect between invoke and complete. fail: surely no effect. unknown: maybe, once, at any later time. */
+/**
+ * ok: took effect between invoke and complete. fail: definitely had no effect. unknown: may take
+ * effect once, at any later time.
+ */
 export type Outcome = 'ok' | 'fail' | 'unknown';
 
 export type Action =
@@ -27,16 +30,16 @@ export interface HistoryHeader {
   readonly seed?: string;
   /** Names the clock of `atNs`. Events that name another clock are never subtracted from it. */
   readonly clock: string;
-  /** Wall-clock time of `atNs` 0, RFC 3339: joins the history with what others saw. */
+  /** Wall-clock time of `atNs` 0, RFC 3339. Aligns the history with other sources. */
   readonly startedAt?: string;
   /** How the protected resource compares fences. */
   readonly accept?: 'greater' | 'greater-or-equal' | 'any';
-  /** What must hold, as its author declared it; `check` judges these unless told otherwise. */
+  /** The declared invariants, which `check` uses by default. */
   readonly invariants?: readonly InvariantSpec[];
 }
 
 interface EventBase {
-  /** Dense from 0, given by the recorder: the order of observation. */
+  /** The order of observation: consecutive from 0, assigned by the recorder. */
   readonly seq: number;
   /** Monotonic nanoseconds since the run began, on `clock`. */
   readonly atNs: bigint;
@@ -47,7 +50,7 @@ interface EventBase {
   readonly source: EventSource;
 }
 
-/** A worker begins an operation; stamped before the request leaves. */
+/** A worker starts an operation. The timestamp is taken before the request is sent. */
 export interface InvokeEvent extends EventBase {
   readonly kind: 'invoke';
   /** Unique id of this operation in the history. */
@@ -61,25 +64,25 @@ export interface InvokeEvent extends EventBase {
   readonly resource?: string | undefined;
   /** Business step of a write, effect or checkpoint: `close-order`, `pay-order`, `release-stock` … */
   readonly business?: string | undefined;
-  /** What it is done to: the order, the item, the task. One fenced row of the resource. */
+  /** The affected order, item or task: one fenced row of the resource. */
   readonly subject?: string | undefined;
   /** Idempotency key of a business effect. */
   readonly effectId?: string | undefined;
   readonly requestId?: string | undefined;
   readonly queuedMs?: number | undefined;
-  /** Asked lease in milliseconds, on acquire and renew. */
+  /** Requested lease in milliseconds, on acquire and renew. */
   readonly leaseMs?: number | undefined;
-  /** How long an acquire was meant to wait while the lock is busy; 0: it tries once. */
+  /** How long an acquire may wait for a busy lock. 0 means one attempt. */
   readonly waitMs?: number | undefined;
-  /** `shared` on acquire, renew and release of a read lock; left out, it is exclusive. */
+  /** `shared` on acquire, renew and release of a read lock. The default is exclusive. */
   readonly mode?: 'exclusive' | 'shared' | undefined;
-  /** On an acquire of a semaphore: how many permits may be out at once. */
+  /** On a semaphore acquire: the maximum number of permits held at once. */
   readonly limit?: number | undefined;
-  /** On an acquire of a semaphore: how many of them it takes; 1 when left out. */
+  /** On a semaphore acquire: the number of permits taken. The default is 1. */
   readonly permits?: number | undefined;
 }
 
-/** The operation's reply was parsed (ok, fail), or given up (unknown). */
+/** The operation's reply was parsed (ok, fail), or the worker stopped waiting (unknown). */
 export interface CompleteEvent extends EventBase {
   readonly kind: 'complete';
   readonly op: string;
@@ -87,19 +90,19 @@ export interface CompleteEvent extends EventBase {
   readonly code?: string | undefined;
   readonly fence?: FencingToken | undefined;
   /**
-   * Resource writes: whether the write counted. `false` says that the resource itself refused it
-   * (outcome fail), or that it repeated an effect which had counted before (outcome ok, code
-   * `duplicate`). Left out where the request never reached the resource.
+   * Whether a resource write was applied. `false` means that the resource rejected it (outcome
+   * fail), or that it repeated an earlier effect (outcome ok, code `duplicate`). Omitted if the
+   * request never reached the resource.
    */
   readonly accepted?: boolean | undefined;
   readonly grantedTtlMs?: number | undefined;
   /** The holder's own deadline on this clock, from the start of the acquire. */
   readonly validUntilNs?: bigint | undefined;
-  /** Reentrant locks: how often the owner holds it after this operation, as the service said. */
+  /** Reentrant locks: the hold count that the service reported after this operation. */
   readonly holdCount?: number | undefined;
-  /** On a granted acquire: how long it waited before the request that got it; the rest was the way. */
+  /** On a granted acquire: the wait before the successful request. The remainder is latency. */
   readonly queuedMs?: number | undefined;
-  /** On a granted acquire: what was left of the lease when the reply came. */
+  /** On a granted acquire: the remaining lease when the reply arrived. */
   readonly ttlMs?: number | undefined;
   /** Order given by the resource to accepted writes; compared only within one `subject`. */
   readonly version?: bigint | undefined;
@@ -115,10 +118,10 @@ export interface FaultEvent extends EventBase {
   readonly evidence: readonly Evidence[];
 }
 
-/** What the last event of a history is called whose run was cut short: it begins, and never ends. */
+/** The fault in the last event of an interrupted run. It has a begin and no end. */
 export const cutShortFault = 'run-cut-short';
 
-/** A worker was told, without asking, that it no longer has the lock (lost session, watch, watchdog). */
+/** A worker was notified that it lost the lock (lost session, watch, watchdog). */
 export interface NoticeEvent extends EventBase {
   readonly kind: 'notice';
   readonly notice: 'lost';
@@ -130,14 +133,15 @@ export interface NoticeEvent extends EventBase {
 }
 
 /**
- * A fact read at the service or resource by somebody who is not the worker.
- * - `grant`: the service's own record of a grant, with owner and fence (`order` is its place in the service's order)
- * - `lock-state`: who held it (or `absent: true`) when read
+ * A fact read from the service or resource by an observer other than the worker.
+ * - `grant`: the service's record of a grant, with its owner, fence and position (`order`)
+ * - `lock-state`: the holder when read, or `absent: true`
  * - `expiry`, `removal`: the record ended; `cause` says how that is known
  * - `effect-row`: the resource's ledger shows this effect
- * - `read-to-end`: this witness's list (grants, or the ledger when `resource` is set) was read to its
- *   end, after the rows it gave: what it did not show had not happened. Written after quiescence, it
- *   is what lets the judge call an effect that nobody saw "did not happen".
+ * - `read-to-end`: this witness's list (grants, or the ledger if `resource` is set) is complete
+ *
+ * `read-to-end` follows the rows of its list. Written after quiescence, it lets the checker
+ * conclude that an unobserved effect did not happen.
  */
 export interface ObservationEvent extends EventBase {
   readonly kind: 'observation';
@@ -146,20 +150,22 @@ export interface ObservationEvent extends EventBase {
   readonly owner?: string | undefined;
   readonly fence?: FencingToken | undefined;
   readonly absent?: boolean | undefined;
-  /** Left on the server when read, in ms. */
+  /** The TTL on the server when read, in ms. */
   readonly ttlMs?: number | undefined;
   /** removal/expiry: `released`, `expired`, `force-released`, `removed-early`, `session-ended`, `unknown`. effect-row: why it was refused. */
   readonly cause?: string | undefined;
   /** Position in the service's or resource's own order (revision, zxid, stream index, row version). */
   readonly order?: bigint | undefined;
-  /** Which of the service's histories `order` belongs to (replication id); orders compare within one. */
+  /**
+   * The service history that `order` belongs to (replication ID). Orders compare only within it.
+   */
   readonly epoch?: string | undefined;
   readonly business?: string | undefined;
   readonly subject?: string | undefined;
   readonly effectId?: string | undefined;
   readonly accepted?: boolean | undefined;
   readonly resource?: string | undefined;
-  /** Who says so: `acquire stream`, `etcd revisions`, `ledger` … */
+  /** The source: `acquire stream`, `etcd revisions`, `ledger` … */
   readonly witness: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A history as a picture: lanes, holds, marks and what joins them, in milliseconds since its first
- * event. The judge's side draws it up, reports render it; neither knows of the other.
+ * A timeline of a history: lanes, holds, marks and links, in milliseconds since its first event. It
+ * decouples the checker, which builds it, from the reports, which render it.
  */
 
 export interface PictureLane {
@@ -10,8 +10,8 @@ export interface PictureLane {
 
 /**
  * - `asked`: an acquire waits for its reply
- * - `held`: the holder may trust its grant: until release, loss told, or its own deadline
- * - `believed`: past the deadline, and nobody has told the holder
+ * - `held`: the holder may trust its grant, until release, a loss notice or its own deadline
+ * - `believed`: the deadline has passed, but the holder has not been notified
  * - `record`: the lock service showed this owner
  */
 export interface PictureBar {
@@ -19,7 +19,7 @@ export interface PictureBar {
   readonly kind: 'asked' | 'held' | 'believed' | 'record';
   readonly fromMs: number;
   readonly toMs: number;
-  /** Number of the grant among those of its lock, from 0: bars of one grant share a colour. */
+  /** The index of the grant within its lock, from 0. Bars of one grant share a color. */
   readonly grant: number;
   readonly text: string;
   readonly about: string;
@@ -74,6 +74,6 @@ export interface RunPicture {
   readonly links: readonly PictureLink[];
   readonly marks: readonly PictureMark[];
   readonly arrows: readonly PictureArrow[];
-  /** What is not drawn, and how many of it; empty when all is. */
+  /** Describes and counts the items that are not drawn. */
   readonly leftOut: readonly string[];
 }

@@ -1,14 +1,14 @@
 /**
- * The result of `fencepost run`: what reports render and what `run.json` keeps. Plain JSON data:
- * times in milliseconds since the execution began, 64-bit numbers as decimal strings.
+ * The result of `fencepost run`, as rendered by reports and stored in `run.json`. Times are in
+ * milliseconds since the execution began; 64-bit numbers are decimal strings.
  */
 import type { Verdict } from './verdict.ts';
 import type { Sharded } from './shard.ts';
 
 /**
- * - `passed`: every invariant as expected, every fault proven, every control red
- * - `failed`: an invariant came out against its expectation, and that is proven
- * - `inconclusive`: a fault is not proven, something was not exercised, evidence is missing
+ * - `passed`: every invariant as expected, every fault proven, every control failed as expected
+ * - `failed`: an invariant provably differed from its expected result
+ * - `inconclusive`: a fault is not proven, something was not exercised, or evidence is missing
  */
 export type RunOutcome = 'passed' | 'failed' | 'inconclusive' | 'interrupted' | 'unreachable';
 
@@ -50,7 +50,7 @@ export interface EvidenceReport {
 export interface StepReport {
   readonly id: string;
   readonly line: number;
-  /** As a person would say it: `A closes o-42`. */
+  /** A description, such as `A closes o-42`. */
   readonly text: string;
   /** `mismatch`: the reply was not the expected one. `failed`: it could not be carried out. */
   readonly status: 'done' | 'mismatch' | 'failed' | 'not-reached';
@@ -64,7 +64,7 @@ export interface FaultReport {
   readonly target: string;
   readonly beganAtMs: number;
   readonly endedAtMs?: number | undefined;
-  /** Begun and ended, and all its evidence holds. */
+  /** The fault began and ended, and all its evidence holds. */
   readonly proven: boolean;
   readonly evidence: readonly EvidenceReport[];
 }
@@ -72,16 +72,16 @@ export interface FaultReport {
 export interface InvariantReport {
   /** `mutual-exclusion:service`, or the bare name. */
   readonly invariant: string;
-  /** Its bound in words: `lease + 2s`; undefined where it has none. */
+  /** The time bound, if any, such as `lease + 2s`. */
   readonly bound?: string | undefined;
   readonly verdict: Verdict;
   readonly expected: Verdict;
-  /** Why something else than \`held\` is expected, as the scenario says. */
+  /** The scenario's reason for expecting a verdict other than `held`. */
   readonly because?: string | undefined;
   readonly reportOnly: boolean;
   readonly exercised: number;
   readonly note: string;
-  /** Fewest events that show the violation, by seq in history.jsonl, and as lines for people. */
+  /** The fewest events that show the violation, by seq in history.jsonl and as readable lines. */
   readonly witness: readonly number[];
   readonly witnessLines: readonly string[];
 }
@@ -93,7 +93,7 @@ export interface TimelineEntry {
   readonly tone: 'plain' | 'fault' | 'refused' | 'bad';
 }
 
-/** One execution of the script: the scenario as it is, or one of its controls. */
+/** One execution of the steps: the unmodified scenario, or one of its controls. */
 export interface ExecutionReport {
   /** `main`, or the control's mutation. */
   readonly arm: string;
@@ -104,18 +104,18 @@ export interface ExecutionReport {
   readonly faults: readonly FaultReport[];
   readonly invariants: readonly InvariantReport[];
   readonly timeline: readonly TimelineEntry[];
-  /** Why this execution proves less than it should; empty for a pass. */
+  /** Problems that weaken the result; empty for a pass. */
   readonly problems: readonly string[];
   /** The codes of `problems`. Absent in older reports. */
   readonly reasons?: readonly ReasonCode[] | undefined;
   /** Present if this execution is a retry. */
   readonly firstAttempt?: DiscardedAttempt | undefined;
-  /** Why it ended before its script did. What it saw by then is not judged: it has no invariants. */
+  /** Why the execution ended early. Its partial history is not checked, so it has no invariants. */
   readonly cutShort?: string | undefined;
   readonly schedulerLagMs: number;
-  /** By how much this machine's clock was set meanwhile; undefined: it ran on. */
+  /** The size of a local clock step during the execution, if any. */
   readonly clockStepMs?: number | undefined;
-  /** Operations that too few replicas confirmed in time; undefined where none need confirm. */
+  /** Operations that too few replicas confirmed in time. Undefined if none are required. */
   readonly shortfalls?: number | undefined;
 }
 
@@ -137,7 +137,7 @@ export interface CellReport {
   readonly target: string;
   /** From 1; above 1 with `--repeat`. */
   readonly round: number;
-  /** Where rounds vary it: a run with this seed plays this round again. */
+  /** The seed that replays this round, if rounds have different seeds. */
   readonly seed?: string | undefined;
   readonly outcome: RunOutcome;
   readonly problems: readonly string[];
@@ -147,7 +147,7 @@ export interface CellReport {
   readonly controls: readonly ControlReport[];
 }
 
-/** A scenario that cannot be had on a column: neither a pass nor a failure. */
+/** A scenario that does not apply to a column. It is neither a pass nor a failure. */
 export interface NotApplicable {
   readonly scenario: string;
   readonly title: string;
@@ -187,6 +187,6 @@ export interface RunReport extends Sharded<PlannedCell> {
   readonly undoFailed: boolean;
   readonly cells: readonly CellReport[];
   readonly notApplicable: readonly NotApplicable[];
-  /** Of a stored run; undefined until it is stored. */
+  /** Set once the run is saved. */
   readonly seal?: RunSeal | undefined;
 }

@@ -1,4 +1,4 @@
-/** A scenario after validation: what will be done, to whom, and what must hold. Plain data. */
+/** A validated scenario: its steps, workers and invariants. Plain data. */
 import type { TargetKind } from '../target.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -22,11 +22,11 @@ export type Step = { readonly id: string; readonly line: number } & (
   | {
       readonly kind: 'acquire';
       readonly worker: string;
-      /** Another lock than the scenario's. */
+      /** Overrides the scenario's lock. */
       readonly lock?: string;
       /** How long to wait for a busy lock; undefined tries once. */
       readonly wait?: Span;
-      /** The next steps do not wait for it; a `go` does. */
+      /** Runs in the background until a `go` step awaits it. */
       readonly later?: boolean;
       readonly park?: string;
       readonly expect?: StepExpectation;
@@ -34,7 +34,7 @@ export type Step = { readonly id: string; readonly line: number } & (
   | {
       readonly kind: 'renew' | 'release' | 'confirm';
       readonly worker: string;
-      /** `release` only: another lock than the scenario's. */
+      /** `release` only: overrides the scenario's lock. */
       readonly lock?: string;
       readonly park?: string;
       readonly expect?: StepExpectation;
@@ -48,19 +48,19 @@ export type Step = { readonly id: string; readonly line: number } & (
       /** Idempotency key of the effect; undefined: one per action and subject. */
       readonly operation?: string;
       readonly value?: string;
-      /** The worker refuses by itself when it knows that its lease is over. */
+      /** The worker refuses the action if it knows that its lease has ended. */
       readonly selfCheck?: boolean;
-      /** Goes to the resource without the lock: with no grant, whatever the worker has. */
+      /** Accesses the resource without a grant, even if the worker has one. */
       readonly bypass?: boolean;
-      /** Park point inside the operation; the step ends when the worker says `parked`. */
+      /** Park point inside the operation. The step ends when the worker reports `parked`. */
       readonly park?: string;
       readonly expect?: StepExpectation;
     }
-  /** Lets a parked worker continue; the step ends with the result of what was parked, or begun `later`. */
+  /** Resumes a parked worker. Ends with the result of the parked or `later` operation. */
   | { readonly kind: 'go'; readonly worker: string; readonly expect?: StepExpectation }
   | {
       readonly kind: 'wait';
-      /** As the service itself shows it: no record; held by `worker`; not held by `worker`. */
+      /** The state on the service: no record, held by `worker`, or not held by `worker`. */
       readonly until: 'absent' | 'held-by' | 'free-or-other';
       readonly worker?: string;
       readonly within: Span;
@@ -79,15 +79,15 @@ export type Step = { readonly id: string; readonly line: number } & (
   | { readonly kind: 'end-fault'; readonly fault: string; readonly worker?: string }
 );
 
-/** `before`: must hold for anything to be done at all; `during`: after each step; `after`: at the end. */
+/** `before`: a precondition of the run; `during`: after each step; `after`: at the end. */
 export type CustomCheckTime = 'before' | 'during' | 'after';
 
-/** An invariant of the user's own, asked from outside the history. */
+/** A custom invariant, checked independently of the history. */
 export type CustomCheck = { readonly when: readonly CustomCheckTime[] } & (
   | {
       readonly kind: 'sql';
       readonly query: string;
-      /** So many rows, or this as the first value of the first row. */
+      /** The expected row count, or the expected first value of the first row. */
       readonly rows?: number;
       readonly value?: string | null;
     }
@@ -95,7 +95,7 @@ export type CustomCheck = { readonly when: readonly CustomCheckTime[] } & (
       readonly kind: 'command';
       readonly run: readonly [string, ...string[]];
       readonly exit: number;
-      /** Where it runs: the folder of the scenario file. */
+      /** The working directory: the folder of the scenario file. */
       readonly folder: string;
     }
   | { readonly kind: 'http'; readonly url: string; readonly status: number }
@@ -107,7 +107,7 @@ export interface InvariantSpec {
   readonly level?: string;
   readonly within?: Span;
   readonly options: Readonly<Record<string, string | number | boolean>>;
-  /** How it is asked, if it is the user's own. */
+  /** The check of a custom invariant. */
   readonly probe?: CustomCheck;
 }
 
@@ -117,12 +117,12 @@ export interface ControlSpec {
   readonly expect: Readonly<Record<string, Verdict>>;
 }
 
-/** A user's own program that speaks the worker protocol. */
+/** A custom program that implements the worker protocol. */
 export interface WorkerProgram {
   readonly command: readonly [string, ...string[]];
-  /** Folder of the scenario file: the program runs there, so its relative paths start there. */
+  /** The working directory: the folder of the scenario file. */
   readonly folder: string;
-  /** The only targets that its client library speaks to. */
+  /** The targets that its client library supports. */
   readonly targets?: readonly TargetKind[] | undefined;
 }
 
@@ -135,19 +135,19 @@ export interface Scenario {
     readonly name: string;
     readonly leaseMs: number;
     readonly renewEveryMs: number | undefined;
-    /** After so many its timer stops, and the worker does not notice. */
+    /** The renewal timer silently stops after this many renewals. */
     readonly renewals?: number | undefined;
-    /** `resource`: each grant's token is drawn from the resource's database, not from the lock. */
+    /** `resource`: the resource's database issues each grant's token, instead of the lock. */
     readonly fence?: 'resource' | undefined;
   };
   readonly resource: {
     readonly kind: ResourceKind;
     readonly accept: AcceptRule;
-    /** The stock has a database of its own: no transaction spans it and the orders. */
+    /** The stock is in a separate database, so no transaction spans it and the orders. */
     readonly stockApart?: boolean | undefined;
   };
   readonly workers: readonly string[];
-  /** What every worker runs; undefined: the worker that comes with this program. */
+  /** The program of every worker. Undefined means the built-in worker. */
   readonly worker: WorkerProgram | undefined;
   readonly limits: { readonly runMs: number; readonly faultMs: number };
   readonly steps: readonly Step[];
@@ -155,6 +155,6 @@ export interface Scenario {
   readonly reportOnly: readonly InvariantSpec[];
   readonly controls: readonly ControlSpec[];
   readonly expect: Readonly<Record<string, Verdict>>;
-  /** Why an invariant is expected to come out as it does, by its name. */
+  /** The reason for each expected verdict, by invariant name. */
   readonly reasons: Readonly<Record<string, string>>;
 }

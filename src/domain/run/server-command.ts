@@ -1,7 +1,7 @@
-/** The user's own commands for the servers of a target, by what they do. */
+/** User-defined commands that control the servers of a target. */
 import type { Endpoint } from '../target.ts';
 
-/** `stop` ends a server in order and stands in where there is no `kill`. */
+/** `stop` is a graceful shutdown, and the fallback for a missing `kill`. */
 export type HookName = 'kill' | 'stop' | 'start' | 'promote';
 
 /** One server of a target; each command is run by `sh -c`. */
@@ -11,7 +11,7 @@ export interface HookedServer {
   readonly hooks: Readonly<Partial<Record<HookName, string | undefined>>>;
 }
 
-/** The command that does it to a server; undefined: the user gave none. */
+/** Returns the server's command for this hook, or undefined if none is configured. */
 export function commandFor({ hooks }: HookedServer, hook: HookName): string | undefined {
   return hooks[hook] ?? (hook === 'kill' ? hooks.stop : undefined);
 }

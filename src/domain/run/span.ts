@@ -42,7 +42,7 @@ export function spanMs(span: Span, leaseMs: number): number {
   return span.leaseFactor * leaseMs + span.addMs;
 }
 
-/** The span as a person would write it. */
+/** Formats a span in scenario syntax. */
 export function formatSpan(span: Span): string {
   const lease = span.leaseFactor === 1 ? 'lease' : `${span.leaseFactor}x lease`;
   const terms = [

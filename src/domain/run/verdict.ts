@@ -1,4 +1,4 @@
-/** Verdicts of invariants, and how they join. */
+/** Invariant verdicts, and how they combine. */
 
 export type Verdict = 'held' | 'violated' | 'not-exercised' | 'inconclusive';
 
@@ -19,7 +19,7 @@ export function joinVerdicts(verdicts: readonly Verdict[]): Verdict {
   );
 }
 
-/** What a checker returns. */
+/** The result of a checker. */
 export interface CheckResult {
   /** Invariant name, e.g. `mutual-exclusion:service`. */
   readonly invariant: string;
@@ -27,9 +27,9 @@ export interface CheckResult {
   readonly verdict: Verdict;
   /** Fewest events (by seq) that show the violation, in order. Empty unless violated. */
   readonly witness: readonly number[];
-  /** How often the history put the invariant to the test. */
+  /** How many times the history exercised the invariant. */
   readonly exercised: number;
-  /** One sentence for people. */
+  /** A one-sentence explanation. */
   readonly note: string;
   /** The client events show nothing wrong, and the history has no observations that could decide. */
   readonly needsServerEvidence?: boolean;

@@ -1,6 +1,6 @@
 /**
- * Steps through JSON text byte by byte and reads its strings and numbers. What is rare (escapes,
- * fractions, exponents) is cut out and left to JSON.parse; what is no JSON at all is refused.
+ * Reads JSON strings and numbers directly from bytes. Rare forms (escapes, fractions, exponents)
+ * are passed to JSON.parse. Invalid JSON is rejected.
  */
 import { Buffer, isUtf8 } from 'node:buffer';
 import { sameBytes, viewOf } from './same-bytes.ts';
@@ -9,7 +9,7 @@ import { emptyHash, hashByte, type TextIds } from '../model/text-ids.ts';
 const [newline, carriageReturn, space, tab] = [10, 13, 32, 9];
 const [quote, backslash, zero, nine, minus] = [34, 92, 48, 57, 45];
 
-/** Bytes that end or break the plain run of a string: quote, backslash, control, beyond ASCII. */
+/** String bytes that need special handling: quote, backslash, control and non-ASCII. */
 const special = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte < 32 || byte === quote || byte === backslash || byte > 126 ? 1 : 0,
 );
@@ -22,19 +22,19 @@ export class ByteCursor {
   bytes: Buffer = Buffer.alloc(0);
   #view: DataView = viewOf(this.bytes);
   at = 0;
-  /** Of the string just read: where it lies between its quotes. */
+  /** The bounds of the last string read, without its quotes. */
   from = 0;
   to = 0;
-  /** The string just read is written as it is: no escape, and nothing beyond ASCII. */
+  /** The last string read is ASCII and has no escapes. */
   plain = true;
   #escaped = false;
   #hash = 0;
-  /** Of the digits just read: how many, those before the last nine, and the last nine. */
+  /** The last digits read: their count, the value before the last nine, and the last nine. */
   digits = 0;
   head = 0;
   tail = 0;
 
-  /** Goes to a place in these bytes. */
+  /** Sets the buffer and position. */
   goTo(bytes: Buffer, at: number): void {
     if (bytes !== this.bytes) {
       this.bytes = bytes;
@@ -43,7 +43,7 @@ export class ByteCursor {
     this.at = at;
   }
 
-  /** Steps over blanks and this byte; false at any other, with only the blanks stepped over. */
+  /** Skips blanks, then consumes `wanted`. Returns false if another byte follows. */
   take(wanted: number): boolean {
     if (this.bytes[this.at] !== wanted) {
       this.skipBlanks();
@@ -63,7 +63,7 @@ export class ByteCursor {
     return this.take(newline);
   }
 
-  /** Steps over exactly these bytes, `length` of them. */
+  /** Consumes `length` bytes if they equal `wanted`. */
   takeAll(wanted: DataView, length: number): boolean {
     if (this.at + length > this.bytes.length) return false;
     if (!sameBytes(wanted, 0, this.#view, this.at, length)) return false;
@@ -71,7 +71,7 @@ export class ByteCursor {
     return true;
   }
 
-  /** Steps over a string if it is the text of this id, which was read from a plain one. */
+  /** Consumes a string if it equals the text of `id`, which must come from a plain string. */
   takeText(texts: TextIds, id: number): boolean {
     const from = this.at + 1;
     const to = from + texts.bytesOf(id);
@@ -83,7 +83,7 @@ export class ByteCursor {
     return true;
   }
 
-  /** Steps over a string, quotes included. */
+  /** Consumes a string, including its quotes. */
   string(): boolean {
     const { bytes } = this;
     let at = this.at;
@@ -114,7 +114,7 @@ export class ByteCursor {
     return true;
   }
 
-  /** The id of the string just read, or 0 for one that is longer than `longest` or no JSON. */
+  /** Returns the ID of the last string, or 0 if it is invalid or longer than `longest`. */
   idIn(texts: TextIds, longest: number): number {
     const { from, to } = this;
     if (this.plain) {
@@ -127,12 +127,12 @@ export class ByteCursor {
     return typeof text !== 'string' || text.length > longest ? 0 : texts.idOf(text);
   }
 
-  /** The string just read as it stands in the text; only for comparing with plain ones. */
+  /** Returns the last string without decoding it. Use only to compare with plain strings. */
   raw(): string {
     return this.bytes.toString('latin1', this.from, this.to);
   }
 
-  /** Steps over up to 20 digits. */
+  /** Consumes up to 20 digits. */
   wholeDigits(): boolean {
     const { bytes, at: from } = this;
     let end = from;
@@ -150,7 +150,7 @@ export class ByteCursor {
     return end - from === 9 ? this.#moreDigits(from) : end > from;
   }
 
-  /** The same for a number that has nine digits or more. */
+  /** Continues `wholeDigits` for nine or more digits. */
   #moreDigits(from: number): boolean {
     const { bytes } = this;
     let end = from + 9;
@@ -168,7 +168,7 @@ export class ByteCursor {
     return true;
   }
 
-  /** As if the digits of this whole number had been read. */
+  /** Sets the digit state as if this integer had been read. */
   split(value: number): void {
     this.head = Math.floor(value / 1e9);
     this.tail = value % 1e9;
@@ -181,11 +181,11 @@ export class ByteCursor {
     return true;
   }
 
-  /** Steps over a number; NaN where there is none. */
+  /** Consumes a number. Returns NaN if there is none. */
   number(): number {
     const from = this.at;
     const leading = this.bytes[from] ?? 0;
-    // Up to 15 digits are exact; a number of several digits begins with none that is 0.
+    // Up to 15 digits are exact. JSON does not allow leading zeros.
     if (leading !== minus && this.wholeDigits() && this.digits <= 15) {
       const plain = leading !== zero || this.digits === 1;
       if (plain && numberBytes[this.bytes[this.at] ?? 0] === 0) return this.head * 1e9 + this.tail;
@@ -198,7 +198,7 @@ export class ByteCursor {
   }
 }
 
-/** Undefined where it is no JSON: the whole line is parsed again, for the error. */
+/** Returns undefined for invalid JSON. The whole line is then reparsed to report the error. */
 function parsed(json: string): unknown {
   try {
     return JSON.parse(json);

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A run's folder stands for the history in it; `-` is stdin. */
+/** A run folder resolves to the history in it. `-` is stdin. */
 export function historyIn(path: string): string {
   const inside = join(path, 'history.jsonl');
   return path !== '-' && existsSync(inside) ? inside : path;

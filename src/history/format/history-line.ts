@@ -6,11 +6,11 @@ export interface Line {
   readonly file: string;
   /** 1-based. */
   readonly number: number;
-  /** The last line, and no line break after it. */
+  /** True for a last line without a line break. */
   readonly unfinished: boolean;
 }
 
-/** Throws at the place where `field` stands in the line, or at the line's begin. */
+/** Throws an error at the position of `field`, or else at the start of the line. */
 export function failAt(
   line: Line,
   field: string,

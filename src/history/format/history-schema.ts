@@ -1,11 +1,11 @@
 /**
- * History format v1 as zod sees a line: the header first, then one event a line. 64-bit numbers are
- * decimal strings (safe integers are accepted from other programs). `fencepost check --schema`
- * prints the JSON Schema that follows from this.
+ * Zod schemas of history format v1: a header, then one event per line. 64-bit numbers are decimal
+ * strings; safe integers are also accepted. `fencepost check --schema` prints the derived JSON
+ * Schema.
  */
 import { z } from 'zod';
 
-/** Within 64 bits, signed or not: revisions, zxids, tokens, nanoseconds. */
+/** A signed or unsigned 64-bit integer: revisions, zxids, tokens, nanoseconds. */
 const bigDecimal = z
   .union([z.string().regex(/^-?\d{1,20}$/, 'must be a whole number as a decimal string'), z.int()])
   .transform((value) => BigInt(value));

@@ -1,6 +1,6 @@
 /**
- * Lines of a history look alike: what stood between two values stands there again, keys, punctuation and
- * the few words that a field may have. Compared as a whole, that needs no look at each key.
+ * Caches line shapes. The bytes between values (keys, punctuation and enum words) repeat from line
+ * to line, so comparing them as a block avoids parsing each key.
  */
 import { Buffer } from 'node:buffer';
 import type { ByteCursor } from './byte-cursor.ts';
@@ -13,24 +13,24 @@ import { viewOf } from './same-bytes.ts';
 interface Step {
   readonly bytes: DataView;
   readonly length: number;
-  /** Whose value comes next; `lineEnd` for none. */
+  /** The field of the next value, or `lineEnd`. */
   readonly field: number;
-  /** At the end: the form of the row. It tells the words, which are among the bytes of the steps. */
+  /** In the last step: the row's form, which includes the enum words that the steps matched. */
   readonly form: number;
   readonly next: Step[];
 }
 
 const lineEnd = -1;
-/** After how many different ones a value is left to the slow way: looking for one would take as long. */
+/** The maximum branches per step. Searching more would take as long as the slow path. */
 const maxFollowers = 24;
 
 export class LineShapes {
   readonly #table: EventTable;
   readonly #cursor: ByteCursor;
   readonly #values: ValueReader;
-  /** With which lines begin. */
+  /** The steps that start a line. */
   readonly #first: Step[] = [];
-  /** Of the line that is being read otherwise: its fields, and where their values begin and end. */
+  /** The field, start and end of each value in the line being read key by key. */
   readonly #seen = new Int32Array(3 * fieldNames.length);
   #seenLength = 0;
 
@@ -40,7 +40,7 @@ export class LineShapes {
     this.#values = values;
   }
 
-  /** Adds the line that begins here, if it is like one that was learnt. Otherwise its begin may be set. */
+  /** Adds the line at the cursor if its shape is known. On failure, the row may be partly set. */
   read(): boolean {
     let step = this.#follow(this.#first);
     while (step !== undefined) {
@@ -59,12 +59,12 @@ export class LineShapes {
     return undefined;
   }
 
-  /** Forgets what was noted of a line. */
+  /** Clears the recorded fields. */
   begin(): void {
     this.#seenLength = 0;
   }
 
-  /** Notes a field of the line; its value ends where the cursor is. */
+  /** Records a field whose value ends at the cursor. */
   note(field: number, from: number): void {
     const at = this.#seenLength;
     this.#seen[at] = field;
@@ -73,7 +73,7 @@ export class LineShapes {
     this.#seenLength += 3;
   }
 
-  /** Learns the noted line, whose row has this form, and which ends where the cursor is. */
+  /** Learns the shape of the recorded line, which has this form and ends at the cursor. */
   learn(from: number, form: number): void {
     let steps = this.#first;
     let begin = from;
@@ -86,7 +86,7 @@ export class LineShapes {
     this.#learn(steps, [begin, this.#cursor.at], lineEnd, form);
   }
 
-  /** The steps after the one with these bytes. */
+  /** Finds or adds the step with these bytes, and returns its successors. */
   #learn(
     steps: Step[],
     [from, to]: readonly [number, number],

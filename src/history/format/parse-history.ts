@@ -1,6 +1,6 @@
 /**
- * Reads a history from JSON Lines. Anything that is not a complete, well-formed history is an error
- * with its place: a history that was cut off must never pass for one that ended.
+ * Parses a history from JSON Lines. Incomplete or malformed input is an error with a position, so
+ * that a truncated history is never mistaken for a complete one.
  */
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual, TextDecoder } from 'node:util';
@@ -17,7 +17,7 @@ export interface ParsedHistory {
   readonly header: HistoryHeader;
   /** In the order of `seq`. */
   readonly table: EventTable;
-  /** What was filled in for a history of another program, for people. */
+  /** Describes the defaults applied to a history from another program. */
   readonly notes: readonly string[];
   /** The subset of `notes` about ignored or converted input. */
   readonly inputNotes?: readonly string[];
@@ -38,7 +38,7 @@ export function parseHistory(content: string, file: string): ParsedHistory {
 const newline = 10;
 const longestLineMib = 16;
 
-/** Parses a history piece by piece, so that its text is never in memory as a whole. */
+/** Parses a history in chunks, so that the whole text is never in memory. */
 export class HistoryParser {
   readonly #file: string;
   readonly #table = new EventTable();
@@ -48,7 +48,7 @@ export class HistoryParser {
   readonly #partStarts = new Set<number>();
   #header: HistoryHeader | undefined;
   #lines = 0;
-  /** Begin of a line whose end has not come yet. */
+  /** The start of an incomplete line. */
   #rest: Buffer[] = [];
   #restBytes = 0;
   #unnumbered: Line | undefined;
@@ -60,8 +60,8 @@ export class HistoryParser {
   }
 
   /**
-   * Takes the next bytes of the text; they may end within a line, or within a character.
-   * @throws {InputFileError} as `parseHistory`
+   * Adds the next chunk, which may end within a line or a character.
+   * @throws {InputFileError} see `parseHistory`
    */
   add(piece: Buffer): void {
     const last = piece.lastIndexOf(newline);
@@ -118,7 +118,7 @@ export class HistoryParser {
     return { header: this.#header, table, notes, inputNotes };
   }
 
-  /** Takes the line that begins there; returns where the next one does. */
+  /** Parses the line at `from` and returns the start of the next one. */
   #line(bytes: Buffer, from: number): number {
     const row = this.#table.length;
     const next = this.#header === undefined ? -1 : this.#reader.read(bytes, from);
@@ -157,7 +157,7 @@ export class HistoryParser {
     }
   }
 
-  /** Whether the row of the last line has a `seq`. */
+  /** Records whether the row has a `seq`. */
   #noteNumber(row: number): void {
     if (this.#table.has(fields.seq, row)) this.#numbered = true;
     // A missing field has no column, so the text is not needed.

@@ -1,4 +1,4 @@
-/** Parses the history lines that the fast reader does not take, and reports precise errors. */
+/** Parses the history lines that the fast reader declines, and reports precise errors. */
 import type { z } from 'zod';
 import { amount } from '../../domain/amount.ts';
 import type { HistoryHeader } from '../../domain/run/event.ts';

@@ -6,10 +6,12 @@ import { HistoryParser, type ParsedHistory } from './parse-history.ts';
 import { Interrupted, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
 
 /**
- * Reads piece by piece: a history of a million operations is longer than a string may be.
- * @param file `-` is stdin @param name of the file in messages
- * @throws {UsageError} `unreadable-history` @throws {InputFileError} a malformed history
- * @throws {Interrupted} the signal came before the end
+ * Reads in chunks, because a million operations exceed the maximum string length.
+ * @param file `-` is stdin
+ * @param name the name to use in messages
+ * @throws {UsageError} `unreadable-history`
+ * @throws {InputFileError} the history is malformed
+ * @throws {Interrupted} the signal was aborted
  */
 export async function readHistory(
   file: string,

@@ -1,7 +1,7 @@
 /**
- * Reads the lines of a history into an event table straight from their bytes: JSON.parse alone would
- * take several times as long, and leave a gigabyte of objects. Takes a line only if the schema accepts
- * it, with the same values; every other one is left to the schema, which knows the precise error.
+ * Reads history lines into an event table directly from bytes. JSON.parse would take several times
+ * as long and allocate a gigabyte of objects. A line is accepted only if the schema would accept it
+ * with the same values. Other lines go to the schema, which reports precise errors.
  */
 import { Buffer } from 'node:buffer';
 import { ByteCursor } from './byte-cursor.ts';
@@ -21,9 +21,9 @@ import { viewOf } from './same-bytes.ts';
 
 const [comma, colon, open, close] = [44, 58, 123, 125];
 
-/** With the colon, as nearly all writers write them. */
+/** Includes the colon, since almost all writers put no space before it. */
 const quotedKeys = fieldNames.map((name) => viewOf(Buffer.from(`"${name}":`)));
-/** By the first byte of their names. */
+/** Fields indexed by the first byte of their name. */
 const fieldsByLetter = Array.from({ length: 256 }, (_, byte) =>
   fieldNames.flatMap((name, field) => (name.charCodeAt(0) === byte ? [field] : [])),
 );
@@ -32,7 +32,6 @@ const kindShapes = new Map<number, { readonly required: FieldBits; readonly allo
   words.kind.map((kind) => [wordIds[kind], shapes[kind]]),
 );
 
-/** Reads lines from bytes, one after the other. */
 export class LineReader {
   readonly #table: EventTable;
   readonly #cursor = new ByteCursor();
@@ -46,8 +45,8 @@ export class LineReader {
   }
 
   /**
-   * Adds the line that begins at `from` to the table. Every line in `bytes` ends with a line break.
-   * Returns where the next one begins, or -1: the schema must decide, and nothing was added.
+   * Adds the line at `from` to the table. Every line in `bytes` must end with a line break. Returns
+   * the start of the next line, or -1 if nothing was added and the schema must parse it.
    */
   read(bytes: Buffer, from: number): number {
     const cursor = this.#cursor;
@@ -60,7 +59,7 @@ export class LineReader {
     return cursor.at;
   }
 
-  /** Reads a line that is like none before, key by key. The form of its row, or -1. */
+  /** Reads a line of a new shape, key by key. Returns the form of its row, or -1. */
   #line(): number {
     const cursor = this.#cursor;
     if (!cursor.take(open)) return -1;
@@ -71,7 +70,7 @@ export class LineReader {
       if (field < 0) return -1;
       const lowOne = lowBit(field);
       const highOne = highBit(field);
-      // Of two fields with one name the last counts: left to JSON.parse.
+      // Leave duplicate keys to the slow path.
       if (((low & lowOne) | (high & highOne)) !== 0) return -1;
       cursor.skipBlanks();
       const from = cursor.at;
@@ -85,7 +84,7 @@ export class LineReader {
     return this.#table.commitFields(low, high);
   }
 
-  /** The field whose key comes next, its colon stepped over; -1 for none that is known. */
+  /** Consumes the next key and its colon. Returns its field, or -1 if it is unknown. */
   #field(): number {
     const cursor = this.#cursor;
     cursor.skipBlanks();
@@ -98,7 +97,7 @@ export class LineReader {
     return key !== undefined && this.#cursor.takeAll(key, key.byteLength);
   }
 
-  /** With blanks before the colon, or none that is known. */
+  /** Handles an unknown key, or one with blanks before the colon. */
   #spaced(): number {
     if (!this.#cursor.string()) return -1;
     const field = fieldOfKey.get(this.#cursor.raw()) ?? -1;

@@ -1,6 +1,6 @@
 /**
- * Reads the values of a line's fields into the columns of an event table, straight from their bytes. Takes
- * one only if the schema accepts it, with the same value.
+ * Reads field values into the columns of an event table directly from bytes. A value is accepted
+ * only if the schema would accept it with the same result.
  */
 import { Buffer } from 'node:buffer';
 import type { ByteCursor } from './byte-cursor.ts';
@@ -11,11 +11,11 @@ import { idOfNumber } from '../model/text-ids.ts';
 
 const [quote, zero] = [34, 48];
 const longestText = 100_000;
-/** For how many processes guesses are kept; of two that share a place each spoils the other's. */
+/** The number of per-process guess slots. Processes that share one overwrite each other. */
 const writers = 256;
 const [yes, no] = [viewOf(Buffer.from('true')), viewOf(Buffer.from('false'))];
 
-/** By field: the first and the last id of its words. */
+/** The first and last enum word ID of each field. */
 const wordsOf = new Map<string, readonly (keyof typeof wordIds)[]>(Object.entries(words));
 const idsOfWords = fieldNames.map((name) => wordsOf.get(name)?.map((word) => wordIds[word]) ?? []);
 const firstWords = Int32Array.from(idsOfWords, (ids) => ids[0] ?? 1);
@@ -24,11 +24,11 @@ const lastWords = Int32Array.from(idsOfWords, (ids) => ids.at(-1) ?? 0);
 export class ValueReader {
   readonly #table: EventTable;
   readonly #cursor: ByteCursor;
-  /** By writer and field: the text that it wrote there last. It often does so again. */
+  /** The last text of each writer and field, which is likely to repeat. */
   readonly #guesses = new Int32Array(writers * fieldNames.length);
-  /** Where the guesses of the process begin whose line this is. */
+  /** The offset of the current process in `#guesses`. */
   #writer = 0;
-  /** Of the text just read. */
+  /** The ID of the last text read. */
   id = 0;
 
   constructor(table: EventTable, cursor: ByteCursor) {
@@ -36,7 +36,7 @@ export class ValueReader {
     this.#cursor = cursor;
   }
 
-  /** Steps over the value that begins here, and sets it; false for none that this field may have. */
+  /** Consumes and stores the value at the cursor. Returns false if it is invalid for the field. */
   read(field: number): boolean {
     switch (fieldTypes[field]) {
       case 'instant':
@@ -67,7 +67,7 @@ export class ValueReader {
     return this.#counted(field) || this.#text(field);
   }
 
-  /** An operation whose name is a number of up to nine digits; otherwise nothing is stepped over. */
+  /** Consumes an operation ID only if it is a number of up to nine digits. */
   #counted(field: number): boolean {
     const cursor = this.#cursor;
     const from = cursor.at;
@@ -106,7 +106,7 @@ export class ValueReader {
     return id !== 0 && (type === 'text' || this.#cursor.to > this.#cursor.from);
   }
 
-  /** Sets the id of the text that comes next, 0 for none that may be. */
+  /** Reads the next text into `id`, which is 0 if the text is invalid. */
   #readText(field: number): boolean {
     const { texts } = this.#table;
     const place = this.#writer + field;
@@ -118,7 +118,7 @@ export class ValueReader {
     return true;
   }
 
-  /** NaN where there is no number, or one below 0. */
+  /** Returns NaN for a missing or negative number. */
   #amount(field: number): number {
     const value = this.#cursor.number();
     this.#table.setNumber(field, value);
@@ -160,7 +160,7 @@ export class ValueReader {
     return true;
   }
 
-  /** Digits for the cursor, in a string or as a number; whether a minus is before them. */
+  /** Reads a quoted or bare integer. Returns whether it is negative, or undefined if invalid. */
   #wholeNumber(): boolean | undefined {
     const cursor = this.#cursor;
     if (!cursor.take(quote)) {

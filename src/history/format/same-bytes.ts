@@ -1,10 +1,10 @@
-/** Compares bytes four at a time: reading a history is mostly meeting the same texts again. */
+/** Compares bytes four at a time. Reading a history mostly compares repeated strings. */
 
 export function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, byteLength);
 }
 
-/** Whether `length` bytes are the same in both. The caller knows that they are there. */
+/** Whether `length` bytes are equal in both views. The caller checks the bounds. */
 export function sameBytes(
   known: DataView,
   knownFrom: number,
@@ -18,7 +18,7 @@ export function sameBytes(
     }
     return true;
   }
-  // The last four may have been examined in part.
+  // The last four bytes may overlap the previous comparison.
   const last = length - 4;
   for (let at = 0; at < last; at += 4) {
     if (known.getInt32(knownFrom + at, true) !== other.getInt32(otherFrom + at, true)) return false;

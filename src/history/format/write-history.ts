@@ -1,6 +1,6 @@
 /**
- * Writes a history as JSON Lines: the inverse of parse-history.ts. Fields come in the order of the
- * format's schema, so one history has one text, byte for byte.
+ * Writes a history as JSON Lines: the inverse of parse-history.ts. Fields are in schema order, so
+ * the output is deterministic.
  */
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { History, HistoryEvent, HistoryHeader } from '../../domain/run/event.ts';
@@ -15,12 +15,12 @@ const fieldOrder: Readonly<Record<LineKind, readonly string[]>> = {
   observation: Object.keys(lineSchemas.observation.shape),
 };
 
-/** The whole history, a line break after each line. */
+/** Serializes a history, with a line break after each line. */
 export function writeHistory(history: History): string {
   return [history.header, ...history.events].map(writeLine).join('');
 }
 
-/** One header or event as its line, line break included. */
+/** Serializes a header or event, including the line break. */
 export function writeLine(line: HistoryHeader | HistoryEvent): string {
   const values = new Map<string, unknown>(Object.entries(line));
   const fields = fieldOrder[line.kind]

@@ -1,6 +1,6 @@
 /**
- * What the judge takes for granted about a history, as a check of its own: where it does not hold,
- * verdicts that rest on it are inconclusive, never held and never violated.
+ * Checks the assumptions that the checkers make about a history. A verdict that depends on a broken
+ * assumption is inconclusive.
  */
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import { fields } from '../model/event-fields.ts';
@@ -23,7 +23,7 @@ interface Break {
   readonly reason: string;
 }
 
-/** Longest history in which instants are exact numbers: 2^53 ns, 104 days. */
+/** The longest history with exactly representable times: 2^53 ns, or 104 days. */
 const longestNs = 2 ** 53;
 
 /** Checks the assumptions one lock at a time. */
@@ -86,7 +86,7 @@ function tooLong({ lastNs }: EventTable): string | undefined {
     : undefined;
 }
 
-/** One operation at a time a worker; its renewals run beside them, one at a time as well. */
+/** A worker may run one operation and one renewal at a time. */
 function brokenConcurrency(operations: readonly Operation[]): string | undefined {
   const last = new Map<number, Operation>();
   const lastRenewal = new Map<number, Operation>();
@@ -95,7 +95,7 @@ function brokenConcurrency(operations: readonly Operation[]): string | undefined
     const worker = invoke.id(fields.worker);
     const lane = invoke.action === 'renew' ? lastRenewal : last;
     const before = lane.get(worker);
-    // After an unknown outcome the worker is free again: it gave up at the completion.
+    // A completion frees the worker, even if its outcome is unknown.
     if (before !== undefined && invoke.seq < (before.complete?.seq ?? Infinity)) {
       return `event ${invoke.seq}: worker ${invoke.worker} began an operation while "${before.invoke.op}" was open`;
     }
@@ -132,7 +132,7 @@ function brokenClocks(clocks: ReadonlySet<string>): string | undefined {
   return `its events are on several clocks (${[...clocks].sort().join(', ')}), which have no common time`;
 }
 
-/** Which of two permits a release gives back is known only while each has an owner of its own. */
+/** A release can be matched to its permit only if each permit has a distinct owner. */
 function sharedPermitOwner({ grants }: LockHistory): string | undefined {
   const last = new Map<string, Grant>();
   for (const grant of grants) {
@@ -148,8 +148,8 @@ function sharedPermitOwner({ grants }: LockHistory): string | undefined {
 }
 
 /**
- * After an unknown outcome a worker goes on under a new id, unless a confirm cleared it up. No
- * verdict rests on this (an unknown operation stays open for ever), but the run broke its rule.
+ * After an unknown outcome, a worker must use a new ID unless a confirm resolves it. No verdict
+ * depends on this, since an unknown operation stays open forever, but it is a protocol error.
  */
 function notRetired(operations: readonly Operation[]): Break | undefined {
   const uncertain = new Map<string, Operation>();

@@ -1,31 +1,31 @@
-/** Turns what a checker found on one lock into a result, so that all of them word it alike. */
+/** Converts a checker's findings on one lock to a result, in the same way for all checkers. */
 import type { InvariantSpec, Span } from '../../domain/run/scenario.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import type { HistoryIndex, LockHistory } from '../model/history.ts';
 
-/** What a checker found on one lock. The first of violation, doubt and idleness decides. */
+/** A checker's findings on one lock. The precedence is violation, doubt, then not exercised. */
 export interface Findings {
   readonly violation?: { readonly witness: readonly number[]; readonly note: string } | undefined;
-  /** Why the verdict depends on something nobody knows. */
+  /** Why the verdict is inconclusive. */
   readonly doubt?: string | undefined;
   /** The doubt comes from ordinary overlap or a lost reply; no client event suggests a violation. */
   readonly onlyUnobserved?: boolean;
-  /** How often the history put the invariant to the test; 0 is never a pass. */
+  /** How many times the history exercised the invariant; 0 is never a pass. */
   readonly exercised: number;
   /** Sentence for `held`. */
   readonly held: string;
   /** Sentence for `not-exercised`: what did not happen. */
   readonly idle: string;
-  /** Worth saying whatever the verdict. */
+  /** Appended to the note of any verdict. */
   readonly remarks?: readonly string[];
 }
 
-/** The name a result carries: `mutual-exclusion:service`, or the bare invariant. */
+/** Returns the name in results: `mutual-exclusion:service`, or the bare invariant. */
 export function invariantName(spec: Pick<InvariantSpec, 'name' | 'level'>): string {
   return spec.level === undefined ? spec.name : `${spec.name}:${spec.level}`;
 }
 
-/** One result for each lock of the history; one not-exercised result where it names none. */
+/** Returns one result per lock, or one `not-exercised` result if there are no locks. */
 export function perLock(
   history: HistoryIndex,
   spec: Pick<InvariantSpec, 'name' | 'level'>,
@@ -71,13 +71,13 @@ function conclude(found: Findings, lock: LockHistory): Omit<CheckResult, 'invari
   return { verdict: 'held', witness: [], exercised, note: say(found.held) };
 }
 
-/** `factor * lease + add` in ns; undefined when the factor needs a lease nobody knows. */
+/** Returns `factor * lease + add` in ns, or undefined if it depends on an unknown lease. */
 export function spanNs(span: Span, leaseMs: number | undefined): number | undefined {
   if (span.leaseFactor !== 0 && leaseMs === undefined) return undefined;
   return (span.leaseFactor * (leaseMs ?? 0) + span.addMs) * 1e6;
 }
 
-/** Nanoseconds as milliseconds for people: `2000 ms`, `0.05 ms`. */
+/** Formats nanoseconds as milliseconds: `2000 ms`, `0.05 ms`. */
 export function formatNs(ns: number): string {
   const ms = ns / 1e6;
   return `${Number.isInteger(ms) ? ms : Number(ms.toPrecision(3))} ms`;

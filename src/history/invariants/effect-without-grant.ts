@@ -1,4 +1,4 @@
-/** No work counts whose worker had no grant at the time: never requested, not yet granted, or released. */
+/** No work is accepted from a worker whose grant is missing, pending or already released. */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { Attempt, LockHistory, Operation } from '../model/history.ts';
@@ -28,7 +28,7 @@ function judge(lock: LockHistory): Findings {
   };
 }
 
-/** Not sure: the work may not have counted, or a grant may exist whose reply was lost. */
+/** False if the work may not have been applied, or a grant's reply may have been lost. */
 function isSure(lock: LockHistory, { fate, operation }: Attempt): boolean {
   if (fate !== 'counted' || operation.grant !== undefined) return fate === 'counted';
   const { worker } = operation.invoke;
@@ -36,20 +36,20 @@ function isSure(lock: LockHistory, { fate, operation }: Attempt): boolean {
     (one) =>
       one.outcome !== 'unknown' ||
       one.invoke.worker !== worker ||
-      // Granted or not: the work began before it.
+      // The work began before this acquire, so its outcome is irrelevant.
       one.startNs > operation.startNs ||
       surelyNotGranted(lock, one, lastSeq(operation)),
   );
 }
 
-/** The service's own list of grants was read to its end after the work, and has none of this owner. */
+/** Whether the service's complete list of grants, read after the work, lacks this owner. */
 function surelyNotGranted(
   { observations }: LockHistory,
   { invoke: { owner } }: Operation,
   workSeq: number,
 ): boolean {
   const service = observations.filter(({ resource }) => resource === undefined);
-  // A list with fences is the service's own; one without is what somebody happened to see.
+  // Only a list with fencing tokens comes from the service. Other lists may have missed grants.
   return (
     owner !== undefined &&
     service.some(({ fact, seq }) => fact === 'read-to-end' && seq > workSeq) &&

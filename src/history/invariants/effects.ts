@@ -1,6 +1,6 @@
 /**
- * Each effect at most once: by its idempotency key, an order closed once, stock released once. The
- * resource's ledger decides; replies alone convict (two counted ones) but never acquit.
+ * At-most-once invariants for idempotency keys, order closing and stock release. The resource's
+ * ledger decides. Two accepted replies can prove a violation, but replies never prove a pass.
  */
 import { fields } from '../model/event-fields.ts';
 import type { InvokeRow, ObservationRow } from '../model/event-rows.ts';
@@ -10,7 +10,7 @@ import { count, perLock, type Findings } from './conclude.ts';
 import type { Attempt, LockHistory } from '../model/history.ts';
 import { lastSeq } from './witness.ts';
 
-/** What is counted: by which field it is told apart, and of which kind of work if not of all. */
+/** The field that identifies a counted item, and an optional business step to filter by. */
 interface Counted {
   readonly noun: string;
   readonly field: number;
@@ -36,8 +36,8 @@ export const stockReleasedOnce = onceChecker('stock-released-once', 'no stock is
 });
 
 /**
- * Everything about one key, or the only attempt there was, if its reply came: nothing can be wrong with
- * that one, and in a large history nearly all are such.
+ * All events for one key, or just its attempt if there is only one and its outcome is known. Such
+ * an attempt cannot be a violation, and is by far the most common case.
  */
 type Subject = Attempt | Mentions;
 
@@ -122,7 +122,7 @@ function collect(lock: LockHistory, { field, business }: Counted): ReadonlyMap<n
   return subjects;
 }
 
-/** Two rows of one reading of the ledger; without a ledger, two counted replies. */
+/** Finds two rows in one ledger reading or, without a ledger, two accepted replies. */
 function countedTwice(subject: Mentions): readonly number[] | undefined {
   const rows = distinctRows(subject);
   if (rows.length > 1) return rows.map(({ seq }) => seq);
@@ -133,8 +133,8 @@ function countedTwice(subject: Mentions): readonly number[] | undefined {
 }
 
 /**
- * A ledger may be read several times: rows with one place in its order are one row. Rows without
- * an order can only be told apart within one reading, which `read-to-end` closes.
+ * Deduplicates rows across ledger readings by `order`. Rows without an order are distinct only
+ * within one reading, which ends at `read-to-end`.
  */
 function distinctRows({ rows, reads }: Mentions): readonly ObservationRow[] {
   const ordered = new Map<bigint, ObservationRow>();
@@ -154,7 +154,7 @@ function distinctRows({ rows, reads }: Mentions): readonly ObservationRow[] {
   );
 }
 
-/** Why the verdict is open: the ledger was not read afterwards, or does not settle an attempt. */
+/** Explains an inconclusive verdict: the ledger was not read afterward, or does not resolve it. */
 function unsettled(noun: string, key: string, subject: Mentions): string | undefined {
   const { attempts, rows } = subject;
   const lastReply = attempts.reduce(

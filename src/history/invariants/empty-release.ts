@@ -1,6 +1,6 @@
 /**
- * A release that matched nothing tells its worker that the lock was no longer its own. Each is reported
- * with its cause; and none may be taken for a failure of the work, which is then done a second time.
+ * A release that matches nothing shows that the worker had lost the lock. Each one is reported with
+ * its cause. The worker must not treat it as a failure of the work and repeat that work.
  */
 import type { ObservationRow } from '../model/event-rows.ts';
 import { tellsLoss } from '../model/build-grants.ts';
@@ -35,7 +35,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
   };
 }
 
-/** How the service says that each owner's hold ended. */
+/** Returns the service's observation of how each owner's hold ended. */
 function endsByOwner({ observations }: LockHistory): ReadonlyMap<string, ObservationRow> {
   const ends = new Map<string, ObservationRow>();
   for (const row of observations) {
@@ -46,7 +46,7 @@ function endsByOwner({ observations }: LockHistory): ReadonlyMap<string, Observa
   return ends;
 }
 
-/** The same effect, begun again by the worker whose release had matched nothing. */
+/** Finds an effect that a worker repeated after its release matched nothing. */
 function secondRun(lock: LockHistory, empty: readonly Operation[]): Findings['violation'] {
   const done = new Map<string, { readonly seq: number; readonly grant: Grant | undefined }>();
   const ended = new Map(
@@ -72,7 +72,7 @@ function secondRun(lock: LockHistory, empty: readonly Operation[]): Findings['vi
   return undefined;
 }
 
-/** Why the record was not there, as far as the service, the faults and the other grants tell. */
+/** Infers why the record was missing from the observations, faults and other grants. */
 function causeOf(
   history: HistoryIndex,
   lock: LockHistory,

@@ -1,7 +1,7 @@
 /**
- * Fairness: a waiter is overtaken at most `bound` times (0: first come, first served). Nobody outside
- * the service knows when a request joined the queue, so only those count as overtaking that were
- * requested `graceMs` after the waiter sent its request, and were granted before it.
+ * A waiter is overtaken at most `bound` times (0 means FIFO). Clients cannot see when a request
+ * joins the queue, so a grant overtakes a waiter only if it was requested more than `graceMs` later
+ * and granted earlier.
  */
 import { UsageError } from '../../domain/errors.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
@@ -59,9 +59,9 @@ function judge(history: HistoryIndex, lock: LockHistory, bound: number, graceNs:
 
 interface Wait {
   readonly operation: Operation;
-  /** From here on its request surely stood in the queue, unless something held it up. */
+  /** The time by which the request must have been queued, unless it was delayed. */
   readonly queuedNs: number;
-  /** Granted, refused, or given up. */
+  /** When the request was granted, refused or abandoned. */
   readonly untilNs: number;
 }
 
@@ -78,7 +78,7 @@ function waitsOf(history: HistoryIndex, lock: LockHistory, graceNs: number): rea
 
 /** For each wait, how many grants were requested after it was queued and given before it ended. */
 function overtakings(waits: readonly Wait[], grants: readonly Grant[]): readonly number[] {
-  // From the last wait to the first, grants requested later than it are all in the tree.
+  // Visit waits from last to first, so that the tree holds exactly the later requests.
   const order = waits.map((_, at) => at).sort((a, b) => queued(waits, b) - queued(waits, a));
   const byStart = [...grants].sort((a, b) => b.startNs - a.startNs);
   const given = new CountBelow(grants.map(({ grantedNs }) => grantedNs));
@@ -101,7 +101,7 @@ function queued(waits: readonly Wait[], at: number): number {
   return waits[at]?.queuedNs ?? 0;
 }
 
-/** The waiter and the fewest grants that are too many. */
+/** Returns the waiter and the fewest grants that exceed the bound. */
 function witnessOf(wait: Wait, grants: readonly Grant[], bound: number): readonly number[] {
   const passed = grants.filter(
     ({ startNs, grantedNs }) => startNs > wait.queuedNs && grantedNs < wait.untilNs,
@@ -123,7 +123,7 @@ function disturbance(history: HistoryIndex, { operation, untilNs }: Wait): strin
   return operation.outcome === 'unknown' ? 'its request may never have arrived' : undefined;
 }
 
-/** How many of the instants added so far lie below another, in O(log n): a Fenwick tree. */
+/** A Fenwick tree that counts the added instants below a given one in O(log n). */
 class CountBelow {
   readonly #sorted: Float64Array;
   readonly #tree: Uint32Array;
@@ -145,7 +145,7 @@ class CountBelow {
     return sum;
   }
 
-  /** How many of all instants lie below. */
+  /** Counts the instants below this one, whether added or not. */
   #rank(instant: number): number {
     let low = 0;
     let high = this.#sorted.length;

@@ -1,7 +1,7 @@
 /**
- * A refused try ("busy") needs somebody who may have held the lock meanwhile: a known grant, from
- * its acquire's invocation to its release's reply, an acquire whose reply was lost, or one that took
- * the lock and gave it back before it failed. A false refusal costs availability, not safety, so this is judged only when requested.
+ * A "busy" refusal requires a possible holder: a known grant (from acquire invocation to release
+ * reply), an acquire whose reply was lost, or a failed acquire that briefly held the lock. A false
+ * refusal affects availability, not safety, so this is checked only on request.
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -24,7 +24,7 @@ export function isBusy({ outcome, complete }: Operation): boolean {
   return outcome === 'fail' && busyCodes.has(complete?.code ?? 'busy');
 }
 
-/** Codes of an acquire that failed although its record was there until it was taken back. */
+/** Codes of a failed acquire that created a record and then removed it. */
 const takenBackCodes: ReadonlySet<string> = new Set(['too-few-replicas', 'place-given-up']);
 
 function wasTakenBack({ outcome, complete }: Operation): boolean {
@@ -45,7 +45,7 @@ function judge(lock: LockHistory): Findings {
       .map((one) => ({ from: one.startNs, to: one.replyNs, value: one })),
   );
   const meets = (holds: IntervalList<unknown>, one: Operation): boolean =>
-    // Closed intervals: to touch is to meet.
+    // The intervals are closed, so touching counts as overlap.
     holds.firstMeeting(one.startNs - 1, one.replyNs + 1) !== undefined;
   const alone = refusals.filter((one) => !meets(leased, one) && !meets(takenBack, one));
   const late = alone.filter((one) => meets(unended, one));
@@ -70,8 +70,8 @@ function judge(lock: LockHistory): Findings {
 }
 
 /**
- * From the acquire's invocation to the release's reply, but not before the grant before it was
- * surely held, and not after the next one was granted.
+ * Returns the interval from acquire invocation to release reply. It starts no earlier than the end
+ * of the previous definite hold, and ends no later than the next grant.
  */
 function possibleHold(lock: LockHistory, grant: Grant): Interval<Grant> {
   const released = grant.release?.outcome === 'ok' ? grant.release.replyNs : Infinity;
@@ -81,7 +81,7 @@ function possibleHold(lock: LockHistory, grant: Grant): Interval<Grant> {
   return { from, to: Math.max(from + 1, Math.min(released, next)), value: grant };
 }
 
-/** A lease counts at the latest from the reply that gave or renewed it. */
+/** A lease starts no later than the reply that granted or renewed it. */
 function leaseLimit(grant: Grant): number {
   if (grant.leaseMs === undefined) return Infinity;
   const given = grant.renewals.at(-1)?.replyNs ?? grant.grantedNs;
@@ -89,9 +89,9 @@ function leaseLimit(grant: Grant): number {
 }
 
 /**
- * Refusals that met no known grant lie in gaps between grants. One lost acquire, invoked before
- * any refusal of a gap was answered, explains that whole gap and no other; so with the gaps in
- * order of their first answer, the k-th needs k lost acquires begun by then.
+ * Refusals that overlap no known grant lie in gaps between grants. One lost acquire explains one
+ * whole gap if it was invoked before the gap's first refusal. With the gaps sorted by that reply,
+ * the k-th therefore requires k lost acquires invoked by then.
  */
 function unmatched(
   lock: LockHistory,

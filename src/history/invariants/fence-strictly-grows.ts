@@ -1,6 +1,6 @@
 /**
- * Fencing tokens grow strictly along the grants of a lock: in real time, along disjoint holds, and
- * in the service's own order where it reported one. A renewal keeps its token.
+ * Fencing tokens strictly increase across a lock's grants: in real time, across disjoint holds, and
+ * in the service's own order if it reports one. A renewal keeps its token.
  */
 import { fields } from '../model/event-fields.ts';
 import type { ObservationRow } from '../model/event-rows.ts';
@@ -21,7 +21,7 @@ export const fenceStrictlyGrows: Checker = {
 };
 
 function judge(lock: LockHistory): Findings {
-  // Shared holds have no order among each other: only exclusive ones are compared.
+  // Shared holds are unordered, so only exclusive ones are compared.
   const exclusive = lock.grants.filter(({ sharing }) => sharing === undefined);
   const fenced = exclusive.filter(({ token }) => token !== undefined);
   const observed = lock.observations.filter(
@@ -44,7 +44,7 @@ function judge(lock: LockHistory): Findings {
   };
 }
 
-/** Along the replies each token is larger than the one before: then none is against any order below. */
+/** Fast path: tokens that increase in reply order pass every check in `againstOrder`. */
 function rise(grants: readonly Grant[]): boolean {
   let last: ExactNumber = -Infinity;
   for (const grant of grants) {
@@ -58,7 +58,7 @@ function againstOrder(grants: readonly Grant[]): Violation | undefined {
   return duplicate(grants) ?? againstRealTime(grants) ?? alongHolds(grants);
 }
 
-/** One token for two grants: the resource cannot tell the two holders apart. */
+/** Finds two grants with one token, whose holders the resource cannot distinguish. */
 function duplicate(grants: readonly Grant[]): Violation | undefined {
   const byFence = new Map<ExactNumber, Grant>();
   for (const grant of grants) {
@@ -69,7 +69,7 @@ function duplicate(grants: readonly Grant[]): Violation | undefined {
   return undefined;
 }
 
-/** At each acquire's invocation no acquire that had already replied may have an equal or larger token. */
+/** An acquire's token must exceed that of every acquire that completed before it was invoked. */
 function againstRealTime(grants: readonly Grant[]): Violation | undefined {
   const invocations = [...grants].sort((a, b) => a.startNs - b.startNs);
   let replied = 0;
@@ -85,7 +85,7 @@ function againstRealTime(grants: readonly Grant[]): Violation | undefined {
   return undefined;
 }
 
-/** Disjoint holds have one order, the order of their replies, even where their acquires overlapped. */
+/** Disjoint holds are ordered by their replies, even if their acquires overlapped. */
 function alongHolds(grants: readonly Grant[]): Violation | undefined {
   const held = grants.filter((grant) => grant.endNs > grant.grantedNs);
   if (findOverlap(held.map((grant) => holdOf(grant, grant.endNs))) !== undefined) return undefined;

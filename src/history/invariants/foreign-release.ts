@@ -1,8 +1,8 @@
 /**
- * No release removes somebody else's record. The release's own reply is not evidence; what counts
- * is that another holder's record was gone inside its own hold: an observer saw it gone, the
- * service reported it removed early, or (in histories without observations) the lock was granted
- * to a third party. A fault or an operator's release that explains the loss leaves it open.
+ * No release removes another holder's record. The release's reply is not evidence. A violation
+ * requires that the record disappeared during its hold: an observer saw it gone, the service
+ * reported an early removal, or (without observations) a third party was granted the lock. If a
+ * fault or a forced release can explain the loss, the verdict is inconclusive.
  */
 import type { ObservationRow } from '../model/event-rows.ts';
 import type { Checker } from './checker.ts';
@@ -10,7 +10,7 @@ import { count, perLock, type Findings } from './conclude.ts';
 import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
 import { grantName, lastSeq } from './witness.ts';
 
-/** How the history shows that a victim's record was gone, and since when at the latest. */
+/** Evidence that a victim's record was gone by `atNs`. */
 interface Loss {
   readonly atNs: number;
   readonly seq: number;
@@ -75,22 +75,22 @@ function firstReleaseNs({ release }: Grant): number {
 }
 
 /**
- * A plain deletion leaves no trace of who made it. The holder's own release found its record and
- * removed it, the other one says that it did nothing: what was reported after both is no third thing.
+ * A plain deletion does not identify its sender. If the holder's release succeeded and the other
+ * failed, a removal reported afterward is attributed to the holder.
  */
 function isOwnDoing(victim: Grant, release: Operation, loss: Loss): boolean {
   const own = victim.release;
   return release.outcome === 'fail' && own?.outcome === 'ok' && loss.atNs >= own.startNs;
 }
 
-/** Releases that may have arrived while another grant was surely held, each with that grant. */
+/** Returns the releases that may have arrived while another grant was definitely held. */
 export function foreignReleases(
   lock: LockHistory,
 ): readonly { readonly release: Operation; readonly victim: Grant }[] {
   const holds = lock.exclusiveHolds();
   return lock.releases.flatMap((release) => {
     if (neverSent(release)) return [];
-    // A lost reply may still arrive later, but only the first holder it can hit is charged to it.
+    // A release without a reply may arrive later, but only its first possible victim counts.
     const victim = holds.firstMeeting(
       release.startNs,
       release.replyNs,
@@ -100,22 +100,22 @@ export function foreignReleases(
   });
 }
 
-/** A worker that never had the lock, or whose request did not leave, tested nothing. */
+/** A release tests nothing if the worker had no grant or did not send the request. */
 function neverSent({ complete }: Operation): boolean {
   const code = complete?.code ?? '';
   return complete?.outcome === 'fail' && (code === 'no-grant' || code === 'worker-busy');
 }
 
 function sameOwner(grant: Grant, { invoke }: Operation): boolean {
-  // A worker's own read lock and write lock end apart from each other.
+  // A worker's read lock and write lock are released independently.
   const named = invoke.owner !== undefined || invoke.mode === 'shared';
   return named && invoke.owner === grant.owner && invoke.worker === grant.worker;
 }
 
-/** What observers saw inside one grant's hold. */
+/** The observations during one grant's hold. */
 interface Sightings {
   readonly loss: Loss | undefined;
-  /** When its record was last seen there; -Infinity if never. */
+  /** When its record was last seen; -Infinity if never. */
   readonly lastSeenNs: number;
   readonly expiry: ObservationRow | undefined;
 }
@@ -164,7 +164,7 @@ class SightingsReader {
     return seen;
   }
 
-  /** That a record was removed early is a fact about its hold, also when read after its end. */
+  /** Includes an early removal that was reported after the hold ended. */
   #withReportedLater(victim: Grant, seen: Sightings): Sightings {
     if (seen.loss !== undefined) return seen;
     const untilNs = recordEndNs(victim);
@@ -175,7 +175,7 @@ class SightingsReader {
     const again = this.#lock.grants.find(
       ({ index, owner }) => index > victim.index && owner === victim.owner,
     );
-    // An owner token used again: the fact may be about the later hold.
+    // If the owner token was reused, the observation may refer to the later hold.
     if (reported === undefined || (again?.startNs ?? Infinity) < reported.atNs) return seen;
     const how = `the record of ${grantName(victim)} was removed`;
     return { ...seen, loss: { atNs: reported.atNs, seq: reported.fact.seq, how } };
@@ -194,15 +194,15 @@ class SightingsReader {
 }
 
 /**
- * Until when the victim's record should have stayed. Being notified of the loss ends its belief, but
- * is itself an effect of the removal: what an observer reads after it still counts.
+ * Returns the time until which the victim's record should exist. A loss notice is itself caused by
+ * the removal, so observations after it still count.
  */
 function recordEndNs(victim: Grant): number {
   if (victim.endNs !== victim.lossNs) return victim.endNs;
   return Math.min(victim.release?.startNs ?? Infinity, victim.validUntilNs);
 }
 
-/** The record was reported removed, or an observer that had looked since the grant saw it gone. */
+/** Detects a reported removal, or a record missing from an observer's second or later poll. */
 function lossShownBy(
   fact: ObservationRow,
   victim: Grant,
@@ -214,7 +214,7 @@ function lossShownBy(
   }
   if (fact.fact !== 'lock-state' || victim.owner === undefined) return undefined;
   const gone = fact.absent === true || (fact.owner !== undefined && !own);
-  // A first reading may have been answered before the grant: only a later one shows the loss.
+  // The first poll may have been served before the grant, so only a later one proves a loss.
   return gone && lookedBefore.has(fact.process)
     ? `the record of ${grantName(victim)} disappeared`
     : undefined;
@@ -227,7 +227,7 @@ function lossOf(
   observed: Loss | undefined,
 ): Loss | undefined {
   if (observed !== undefined && observed.atNs >= release.startNs) return observed;
-  // Granted to a third party: requested and answered inside the victim's hold.
+  // Look for a third party's grant that was requested and returned within the victim's hold.
   const next = lock.grants[victim.index + 1];
   if (next === undefined || next.grantedNs >= victim.endNs) return undefined;
   if (next.worker === victim.worker && next.sharing !== undefined) return undefined;
@@ -239,12 +239,12 @@ function lossOf(
   };
 }
 
-/** Somebody saw the victim's record, or the service still treated it as the holder, afterwards. */
+/** Whether the victim's record was observed or renewed after the release. */
 function survived(victim: Grant, release: Operation, seen: Sightings): boolean {
   const renewedNs = victim.renewals.at(-1)?.startNs ?? -Infinity;
   const lastNs = Math.max(renewedNs, seen.lastSeenNs);
   if (lastNs >= release.replyNs) return true;
-  // One without a reply may arrive at any time; but the holder found its record when it left.
+  // A release without a reply may arrive at any time, but the holder's own release succeeded.
   return (
     release.outcome === 'unknown' && lastNs >= release.startNs && victim.release?.outcome === 'ok'
   );

@@ -1,6 +1,6 @@
 /**
- * No renewal prolongs or re-creates a record that is not the renewer's: renewals answered ok inside
- * another's hold, another's remaining time that jumped up, a record back after it had gone.
+ * No renewal extends or re-creates another owner's record. The evidence is a renewal accepted
+ * during another's hold, a rise in another's TTL, or a record that reappears.
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -39,7 +39,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
   };
 }
 
-/** A worker's read lock is renewed beside its own write lock. */
+/** A worker may renew its read lock while it holds the write lock. */
 function isOwn(grant: Grant, { grant: renewed }: Operation): boolean {
   return grant === renewed || (renewed?.sharing !== undefined && renewed.worker === grant.worker);
 }
@@ -49,7 +49,7 @@ interface ForeignRenewal {
   readonly victim: Grant;
 }
 
-/** The service said ok, and whenever it did, the victim held the lock. */
+/** Whether the renewal succeeded entirely within the victim's hold. */
 function acceptedInside({ renewal, victim }: ForeignRenewal): boolean {
   const { outcome, startNs, replyNs } = renewal;
   return outcome === 'ok' && startNs > victim.grantedNs && replyNs < victim.endNs;
@@ -62,7 +62,7 @@ function accepted({ renewal, victim }: ForeignRenewal): Violation {
   };
 }
 
-/** Somebody's remaining time rose between two readings; it had not renewed, but another had. */
+/** Finds a TTL that rose between two readings while only another owner renewed. */
 function prolonged(history: HistoryIndex, lock: LockHistory): Violation | undefined {
   if (lock.observations.length === 0) return undefined;
   const renewals = new IntervalList(
@@ -96,7 +96,7 @@ function prolonged(history: HistoryIndex, lock: LockHistory): Violation | undefi
   return undefined;
 }
 
-/** Acquires, confirms and renewals by owner: what may lengthen its own record. */
+/** Groups by owner the operations that may extend its record: acquires, confirms and renewals. */
 function ownSigns(lock: LockHistory): ReadonlyMap<string, IntervalList<Operation>> {
   const byOwner = new Map<string, Operation[]>();
   for (const operation of lock.operations) {
@@ -114,7 +114,7 @@ function ownSigns(lock: LockHistory): ReadonlyMap<string, IntervalList<Operation
   );
 }
 
-/** A record seen gone and then back, with a renewal but no acquire of its owner between. */
+/** Finds a record that reappeared after a renewal, without an acquire by its owner. */
 function recreated(lock: LockHistory): Violation | undefined {
   const goneSince = new Map<string, number>();
   let present: string | undefined;

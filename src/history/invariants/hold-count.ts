@@ -1,7 +1,6 @@
 /**
- * Reentrant locks: the hold count that the service gives back is the one that its owner's own
- * operations add up to. A count too low frees the lock while its owner still needs it; one too
- * high leaves it locked for ever.
+ * The hold count that the service returns for a reentrant lock matches the owner's operations. A
+ * count that is too low frees the lock early; one that is too high leaves it locked forever.
  */
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -15,7 +14,7 @@ export const holdCount: Checker = {
   check: (history, spec) => perLock(history, spec, judge),
 };
 
-/** How often a grant may be held: both ends alike unless a reply was lost. */
+/** The range of possible hold counts. The bounds are equal unless a reply was lost. */
 interface Depth {
   readonly min: number;
   readonly max: number;

@@ -1,6 +1,6 @@
 /**
- * Judges a history: our own assumptions first, then each invariant, each on its own. Locks are
- * independent of each other, and examined one after the other.
+ * Checks a history: first the assumptions, then each invariant separately. Locks are independent
+ * and are checked one at a time.
  */
 import type { History } from '../../domain/run/event.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
@@ -24,10 +24,9 @@ export function judge(
 }
 
 /**
- * One result for the assumptions, then one for each invariant and lock, in the order given. Never
- * throws over a history: a checker that fails, or whose assumptions are broken, is inconclusive.
- * Unknown invariant names are the caller's to refuse (see `parseInvariant`); here they are
- * inconclusive as well.
+ * Returns one result for the assumptions, then one per invariant and lock, in the given order. No
+ * history makes it throw: a failed checker or a broken assumption is inconclusive. So is an unknown
+ * invariant name, which the caller should reject first (see `parseInvariant`).
  */
 export function judgeTable(
   history: TableHistory,
@@ -46,7 +45,7 @@ export function judgeTable(
   return [concluded.result, ...results.map((result) => distrust(result, concluded))];
 }
 
-/** One invariant on one lock after the other. */
+/** Checks one invariant, one lock at a time. */
 class InvariantJudge {
   readonly #facts: HistoryFacts;
   readonly #spec: InvariantSpec;
@@ -86,7 +85,7 @@ class InvariantJudge {
   }
 }
 
-/** A verdict that rests on a broken assumption is none: events may be missing, or mean another thing. */
+/** Makes a verdict inconclusive if an assumption is broken: events may be missing or ambiguous. */
 function distrust(result: CheckResult, assumptions: Assumptions): CheckResult {
   const reason = assumptions.broken ?? assumptions.brokenLocks.get(result.lock ?? '');
   if (reason === undefined) return result;

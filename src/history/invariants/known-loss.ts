@@ -1,6 +1,6 @@
 /**
- * No new step is begun after the holder was notified that it lost the lock, or after its own deadline.
- * A holder that outlives its lease and begins nothing is a remark, not a test.
+ * No step starts after the holder is notified of a lost lock, or after its own deadline. A holder
+ * that outlives its lease and starts nothing gets a remark, but does not exercise the invariant.
  */
 import { isBusiness } from '../model/attempts.ts';
 import type { Checker } from './checker.ts';
@@ -37,7 +37,7 @@ function judge(lock: LockHistory): Findings {
 }
 
 function isWork({ invoke, complete }: Operation): boolean {
-  // A worker that checked and refused by itself began nothing.
+  // A step that the worker's own check refused never started.
   if (complete?.code === 'self-check') return false;
   return isBusiness(invoke.action);
 }

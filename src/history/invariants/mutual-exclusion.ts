@@ -1,9 +1,9 @@
 /**
- * Mutual exclusion at three levels: `service` (what the lock service granted never overlapped),
- * `effect` (what the resource accepted is the work of one grant after the other) and `belief`
- * (no two workers thought that they held it; a frozen worker is expected to break this one).
- * Comparing what was surely held is exact for owner-aware locks: if no two of these stretches
- * overlap, placing each acquire at its reply and each release at its invocation explains it all.
+ * Mutual exclusion at three levels: `service` (grants never overlap), `effect` (accepted writes
+ * follow the order of the grants) and `belief` (no two workers believe that they hold the lock; a
+ * paused worker is expected to violate this). Comparing definite holds is exact for owner-aware
+ * locks: if none overlap, placing each acquire at its reply and each release at its invocation
+ * gives a valid order.
  */
 import { UsageError } from '../../domain/errors.ts';
 import { arrived } from '../model/attempts.ts';
@@ -49,7 +49,7 @@ export const mutualExclusion: Checker = {
   },
 };
 
-/** The service's promise: a grant counts until its release, its loss, or its lease's end. */
+/** At the service, a grant lasts until its release, its loss, or the end of its lease. */
 function judgeService(lock: LockHistory, history: HistoryIndex): Findings {
   if (lock.shared)
     return judgeShared(lock, ({ endNs }) => endNs, 'were granted the lock at the same time');
@@ -67,7 +67,7 @@ function judgeService(lock: LockHistory, history: HistoryIndex): Findings {
   };
 }
 
-/** What workers thought: from the reply until they released or were notified of the loss. */
+/** A worker's belief lasts from the reply until it releases or is notified of the loss. */
 function judgeBelief(lock: LockHistory): Findings {
   if (lock.shared)
     return judgeShared(lock, beliefEnd, 'believed that they held the lock at the same time');
@@ -85,7 +85,7 @@ function beliefEnd(grant: Grant): number {
   return Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
 }
 
-/** Read locks beside each other, a write lock alone, and never more permits out than there are. */
+/** Readers may overlap, a writer is exclusive, and the permits held never exceed the limit. */
 function judgeShared(lock: LockHistory, endOf: (grant: Grant) => number, what: string): Findings {
   const holds = sharedHolds(lock, endOf);
   const pair = findIntrusion(holds);
@@ -111,7 +111,7 @@ function judgeShared(lock: LockHistory, endOf: (grant: Grant) => number, what: s
   };
 }
 
-/** Grants after somebody else's, and refusals while there was a grant: both need a contender. */
+/** Counts signs of contention: handovers to another owner, and refusals if there was a grant. */
 function contested(lock: LockHistory): number {
   let handovers = 0;
   let previous: Grant | undefined;
@@ -123,7 +123,7 @@ function contested(lock: LockHistory): number {
   return handovers + (previous === undefined ? 0 : lock.acquires.filter(isBusy).length);
 }
 
-/** Number of its owner's name, or of its worker's where it has none. */
+/** Returns the owner's ID, or the worker's if there is no owner. */
 function contender({ ownerId, workerId }: Grant): number {
   return ownerId === 0 ? workerId : ownerId;
 }
@@ -145,8 +145,8 @@ function instant(ns: number): string {
 }
 
 /**
- * Sightings reach beyond what a holder knows (a grant whose reply was lost). They never convict by
- * themselves: where they change the verdict, it is a doubt.
+ * Observations can reveal a grant whose reply was lost. An overlap that depends on them is
+ * inconclusive, never a violation.
  */
 function sightedOverlap(lock: LockHistory, history: HistoryIndex): string | undefined {
   const seen = sightings(history, lock);
@@ -160,12 +160,12 @@ function sightedOverlap(lock: LockHistory, history: HistoryIndex): string | unde
   );
 }
 
-/** Accepted work of an older grant after accepted work of a newer one. */
+/** Detects work of an older grant that was accepted after work of a newer one. */
 function judgeEffect(lock: LockHistory): Findings {
-  // What is done under shared holds has no order of its own.
+  // Work under shared holds is unordered.
   const attempts = lock.attempts.filter(({ operation }) => operation.grant?.sharing === undefined);
   const fenced = attempts.every(({ token }) => token !== undefined);
-  // By token; where tokens are missing, by the order of the grants.
+  // Rank by token, or by grant order if tokens are missing.
   const rankOf = ({ token, operation }: Attempt): ExactNumber =>
     (fenced ? token : operation.grant?.index) ?? -1;
   const ranked = fenced ? attempts : attempts.filter(({ operation }) => operation.grant);
@@ -197,7 +197,7 @@ function workerName({ operation }: Attempt): string {
   return grant === undefined ? invoke.worker : grantName(grant);
 }
 
-/** Whether the older grant was surely there before the newer one was requested. */
+/** Whether the older grant definitely preceded the request for the newer one. */
 function inOrder({ newer, older }: Inversion): boolean {
   const later = newer.operation.grant?.startNs ?? 0;
   return (older.operation.grant?.grantedNs ?? Infinity) < later;

@@ -1,22 +1,21 @@
 /**
- * Searches for an order of what happened to a lock that explains why acquires were refused, where no
- * sweep can tell: several holders at once, and acquires whose reply was lost. After Wing and Gong, and
- * Lowe: one pass over the replies with all states that the lock may be in. Bounded by how many states it
- * looks at, and so in memory and time; never by a clock, or the same history would get another verdict on
- * another machine.
+ * Searches for a linearization that explains refused acquires, in cases that a sweep cannot decide:
+ * concurrent holders, and acquires whose reply was lost. Following Wing and Gong, and Lowe, it
+ * makes one pass over the replies and tracks every possible lock state. A state count bounds its
+ * memory and time; a timeout would make the verdict depend on the machine.
  */
 
-/** What a holder takes. */
+/** The part of the lock that a holder takes. */
 export interface Share {
   /** Holds of one identity never conflict. */
   readonly identity: string;
   /** 0 for the whole lock. */
   readonly permits: number;
-  /** How many there are; Infinity for read locks. */
+  /** The total number of permits; Infinity for read locks. */
   readonly limit: number;
 }
 
-/** Something that happened at one instant from `from` to `to`; never, perhaps, where `to` is Infinity. */
+/** Bounds the instant of an event. If `to` is Infinity, it may never have happened. */
 export interface Bounds {
   readonly from: number;
   readonly to: number;
@@ -27,7 +26,7 @@ export interface Stay extends Share {
   readonly end: Bounds;
 }
 
-/** An acquire that others were in the way of. */
+/** An acquire that other holders blocked. */
 export interface Refusal extends Share {
   readonly at: Bounds;
 }
@@ -40,19 +39,19 @@ interface Move {
 }
 
 interface State {
-  /** Moves made before their time was up: all others are made in every state, or in none. */
+  /** Moves applied before their deadline. Every other move is applied in all states or none. */
   readonly done: ReadonlySet<Move>;
   readonly holders: readonly Share[];
 }
 
 /** Some tens of megabytes, and about a second. */
 const maxStates = 100_000;
-/** How many comparisons of two states take as long as a new one. */
+/** The number of state comparisons that cost as much as one new state. */
 const comparisonsAsOne = 20;
 
 /**
- * Whether some order explains all refusals of holds that are explained without them; undefined
- * where the bound was reached first.
+ * Whether some order explains all refusals, given holds that are valid without them. Returns
+ * undefined if the state limit is reached.
  */
 export function isExplained(
   stays: readonly Stay[],
@@ -84,12 +83,12 @@ export function isExplained(
 }
 
 class Search {
-  /** Moves that may be made by now, and need not have been. */
+  /** Moves that are enabled but not yet due. */
   readonly open = new Set<Move>();
   states: readonly State[] = [{ done: new Set(), holders: [] }];
   seen = 0;
 
-  /** Goes on to all states in which `due` was made. */
+  /** Advances to all states in which `due` has been applied. */
   reach(due: Move): void {
     const known = new Set<string>();
     const reached: State[] = [];
@@ -126,7 +125,7 @@ class Search {
     return [this.#settled({ done: new Set([...done, move]), holders: left })];
   }
 
-  /** A refusal changes nothing: it is made as soon as somebody is in its way. */
+  /** A refusal does not change the lock, so it is applied as soon as a holder blocks it. */
   #settled({ done, holders }: State): State {
     const refused = [...this.open].filter(
       (move) => move.what === 'refusal' && !done.has(move) && isInTheWay(holders, move.share),
@@ -137,12 +136,12 @@ class Search {
   }
 }
 
-/** Whether everything that can follow `behind` can follow `state` as well, which has made fewer moves. */
+/** Whether `state` dominates `behind`: it has fewer moves and allows every continuation. */
 function isAhead(state: State, behind: State): boolean {
   if (state.done.size >= behind.done.size) return false;
   for (const move of state.done) if (!behind.done.has(move)) return false;
   const more = [...behind.done].filter((move) => !state.done.has(move));
-  // A refusal, or a stay that is over, must still find its time: unless it need not have been.
+  // An extra refusal or completed stay prevents dominance, unless the stay is optional.
   const needed = new Set(
     more.flatMap(({ what, share, at }) => (what === 'begin' && at.to < Infinity ? [share] : [])),
   );
@@ -151,7 +150,7 @@ function isAhead(state: State, behind: State): boolean {
   );
 }
 
-/** Nobody holds the lock, or has left it, earlier than it must be: from here on the holds explain themselves. */
+/** Whether no hold started or ended early. The remaining holds then need no search. */
 function isAsIfUnrefused({ done }: State): boolean {
   const begun = new Set<Share>();
   const ended = new Set<Share>();
@@ -164,7 +163,7 @@ function hasRoom(wanted: Share, holders: readonly Share[]): boolean {
   return !isInTheWay(others, wanted);
 }
 
-/** Whether these holders keep an acquire from its share. */
+/** Whether these holders block an acquire of this share. */
 export function isInTheWay(holders: readonly Share[], { permits, limit }: Share): boolean {
   if (permits === 0) return holders.length > 0;
   let out = permits;

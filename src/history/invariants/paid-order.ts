@@ -1,4 +1,4 @@
-/** A paid order is never closed: not both steps count on one order, in whichever order. */
+/** An order is never both paid and closed, in either sequence. */
 import { arrived, rowCounts } from '../model/attempts.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -8,7 +8,7 @@ type Step = 'pay' | 'close';
 
 interface Order {
   readonly arrived: Set<Step>;
-  /** Steps that counted, with the event that shows it. */
+  /** Accepted steps, each with the event that shows it. */
   readonly counted: Map<Step, number>;
   readonly maybe: Set<Step>;
 }
@@ -46,7 +46,7 @@ function judge(lock: LockHistory): Findings {
   };
 }
 
-/** The orders that may matter: none where all steps of the lock are of one kind. */
+/** Collects the orders. Returns none unless the lock has both kinds of step. */
 function collect(lock: LockHistory): ReadonlyMap<string, Order> {
   const steps = new Set([
     ...new Set(lock.attempts.map(({ operation }) => operation.invoke.business)),

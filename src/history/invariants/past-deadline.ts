@@ -1,8 +1,8 @@
 /**
- * No step is begun past the holder's deadline, counted by the judge and not by the holder: from the
- * *send* of the acquire, or of the last renewal or confirmation that was answered by then, plus the
- * lease, less a margin, on the worker's monotonic clock. A client that counts from the reply begins
- * work on time that the server has already given to somebody else.
+ * No step starts after the holder's deadline as the checker computes it, on the worker's monotonic
+ * clock: the send time of the acquire, or of the last completed renewal or confirmation, plus the
+ * lease, minus a margin. A client that counts from the reply can start work after the server has
+ * granted the lock to another.
  */
 import type { Action } from '../../domain/run/event.ts';
 import { isBusiness } from '../model/attempts.ts';
@@ -15,7 +15,7 @@ export const noStepPastDeadline: Checker = {
   name: 'no-step-past-deadline',
   title:
     'no step starts after the lease deadline, measured from the acquire or renew request, minus a margin',
-  // Much the same as no-work-after-known-loss where holders count well, and not where they do not.
+  // Similar to no-work-after-known-loss, except when holders miscalculate their deadline.
   onRequest: true,
   check: (history, spec) =>
     perLock(history, spec, (lock) => judge(lock, Number(spec.options['marginMs'] ?? 0) * 1e6)),
@@ -23,7 +23,7 @@ export const noStepPastDeadline: Checker = {
 
 const extending: readonly Action[] = ['renew', 'confirm'];
 
-/** What the worker says when it checked its deadline and began nothing. */
+/** The code of a step that the worker skipped after checking its deadline. */
 const keptBack = 'self-check';
 
 function judge(lock: LockHistory, marginNs: number): Findings {
@@ -54,12 +54,12 @@ function judge(lock: LockHistory, marginNs: number): Findings {
   };
 }
 
-/** What the holder may count from: answered before the step began, and requested last. */
+/** Returns the last renewal that completed before the step began, or else the grant's proof. */
 function latestSource(grant: Grant, renewals: readonly Operation[], startNs: number): Operation {
   return renewals.findLast(({ replyNs }) => replyNs <= startNs) ?? grant.proof;
 }
 
-/** End of the lease that `source` got; Infinity when nobody knows its length. */
+/** Returns the end of the lease that `source` obtained, or Infinity if its length is unknown. */
 function endOf(source: Operation, grant: Grant): number {
   const leaseMs = source.complete?.grantedTtlMs ?? source.invoke.leaseMs ?? grant.leaseMs;
   return leaseMs === undefined ? Infinity : source.startNs + leaseMs * 1e6;

@@ -1,4 +1,4 @@
-/** The work of `ls`: one listing after another, streamed in the form asked for. */
+/** Implements `ls`: streams each target's listing in the requested format. */
 import { loadConventions } from '../../config/conventions-file.ts';
 import { exitCodes, UsageError, type ExitCode, FencepostError } from '../../../domain/errors.ts';
 import { defaultLockPatterns, isWholeName } from '../../../domain/glob.ts';
@@ -20,8 +20,8 @@ import type { StuckListing } from './stuck.ts';
 import { writeNotes } from '../../fitted-output.ts';
 
 /**
- * Lists the locks of every target, or those of a capture. A target that fails is told on stderr and
- * does not stop the others; the exit code is then 4.
+ * Lists the locks of every target, or of a capture. A failed target is reported on stderr and does
+ * not stop the others; the exit code is then 4.
  */
 export async function listLocks(
   pattern: string | undefined,
@@ -86,8 +86,8 @@ async function listTargets(
 type AnyTarget = OpenedTarget | FailedTarget;
 
 /**
- * A capture has one query and all its targets: what is compared with it later is asked the same.
- * @throws {UsageError} `mixed-capture`; what makes one of the contexts fail
+ * Returns the query that all targets of a capture share. A later comparison repeats it.
+ * @throws {UsageError} `mixed-capture`, or the error of a context that failed to open
  */
 function savedQuery(
   pattern: string | undefined,
@@ -159,7 +159,7 @@ function isPartlyListed(error: unknown, totals: Totals): boolean {
   );
 }
 
-/** All are named alike: by URLs, or by contexts. */
+/** Targets are either all URLs or all contexts. */
 function targetWord(targets: readonly AnyTarget[]): TargetWord | false {
   if (targets.length < 2) return false;
   return targets[0]?.context === undefined ? 'target' : 'context';
@@ -191,7 +191,7 @@ interface ListContext extends Listing {
   readonly progress: Progress;
 }
 
-/** `index` is its place among the targets. */
+/** `index` is the position in the list of targets. */
 async function listOne(target: AnyTarget, index: number, around: ListContext): Promise<void> {
   if ('failure' in target) throw target.failure;
   const { pattern, save, totals, sink } = around;
@@ -199,7 +199,7 @@ async function listOne(target: AnyTarget, index: number, around: ListContext): P
     const found = await listMatching(target, index, pattern, around);
     const below = belowName(pattern);
     if (found > 0 || pattern === undefined || below === undefined) return;
-    // A capture keeps the one question that was asked.
+    // A capture stores only the original query.
     if (save === undefined) {
       totals.listBelow(below);
       if ((await listMatching(target, index, below, around)) > 0) return;
@@ -210,14 +210,14 @@ async function listOne(target: AnyTarget, index: number, around: ListContext): P
   }
 }
 
-/** What is below a name without wildcards; undefined: it is a pattern already, or none was given. */
+/** Returns a pattern for the names below a literal name, or undefined for a pattern or no name. */
 function belowName(pattern = '*'): string | undefined {
   if (!isWholeName(pattern)) return undefined;
   const separator = /[/:]/.exec(pattern)?.[0] ?? '[/:]';
   return `${pattern}${separator}*`;
 }
 
-/** @returns how many locks there were, whatever their state */
+/** @returns the number of locks found, in any state */
 async function listMatching(
   { backend, context }: OpenedTarget,
   index: number,

@@ -1,4 +1,4 @@
-/** `ls --save`: the listing goes to a capture as well, every lock of it and what it went through. */
+/** `ls --save`: also writes the listed locks and the scan counters to a capture. */
 import type { Backend, ListTally, LockQuery } from '../../../locks/backend.ts';
 import { amount } from '../../../domain/amount.ts';
 import type { CapturedTarget, CaptureTally } from '../../../domain/lock/capture.ts';
@@ -11,7 +11,7 @@ import { version } from '../../version.ts';
 import type { ListOptions } from './options.ts';
 import { missed } from './totals.ts';
 
-/** Its patterns stand in the capture, whatever is usual when it is read. */
+/** The capture stores its patterns, so it does not depend on the defaults when it is read. */
 export type SavedQuery = LockQuery & Required<Pick<LockQuery, 'lockPatterns'>>;
 
 export interface SavedFrom {
@@ -22,8 +22,8 @@ export interface SavedFrom {
 }
 
 /**
- * Runs `list`, which hands over all that it lists, and gives the capture its name when that has
- * ended. A listing that was interrupted or failed altogether leaves no file.
+ * Runs `list`, then moves the capture to its final name. A listing that is interrupted or fails
+ * entirely leaves no file.
  * @throws {UsageError} `partial-capture`, `capture-exists`, `unwritable-capture`
  */
 export async function saving(
@@ -66,12 +66,12 @@ export async function saving(
   }
 }
 
-/** Takes what a listing gives, target by target. */
+/** Collects the locks and counters of each target. */
 export class SavedListing {
   readonly #writer: CaptureWriter;
   readonly #backends: readonly Backend[];
   readonly #tallies = new Map<number, CaptureTally>();
-  /** The file could not be written: no other target helps. */
+  /** The file could not be written, so the remaining targets are skipped. */
   failed = false;
   locks = 0;
   #missed = 0;
@@ -95,7 +95,7 @@ export class SavedListing {
     this.#tallies.set(target, { target, read, others, hidden, holes: [...holes, ...outOfReach] });
   }
 
-  /** A target that could not be read to its end. */
+  /** Records a target that could not be read in full. */
   miss(target: number): void {
     this.#missed += 1;
     const tally = this.#tallies.get(target) ?? { target, read: 0, others: 0, hidden: 0, holes: [] };
@@ -103,7 +103,7 @@ export class SavedListing {
     this.#tallies.set(target, { ...tally, holes: [...tally.holes, gap] });
   }
 
-  /** No target could be read: read later, the file would say that there were no locks. */
+  /** No target could be read. A saved file would wrongly show that there were no locks. */
   get unread(): boolean {
     return this.#missed === this.#backends.length && this.tallies.every(({ read }) => read === 0);
   }
@@ -113,7 +113,7 @@ export class SavedListing {
   }
 }
 
-/** A capture that left locks out would later tell that they are gone. */
+/** Rejects filters: locks omitted from a capture would later be reported as gone. */
 function checkWhole({ state, limit }: ListOptions): void {
   const flag = state === undefined ? (limit === undefined ? undefined : '--limit') : '--state';
   if (flag === undefined) return;
@@ -124,7 +124,7 @@ function checkWhole({ state, limit }: ListOptions): void {
   });
 }
 
-/** A server that tells nothing about itself is listed all the same. */
+/** A server that cannot be probed is still listed. */
 async function capturedTarget(backend: Backend, io: Io): Promise<CapturedTarget> {
   const about = { display: backend.display, backend: backend.kind };
   try {

@@ -1,4 +1,4 @@
-/** `ls --stuck`: holds back a listing, then prints the locks that need attention and their cures. */
+/** `ls --stuck`: buffers a listing, then prints the locks that need attention and their fixes. */
 import { valueOf } from '../../../domain/known.ts';
 import { causeOf, type Cause } from '../../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
@@ -19,7 +19,7 @@ import type { SavedListing } from './save.ts';
 import type { Totals } from './totals.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
 
-/** A target. That of a capture has only `display`. */
+/** A target. One read from a capture has only `display`. */
 interface Source {
   readonly display?: string;
   readonly backend?: Backend;
@@ -119,7 +119,7 @@ export class StuckListing {
   }
 }
 
-/** Falls back to `show` if the usual cure cannot work on this lock. */
+/** Falls back to `show` if the usual fix cannot work on this lock. */
 function cureOf({ lock, detail }: Subject, backend: Backend): Cause['cure'] {
   const { cure } = causeOf(lock);
   const isPossible = {
@@ -130,7 +130,7 @@ function cureOf({ lock, detail }: Subject, backend: Backend): Cause['cure'] {
   return isPossible[cure] && lock.server.replicaOf === undefined ? cure : 'show';
 }
 
-/** A session holds it without a record that could be deleted. */
+/** Whether a session holds the lock without a record that could be deleted. */
 function isSessionLock({ lease, holders }: LockSnapshot): boolean {
   return (
     lease.kind === 'session' &&

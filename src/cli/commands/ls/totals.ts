@@ -1,4 +1,4 @@
-/** Counters of one listing over all its targets, and the summary made of them. */
+/** Counts a listing across all its targets and builds the summary. */
 import type { ListTally, Perhaps } from '../../../locks/backend.ts';
 import { isOtherRecord, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { ListSummary } from '../../../reports/locks/list.ts';
@@ -25,20 +25,20 @@ export class Totals {
   #below: string | undefined;
   #wider: string | undefined;
 
-  /** @param targets how many are asked */
+  /** @param targets the number of targets queried */
   constructor(options: { readonly limit?: number; readonly all?: boolean }, targets = 1) {
     this.#targets = targets;
     this.#limit = options.limit ?? Infinity;
     this.#all = options.all ?? false;
   }
 
-  /** Asked with one more lock at hand: true means that it must be left out. */
+  /** Call before adding a lock. Returns true if the limit excludes it. */
   full(): boolean {
     this.#limited = this.#listed >= this.#limit;
     return this.#limited;
   }
 
-  /** With `--all` some are no locks: they are listed, and call for nobody. */
+  /** `--all` also lists records that are not locks. They never need attention. */
   count(lock: LockSnapshot): void {
     this.#listed += 1;
     if (isOtherRecord(lock)) {
@@ -55,7 +55,7 @@ export class Totals {
 
   add(tally: Readonly<Omit<ListTally, 'holes'>> & { readonly holes: readonly string[] }): void {
     this.#read += tally.read;
-    // With `--all` they were listed, and counted there.
+    // With `--all`, `count` has already counted them.
     if (!this.#all) {
       this.#others += tally.others;
       const { count = 0, names = [] } = tally.perhaps ?? {};
@@ -73,17 +73,17 @@ export class Totals {
     }
   }
 
-  /** The name that was typed is no lock's: what follows matches this pattern. */
+  /** Records that no lock has the given name, and that this pattern is listed instead. */
   listBelow(pattern: string): void {
     this.#below = pattern;
   }
 
-  /** Nothing has the name that was typed: what may find more, as the words behind `fencepost ls`. */
+  /** Suggests `fencepost ls` arguments for a wider search, after a name matched nothing. */
   suggest(wider: string | undefined): void {
     this.#wider = wider;
   }
 
-  /** A target that failed, whatever of it was listed before. */
+  /** Records a failed target, even if it was partly listed. */
   miss(target: string): void {
     this.#missed += 1;
     this.#holes.push(missed(target));
@@ -110,7 +110,7 @@ export class Totals {
   }
 }
 
-/** What a listing lacks when one of its targets failed. */
+/** Describes the gap that a failed target leaves in a listing. */
 export function missed(target: string): string {
   return `reading ${target} failed, so some or all of its locks are missing`;
 }

@@ -1,4 +1,4 @@
-/** The hidden command by which the build writes the manual page of the package. */
+/** Hidden command that the build uses to generate the manual page. */
 import { manPage } from './man-page.ts';
 import type { RegisterCommand } from '../command.ts';
 

@@ -1,10 +1,10 @@
-/** The manual page, written from the help of the commands themselves: there is no second text to keep. */
+/** Generates the manual page from the help of the commands. */
 import type { Command } from 'commander';
 import { displayWidth } from '../../../platform/terminal/width.ts';
 import { exitCodeHelp } from '../../exit.ts';
 import { version } from '../../version.ts';
 
-/** What no option's help tells: variables that are read, and files of this user. */
+/** Environment variables and user files, which the option help does not cover. */
 const environment: readonly (readonly [string, string])[] = [
   ['FENCEPOST_TARGET', 'Lock services to query, as URLs separated by spaces.'],
   ['FENCEPOST_CONFIG', 'File of contexts, as --config.'],
@@ -38,8 +38,8 @@ const files: readonly (readonly [string, string])[] = [
 ];
 
 /**
- * The page in the `man` macros, one section for each command. `program` has every command loaded.
- * Without a date: the same sources give the same page.
+ * Renders the page in `man` macros, one section per command. `program` must have every command
+ * loaded. The date is omitted so that the output is reproducible.
  */
 export function manPage(program: Command): string {
   const commands = visible(program);
@@ -64,7 +64,7 @@ export function manPage(program: Command): string {
   ].join('\n');
 }
 
-/** In the order of the help, each followed by those that it holds. */
+/** Returns the commands in help order, each followed by its subcommands. */
 function visible(command: Command): readonly Command[] {
   const below = command
     .createHelp()
@@ -104,7 +104,7 @@ function entry(term: string, description: string): readonly string[] {
   return ['.TP', `.B ${plain(term)}`, plain(description)];
 }
 
-/** What a command adds to its help: its examples, and what they need to be understood. */
+/** Returns the examples and notes that a command appends to its help. */
 function textAfter(command: Command): string {
   let text = '';
   const writeOut = (part: string): void => {
@@ -117,7 +117,7 @@ function textAfter(command: Command): string {
 const pageColumns = 80;
 const usualIndent = 7;
 
-/** As it stands: examples are to be copied, lists are aligned. What is wide is set in less. */
+/** Renders text verbatim, to preserve examples and alignment. Wide text is indented less. */
 function literal(text: string): readonly string[] {
   if (text === '') return [];
   const lines = text.split('\n');
@@ -126,7 +126,7 @@ function literal(text: string): readonly string[] {
   return ['.P', '.nf', `.in ${indent}n`, ...lines.map(plain), '.in', '.fi'];
 }
 
-/** One line of text in which nothing is a request, and a hyphen is the one that a shell takes. */
+/** Escapes text so that roff sees no requests and hyphens can be pasted into a shell. */
 function plain(text: string): string {
   return text
     .replaceAll('\\', '\\e')

@@ -29,7 +29,7 @@ export async function runBulkRelease(
     const { display } = backend;
     const rules = await contextRules(chosen, options, io);
     const request = underContext(requested, chosen, rules, options);
-    // The confirmation of the whole capture stands for that of each name.
+    // Confirming the capture confirms each name in it.
     const requestFor = (name: Text): PlanRequest =>
       underContext(
         { ...requested, ref: { ...requested.ref, name }, confirm: name },
@@ -98,7 +98,7 @@ function notConfirmed(message: string, hint: string): GuardRefused {
   });
 }
 
-/** Most serious first. A lock that is already gone is no failure: a repeated run finds many. */
+/** Most serious first. A lock that is already gone is not a failure: a rerun finds many. */
 const failures = [
   ['foreign-removed', exitCodes.violated],
   ['unknown', exitCodes.inconclusive],

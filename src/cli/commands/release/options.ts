@@ -1,4 +1,4 @@
-/** What commander hands to the action of `release`. */
+/** The parsed options of `release`. */
 import type { ActOptions } from '../../release-consent.ts';
 
 export interface ReleaseCommandOptions extends ActOptions {
@@ -11,6 +11,6 @@ export interface ReleaseCommandOptions extends ActOptions {
   /** The capture of a bulk release. */
   readonly from?: string;
   readonly waitExpiry?: true;
-  /** Asked once the plan is shown, where no reason was given; undefined is none. */
+  /** Prompts for a missing reason after the plan is shown. Returns undefined for no reason. */
   readonly askReason?: () => Promise<string | undefined>;
 }

@@ -1,4 +1,4 @@
-/** What `release` prints: the plan, and what happened. */
+/** Prints the plan and the outcome of `release`. */
 import { exactDuration } from '../../../domain/duration.ts';
 import { valueOf, type Known } from '../../../domain/known.ts';
 import type { EndedSession, ReleaseResult } from '../../../domain/lock/release.ts';
@@ -66,7 +66,7 @@ function evidenceLine({ guards }: ReleasePlan): string {
     .join('; ');
 }
 
-/** Of several holders only the one that is meant. */
+/** If there are several holders, returns only the selected one. */
 export function releasedOwner({ detail }: ReleasePlan): string {
   return detail.ref.holder ?? ownerWord(detail, false);
 }
@@ -84,14 +84,14 @@ export function serverWord(plan: Pick<ReleasePlan, 'probe' | 'display' | 'reques
   return marks.length === 0 ? plan.display : `${plan.display} (${marks.join(', ')})`;
 }
 
-/** A lease that ends soon is waited for: by this very command. */
+/** Suggests the `--wait-expiry` command for a lease that expires soon. */
 function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOptions): ShownGuard {
   if (guard.name !== 'expires-soon' || guard.state !== 'refused') return guard;
   const command = releaseCommand(plan.detail, options, ['--wait-expiry']);
   return { ...guard, remedy: 'wait for it instead:', command };
 }
 
-/** Reasons as they were given, and a `…` in place of each that a refused plan lacks. */
+/** Repeats the given reasons, with a `…` placeholder for each one that a refused plan lacks. */
 export function reasonFlags({
   request: { reason, overrides },
   refusedBy,
@@ -105,7 +105,7 @@ export function reasonFlags({
   ];
 }
 
-/** The same command, bound to the grant of this plan, ready to execute but for reasons that it lacks. */
+/** Returns the command that executes this plan, bound to its grant. Missing reasons are `…`. */
 function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string {
   const { request, detail } = plan;
   const name = shellQuote(detail.ref.name);
@@ -124,7 +124,7 @@ function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string 
   ]);
 }
 
-/** Recorded in the same place. */
+/** Repeats the release log flags. */
 export function auditFlags({ auditLog, auditCopy }: ActOptions): readonly string[] {
   return [
     ...(auditLog === undefined ? [] : ['--audit-log', shellQuote(auditLog)]),
@@ -132,7 +132,10 @@ export function auditFlags({ auditLog, auditCopy }: ActOptions): readonly string
   ];
 }
 
-/** Another window would judge the lease anew; who overrides that judgement need not wait for it again. */
+/**
+ * Repeats the window, since another could give a different result. Omits it if `no-renewal` is
+ * overridden, to avoid a second wait.
+ */
 function observeFlag(
   { observe }: ReleaseCommandOptions,
   { request, refusedBy }: ReleasePlan,
@@ -144,7 +147,7 @@ function observeFlag(
   return overridden ? [] : ['--observe', exactDuration(observe)];
 }
 
-/** A plan as JSON; the identity's inner record stays inside. */
+/** Converts a plan to JSON, without the identity's internal record. */
 export function planJson(plan: ReleasePlan): object {
   return {
     schemaVersion,
@@ -237,7 +240,7 @@ function noteOf({ outcome, session }: ReleaseResult): string {
   }
 }
 
-/** Only the end of its session tells an owner, and only an owner that listens. */
+/** A holder is notified only if its session ends, and only if it listens for that. */
 function reportedWords(session: EndedSession | undefined): string {
   if (session?.ended.kind === 'unknown') return 'the holder may not have been notified';
   return session?.ended.value === true

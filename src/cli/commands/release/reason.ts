@@ -1,4 +1,4 @@
-/** Asks for the one reason of an interactive release. */
+/** Prompts for the reason of an interactive release. */
 import { GuardRefused } from '../../../domain/errors.ts';
 import type { ReleasePlan } from '../../../locks/release/plan.ts';
 import type { Io } from '../../io.ts';

@@ -28,7 +28,7 @@ export function underContext(
   rules: ContextRules,
   { confirm, output }: ReleaseCommandOptions,
 ): PlanRequest {
-  // With --confirm or JSON output, nobody reads the plan before the release.
+  // With --confirm or JSON output, the user does not read the plan before the release.
   const planIsRead = requested.interactive && confirm === undefined && output === 'text';
   return {
     ...requested,
@@ -46,7 +46,7 @@ export function executeOptions(
   return { operator: operator(), timeoutMs: timeout, verifyMs, notifyMs };
 }
 
-/** The key that the context names for locks of such a name. */
+/** Returns the fence key that the context configures for this lock name. */
 function fenceKeyOf(name: Text, keys: readonly FenceKey[]): Text | undefined {
   const found = keys.find(({ locks }) => globMatcher([locks], 'exact')(name));
   return found === undefined ? undefined : parseText(found.key.replaceAll('{name}', () => name));

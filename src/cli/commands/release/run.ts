@@ -1,4 +1,4 @@
-/** The work of `release`: plan, show, confirm, execute, tell. */
+/** Implements `release`: plan, show, confirm, execute, report. */
 import type { Backend } from '../../../locks/backend.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, LockChanged, type ExitCode } from '../../../domain/errors.ts';
@@ -27,10 +27,10 @@ import { askMissingReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
 
 /**
- * Plans a release and, with `--execute`, carries it out.
- * @throws {UsageError} a pattern instead of a name, a name of two locks, a bad override
- * @throws {GuardRefused} a guard refuses to execute, or the name typed is another
- * @throws {LockChanged} the lock is gone or another's: nothing was deleted
+ * Plans a release and, with `--execute`, performs it.
+ * @throws {UsageError} the name is a pattern or is ambiguous, or an override is invalid
+ * @throws {GuardRefused} a guard refuses, or the typed name does not match
+ * @throws {LockChanged} the lock is gone or has another holder; nothing was deleted
  */
 export async function runRelease(
   word: string,
@@ -72,7 +72,7 @@ function makePlan(
   );
 }
 
-/** For programs, a lock that is gone or another's is an outcome like any other; stderr says it to people. */
+/** Prints a lock that is gone or changed hands as a JSON outcome. The error also goes to stderr. */
 async function tellChange(
   error: unknown,
   backend: Backend,
@@ -123,7 +123,7 @@ async function execute(
   return report.exitCode;
 }
 
-/** The plan is shown, the reason is asked for, then the name is typed. */
+/** Shows the plan, then prompts for the reason and the lock name. */
 async function confirmTyped(
   plan: ReleasePlan,
   options: ReleaseCommandOptions,

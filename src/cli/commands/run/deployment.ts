@@ -1,4 +1,4 @@
-/** What `run` runs and where: scenarios or a plan, throwaway servers or a target, columns. */
+/** Selects the scenarios or plan, the lab or target, and the matrix columns for `run`. */
 import { randomBytes } from 'node:crypto';
 import type { Driver } from '../../../chaos/drivers/driver.ts';
 import { labDriver } from '../../../chaos/drivers/lab.ts';
@@ -32,9 +32,9 @@ import type { Shard } from '../../../domain/run/shard.ts';
 interface ChosenDeployment {
   readonly driver: Driver;
   readonly password: Secret | undefined;
-  /** Undefined: the lab's servers are not there yet. */
+  /** Undefined for the lab, whose servers have not started yet. */
   readonly target: Target | undefined;
-  /** What may be done to the servers of the target; undefined: the lab's are there for it. */
+  /** The actions allowed on the target's servers. Undefined for the lab, which allows all. */
   readonly means: LiveMeans | undefined;
 }
 
@@ -45,11 +45,11 @@ interface ChosenRun {
   readonly repeat: number;
   readonly varySeed: boolean;
   readonly shard?: Shard | undefined;
-  /** The plan that is played again. */
+  /** The saved plan to replay. */
   readonly played: PlayedPlan | undefined;
 }
 
-/** @throws {UsageError} neither scenarios nor a plan, or both, or not for this target */
+/** @throws {UsageError} neither or both of scenarios and a plan, or they do not fit the target */
 export function chooseRun(
   catalog: ChaosCatalog,
   files: readonly string[],
@@ -105,7 +105,7 @@ function usage(code: string, message: string, hint: string): UsageError {
   return new UsageError(message, { code, hint, definite: true });
 }
 
-/** @throws {UsageError} no servers, or such as may not be used; no place for a report */
+/** @throws {UsageError} the servers are missing or not allowed, or a report path is not writable */
 export async function chooseDeployment(
   catalog: ChaosCatalog,
   options: RunOptions,
@@ -156,7 +156,7 @@ export async function chooseDeployment(
   return { driver: liveDriver(catalog, target, means), password: target.password, target, means };
 }
 
-/** @param only the kind of the one target there is; undefined: the lab starts any */
+/** @param only the target's kind, or undefined for the lab, which can start any kind */
 function columnsOf(
   catalog: ChaosCatalog,
   list: string,
@@ -165,7 +165,7 @@ function columnsOf(
   const kinds = only === undefined ? catalog.kinds : [only];
   if (list === 'all') {
     const columns = kinds.map((kind): Column => ({ name: kind, kind, protocol: undefined }));
-    // Beside every lock: what conditional writes are worth without any.
+    // For comparison, add a column with conditional writes and no lock.
     return only === undefined ? [...columns, columnOf(catalog, 'none', kinds)] : columns;
   }
   return list.split(',').map((word) => columnOf(catalog, word.trim(), kinds));

@@ -1,4 +1,4 @@
-/** `run --list`: what the scenarios are about and what they need. Touches no server. */
+/** `run --list`: describes the scenarios and their requirements. Contacts no server. */
 import { listScenarios } from '../../../chaos/scenario/list.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
@@ -10,8 +10,8 @@ import { readScenarios, shippedScenarios } from './scenario-files.ts';
 import { chaosCatalog } from '../../../systems/registry.ts';
 
 /**
- * Lists `files`, or the shipped scenarios when none are named.
- * @throws {UsageError} `list-format`, or as the files' own mistakes
+ * Lists `files`, or the built-in scenarios if there are none.
+ * @throws {UsageError} `list-format`, or an error in a scenario file
  */
 export async function listRun(
   files: readonly string[],

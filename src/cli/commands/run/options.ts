@@ -1,4 +1,4 @@
-/** The options of `run`, as commander gives them. */
+/** The parsed options of `run`. */
 import type { RunFormat } from '../../output.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import type { Shard } from '../../../domain/run/shard.ts';

@@ -1,4 +1,4 @@
-/** Renders a run in the form asked for: the same for `run` and `report`. */
+/** Renders a run in the requested format, for both `run` and `report`. */
 import { pictureOfExecution } from '../../../chaos/store/run-pictures.ts';
 import type { FinishedRun } from '../../../chaos/store/run-folder.ts';
 import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
@@ -28,7 +28,7 @@ export async function printRun(run: FinishedRun, format: RunFormat, io: Io): Pro
   }
 }
 
-/** The text of `run.json`, in the order of its schema: read again, a run prints the same bytes. */
+/** Returns `run.json` with keys in schema order, so that a reloaded run prints the same bytes. */
 export function runJson(report: RunReport): string {
   return `${toJsonText(runReportShape.safeParse(report).data ?? report)}\n`;
 }

@@ -1,7 +1,4 @@
-/**
- * Before a run does anything to servers that are not ours: which faults were allowed on the command
- * line, and what the target itself says to it.
- */
+/** Checks that both the command line and the target permit faults on live servers. */
 import type { LiveMeans } from '../../../chaos/drivers/live-means.ts';
 import { serverFaults } from '../../../chaos/faults/require-faults.ts';
 import {
@@ -29,7 +26,7 @@ import type { ChaosCatalog } from '../../../chaos/catalog.ts';
 import type { CellRequest } from '../../../chaos/run/cells.ts';
 
 /**
- * What command line and context allow, before the target is asked.
+ * Returns the actions that the command line and context allow. Does not query the target.
  * @throws {UsageError} `unknown-fault`, `exposed-config`
  */
 export async function meansOf(
@@ -59,9 +56,9 @@ function checkFault(name: string, faultNames: readonly string[]): void {
 }
 
 /**
- * Asks the target what it is, and no more: one that is down is told as every command tells it, and
- * before anything is written or started.
- * @throws {TargetError | PermissionError} it does not answer, or refuses us
+ * Probes the target, so that an outage is reported as in other commands, before anything is written
+ * or started.
+ * @throws {TargetError | PermissionError} the target is unreachable or denies access
  */
 async function requireAnswer(target: Target, options: RunOptions, io: Io): Promise<void> {
   const clientName = `fencepost-${process.pid}`;
@@ -75,13 +72,13 @@ async function requireAnswer(target: Target, options: RunOptions, io: Io): Promi
   } finally {
     await backend.close();
   }
-  // A minority of a Redlock answers a probe, and gives no locks.
+  // A minority of Redlock servers can reply to a probe but cannot grant locks.
   const protocol = await openProtocol('unfenced', target.kind);
   const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
   await observer.close();
 }
 
-/** What the target said; `untilMs` of the wall clock is when the permission ends. */
+/** The target's permission. It expires at wall-clock time `untilMs`. */
 export interface Permitted {
   readonly faults: readonly string[];
   readonly findings: readonly LiveFinding[];
@@ -89,10 +86,10 @@ export interface Permitted {
 }
 
 /**
- * Asks the target whether the faults of the plan may act on its servers, and tells what it found.
- * Undefined: none does.
- * @throws {TargetError | PermissionError} it does not answer, or refuses us
- * @throws {GuardRefused} `chaos-refused` when something stands in the way
+ * Checks that the target permits the plan's server faults, and prints the findings.
+ * @returns undefined if no fault acts on the user's servers
+ * @throws {TargetError | PermissionError} the target is unreachable or denies access
+ * @throws {GuardRefused} `chaos-refused`
  */
 export async function queryTarget(
   { target, means }: { readonly target: Target | undefined; readonly means: LiveMeans | undefined },

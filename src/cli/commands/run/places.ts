@@ -1,6 +1,6 @@
 /**
- * Where `run` writes its reports: looked at before anything is run, and written after. By then the run is
- * over: what cannot be written is told, and costs no verdict.
+ * Checks the report paths before a run and writes the reports after it. A write failure is reported
+ * and does not change the verdict.
  */
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,7 +14,7 @@ import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';
 import { runHtml, runJson } from './output.ts';
 
-/** @throws {UsageError} `bad-out`: a report that cannot be written would be lost with the run */
+/** @throws {UsageError} `bad-out` if a report path is not writable */
 export function requirePlaces({ junit, summary }: Pick<RunOptions, 'junit' | 'summary'>): void {
   for (const [flag, file] of Object.entries({ '--junit': junit, '--summary': summary })) {
     const reason = file === undefined ? undefined : whyNotWritable(file);
@@ -38,7 +38,7 @@ function whyNotWritable(file: string): string | undefined {
   }
 }
 
-/** Writes `run.json`. @returns the report as it is there, and why it is not */
+/** Writes `run.json`. Returns the saved report and any write error. */
 export function saveReport(
   folder: string,
   ran: RunReport,
@@ -51,7 +51,7 @@ export function saveReport(
   return { report, lost };
 }
 
-/** Writes the other forms of the report. @returns what could not be written */
+/** Writes the other report formats. Returns the write errors. */
 export function writeReports(
   run: FinishedRun,
   { junit, summary }: Pick<RunOptions, 'junit' | 'summary'>,
@@ -65,11 +65,11 @@ export function writeReports(
   ];
 }
 
-/** Says where the run is, and what of it is not; `latest` names it from then on. */
+/** Prints the report path and any write errors, and points `latest` at the run. */
 export function printFiles(folder: string, unwritten: readonly string[], io: Io): void {
   const page = join(folder, 'report.html');
   if (existsSync(page)) io.err(`fencepost: report in ${page}\n`);
-  // Found by that name or not, the run is there.
+  // The run is saved even if the link cannot be updated.
   const unnamed = whyLost('the "latest" link was not updated', () => {
     pointLatest(folder);
   });
@@ -95,8 +95,8 @@ function whyLost(what: string, act: () => void): readonly string[] {
 }
 
 /**
- * The report carries a plain number, so that it can be read again from its file. Evidence that was not kept
- * is missing.
+ * Converts the report's stored number to an exit code. A pass whose evidence could not be saved is
+ * inconclusive.
  */
 export function exitOf(
   { exitCode }: Pick<RunReport, 'exitCode'>,

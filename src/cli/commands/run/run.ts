@@ -1,4 +1,4 @@
-/** The work of `run`: read scenarios, choose columns, plan, run, write the folder, render. */
+/** Implements `run`: read scenarios, choose columns, plan, run, save, render. */
 import { join } from 'node:path';
 import { requireCleanJournals } from '../../../chaos/recovery/heal.ts';
 import { permittedMs } from '../../../chaos/run/live-permission.ts';
@@ -27,7 +27,7 @@ import { toScenario } from './scenario-files.ts';
 import { chaosCatalog } from '../../../systems/registry.ts';
 import { recordShard } from '../../../chaos/shards/scenario-shards.ts';
 
-/** Runs the scenarios of `files` and renders what came out. */
+/** Runs the scenarios in `files` and renders the result. */
 export async function run(
   files: readonly string[],
   options: RunOptions,
@@ -107,7 +107,6 @@ async function dryRun(
   return exitCodes.ok;
 }
 
-/** Who allowed what, and what was overridden, stays with the run. */
 function progressHandlers(
   progress: ReturnType<typeof progressOn>,
   io: Io,
@@ -128,7 +127,7 @@ function secretOf(url: string | undefined): Secret | undefined {
   return url === undefined ? undefined : new Secret(url);
 }
 
-/** Tells the fewest steps that still violate, and keeps them as a scenario file. */
+/** Finds the fewest steps that reproduce the violation and saves them as a scenario file. */
 async function shrink(
   report: RunReport,
   what: Pick<Shrinking, 'request' | 'context' | 'sources'>,
@@ -158,7 +157,7 @@ function resourceOf(options: RunOptions, io: Io): string | undefined {
   return url;
 }
 
-/** Before anything is run, what will not be. */
+/** Prints the run ID, the seed and the cells that will be skipped. */
 function printStart(runId: string, { seed, notApplicable }: RunPlan, io: Io): void {
   io.err(`fencepost: run ${runId}, seed ${seed}\n`);
   for (const { scenario, column, reason } of notApplicable) {
@@ -166,7 +165,7 @@ function printStart(runId: string, { seed, notApplicable }: RunPlan, io: Io): vo
   }
 }
 
-/** Of several scenarios each line says which. */
+/** Includes the scenario name if there are several. */
 function nameOf({ scenario, column, execution }: Progress, several: boolean): string {
   const cell = several ? `${scenario} on ${column}` : column;
   return execution === 'main' ? cell : `${cell}, control ${execution}`;
@@ -178,7 +177,7 @@ function showProgress(
   line: ReturnType<typeof progressOn>,
   io: Io,
 ): void {
-  // What is cut short is not played: the steps that are left are only struck off.
+  // After an interrupt, the remaining steps are skipped, so they are not progress.
   if (io.signal.aborted) return;
   if (done < total) {
     line.show(`${name}  ${done}/${total}  ${step.text}`);

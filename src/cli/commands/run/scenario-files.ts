@@ -1,7 +1,4 @@
-/**
- * Scenario files as they are named on the command line: single files, folders of them, or the names
- * of those that come with this program.
- */
+/** Resolves scenario arguments: files, folders, or names of built-in scenarios. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,13 +14,13 @@ import { readTextSync, writtenByHand } from '../../../platform/files/bounded-tex
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import type { ChaosCatalog } from '../../../chaos/catalog.ts';
 
-/** The scenarios that come with this program. */
+/** The folder of built-in scenarios. */
 export const shippedScenarios = fileURLToPath(new URL('../../../../scenarios', import.meta.url));
 
 /**
- * Reads the scenarios, those of a folder in the order of their file names.
- * @param filter glob over scenario names; undefined: all
- * @throws {UsageError} `no-scenario`, or as the scenario's own mistakes
+ * Reads the scenarios. Those in a folder are sorted by file name.
+ * @param filter glob over scenario names, or undefined for all
+ * @throws {UsageError} `no-scenario`, or an error in a scenario file
  */
 export function readScenarios(
   catalog: ChaosCatalog,
@@ -45,7 +42,7 @@ export function readScenarios(
   });
 }
 
-/** What a run keeps of a scenario is under its name. */
+/** A run saves each scenario's results under its name. */
 function requireUniqueNames(scenarios: readonly ScenarioSource[], files: readonly string[]): void {
   const byName = new Map<string, string>();
   scenarios.forEach(({ scenario: { name } }, at) => {
@@ -77,7 +74,7 @@ function filesOf(path: string): readonly string[] {
   });
 }
 
-/** `NAME` and `scenarios/NAME.yaml` are there in every folder, unless it has such a file itself. */
+/** Resolves `NAME` or `scenarios/NAME.yaml` to a built-in scenario. Local files come first. */
 function shippedFile(path: string): string | undefined {
   if (!['.', 'scenarios'].includes(dirname(path))) return undefined;
   const file = join(shippedScenarios, `${basename(path, '.yaml')}.yaml`);
@@ -114,7 +111,10 @@ function nearShipped(file: string): string {
   return near === undefined ? '' : `did you mean "${near}"?\n`;
 }
 
-/** Parses a scenario with every invariant that there is. @throws {InputFileError} with all mistakes */
+/**
+ * Parses a scenario, accepting every known invariant.
+ * @throws {InputFileError} with all errors
+ */
 export function toScenario(catalog: ChaosCatalog, text: string, file: string): Scenario {
   const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
   return parseScenario(text, file, known, catalog);

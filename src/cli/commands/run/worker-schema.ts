@@ -1,4 +1,4 @@
-/** `run --worker-schema`: what a worker of one's own says and hears. Touches no server. */
+/** `run --worker-schema`: prints the message schema for custom workers. Contacts no server. */
 import { workerJsonSchema } from '../../../chaos/workers/worker-lines.ts';
 import { exitCodes, type ExitCode } from '../../../domain/errors.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';

@@ -1,4 +1,4 @@
-/** The work of `show`: read the lock, watch its lease, read its latest fences, render. */
+/** Implements `show`: read the lock, observe its lease, read its fencing tokens, render. */
 import type { Backend } from '../../../locks/backend.ts';
 import { exitCodes, FencepostError, LockChanged, type ExitCode } from '../../../domain/errors.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
@@ -32,9 +32,9 @@ import { recordedFrom, recordedSentences } from '../history/recorded.ts';
 import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
 
 export interface ShowOptions extends TargetOptions, LockRefOptions {
-  /** Milliseconds, or a word. */
+  /** A number is in milliseconds. */
   readonly observe: number | 'auto' | 'off';
-  /** File of `watch --record`. */
+  /** A file written by `watch --record`. */
   readonly recording?: string;
   readonly output: string;
 }
@@ -43,8 +43,8 @@ const shownRecords = 5;
 
 /**
  * Shows one lock.
- * @throws {LockChanged} `no-such-lock` when there is nothing of that name
- * @throws {UsageError} `wrong-type` when the forced layout cannot be this record
+ * @throws {LockChanged} `no-such-lock`
+ * @throws {UsageError} `wrong-type` if the record does not match the requested convention
  */
 export async function showLock(word: string, given: ShowOptions, io: Io): Promise<ExitCode> {
   const { name, options } = await namedLock(word, given, io);
@@ -73,14 +73,14 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
   });
 }
 
-/** The links of the context, for each holder that is known. */
+/** Fills in the context's owner links for each known holder. */
 function linksOf({ holders }: LockDetail, links: readonly OwnerLink[]): readonly FilledLink[] {
   const known = valueOf(holders) ?? [];
   return known.flatMap((holder) => links.map((link) => fillOwnerLink(link, holder)));
 }
 
 async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockChanged> {
-  // A replica may not have it yet, and a single node of several may never have it.
+  // A replica may not have the lock yet, and one node of several may never have it.
   const { server } = await backend.probe(io.signal);
   for (const warning of serverWarnings(server)) io.err(`${warning}\n`);
   const meant = await perhapsMeant(ref.name, backend, io.signal);
@@ -93,7 +93,7 @@ async function noSuchLock(ref: LockRef, backend: Backend, io: Io): Promise<LockC
   });
 }
 
-/** What a recording tells of the grant that is there: undefined without one. */
+/** Returns the recorded data on the current grant, or undefined without a recording. */
 async function recordedHold(
   { ref, holders, fence }: LockDetail,
   target: string,
@@ -117,7 +117,7 @@ async function recordedHold(
   };
 }
 
-/** A recording may know since when a lock is held where its record does not. */
+/** Takes the hold time from the recording if the record does not provide it. */
 function withHeldFor(lock: LockDetail, recorded: ShownRecording | undefined): LockDetail {
   if (lock.heldForMs.kind === 'known' || recorded?.seenAt === undefined) return lock;
   const heldMs = Math.max(0, Date.now() - Date.parse(recorded.seenAt));
@@ -143,7 +143,7 @@ async function watchLease(
   }
 }
 
-/** The newest few fences. A history that cannot be read is a hole to name, not a reason to show nothing. */
+/** Returns the latest fencing tokens. An unreadable history is reported as incomplete. */
 async function latestFences(
   backend: Backend,
   ref: LockRef,
@@ -166,7 +166,7 @@ async function latestFences(
   return { records, total, complete: history.completeness() };
 }
 
-/** Where a release would be refused because the lock soon frees itself, waiting is what is told. */
+/** Suggests waiting if a release would be refused because the lease expires soon. */
 function nextCommands(
   lock: LockDetail,
   sample: RenewalSample | undefined,

@@ -1,4 +1,4 @@
-/** The options of `test`, as commander gives them. */
+/** The parsed options of `test`. */
 import type { TargetOptions } from '../../target-options.ts';
 import type { RunOptions } from '../run/options.ts';
 

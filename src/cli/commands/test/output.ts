@@ -28,7 +28,7 @@ export async function printAppReport(report: AppReport, format: RunFormat, io: I
   );
 }
 
-/** @returns what could not be written */
+/** @returns the write errors */
 export function writeAppReports(
   report: AppReport,
   folder: string,

@@ -1,4 +1,4 @@
-/** The work of `test`: read the file, check consent, run, and write the reports. */
+/** Implements `test`: read the file, check consent, run, and write the reports. */
 import { labServers, labSpecOf, type EnvironmentRequest } from '../../../chaos/app/environment.ts';
 import {
   appFaults,

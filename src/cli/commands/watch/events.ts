@@ -1,4 +1,4 @@
-/** `watch --events`: lines that applications write, as they come. */
+/** `watch --events`: follows the event lines that applications write. */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,8 +8,8 @@ import { LineSplitter } from '../../../domain/line-splitter.ts';
 const pollIntervalMs = 500;
 
 /**
- * Hands every line to `take`, also those to come, until `signal` is aborted or stdin (`-`) ends. A file
- * that was replaced or cut is read from its beginning again.
+ * Passes every existing and new line to `take`, until `signal` is aborted or stdin (`-`) ends. A
+ * replaced or truncated file is reread from the start.
  * @throws {UsageError} `unreadable-events`
  */
 export async function followEvents(
@@ -27,7 +27,7 @@ export async function followEvents(
     const { ino, size } = await sizeOf(file);
     if (ino !== at.ino || size < at.size) [at, splitter] = [{ ino, size: 0 }, eventLines()];
     if (size > at.size) {
-      // Only what is there now: the end of a line may come later, and is waited for.
+      // Read up to the current size. The splitter buffers an incomplete last line.
       const stream = createReadStream(file, { start: at.size, end: size - 1 });
       await takeAll(stream, splitter, take, signal);
       at = { ino, size };

@@ -1,4 +1,4 @@
-/** `watch` as lines: one a change, of JSON or for people. */
+/** Line output of `watch`: one JSON or text line per change. */
 import { countWord } from '../../../domain/amount.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import { printable } from '../../../platform/terminal/escape.ts';

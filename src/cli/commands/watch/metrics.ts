@@ -1,4 +1,4 @@
-/** `watch --metrics`: the metrics of a watch, and the server that gives them to Prometheus. */
+/** `watch --metrics`: collects metrics and serves them to Prometheus. */
 import { Registry } from 'prom-client';
 import { systemCode } from '../../../domain/errors.ts';
 import { EventMetrics } from '../../../locks/metrics/event-metrics.ts';
@@ -15,7 +15,10 @@ import type { WatchOptions } from './options.ts';
 import type { WatchSink } from './sink.ts';
 import { readText, writtenByPrograms } from '../../../platform/files/bounded-text.ts';
 
-/** Serves until it is ended. @throws {UsageError} `metrics-address` */
+/**
+ * Serves metrics until `end` is called.
+ * @throws {UsageError} `metrics-address`
+ */
 export async function openMetrics(
   place: MetricsPlace,
   options: WatchOptions,
@@ -63,7 +66,7 @@ export async function openMetrics(
   };
 }
 
-/** Asked once before the watch begins: a wrong URL or a missing log is told, not counted. */
+/** Queries once before the watch starts, so that a wrong URL or a missing log fails early. */
 async function resourceMetrics(
   registry: Registry,
   groups: LockGroups,
@@ -79,7 +82,7 @@ async function resourceMetrics(
 
 const released: ReadonlySet<string> = new Set(['released', 'taken-over-by', 'came-back']);
 
-/** Undefined where nothing was ever released from this machine: that is not the same as 0. */
+/** Returns undefined if this machine has no release log, which differs from a count of 0. */
 async function forcedReleases(file: string): Promise<readonly ForcedRelease[] | undefined> {
   let text: string;
   try {

@@ -1,4 +1,4 @@
-/** One lock of the live screen: shown in full, or released under the same guards as by `release`. */
+/** Shows or releases one lock from the live screen, with the same guards as `release`. */
 import { exitCodes, FencepostError, Interrupted } from '../../../domain/errors.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
@@ -13,12 +13,12 @@ import type { TargetOptions } from '../../target-options.ts';
 import type { ShowOptions } from '../show/run.ts';
 import type { ViewPlace } from './view.ts';
 
-/** The screen has watched the lease already: long enough for what changes from now on. */
+/** Short, because the screen has already been observing the lease. */
 const observeMs = 2000;
 
 const goesBack = 'Press Enter or Esc to return to the lock list: ';
 
-/** `target` is its place among the targets. */
+/** `target` is an index into the targets. */
 export async function showOne(lock: LockSnapshot, target: number, place: ViewPlace): Promise<void> {
   const { showLock } = await import('../show/run.ts');
   const { io } = place;
@@ -43,7 +43,7 @@ export async function showOne(lock: LockSnapshot, target: number, place: ViewPla
   });
 }
 
-/** Bound to the grant that the screen shows; the plan comes first, then reason and name are typed. */
+/** Releases the grant on the screen. Shows the plan, then prompts for a reason and the name. */
 export async function releaseOne(
   lock: LockSnapshot,
   target: number,
@@ -79,7 +79,7 @@ export async function releaseOne(
         io,
       );
       if (code !== exitCodes.refused) break;
-      // In production a reason alone may be what was missing.
+      // In production, the refusal may be due only to a missing reason.
       const explained = reason === undefined && (await askReason()) !== undefined;
       const question = 'Safety check to override (NAME=REASON; Enter to skip): ';
       const overruled = (await askLine(question, io)).trim();
@@ -96,12 +96,12 @@ function releaseHeading(lock: LockSnapshot, target: number, place: ViewPlace): s
   return `release ${lock.ref.name} on ${where}, owner ${ownerWord(lock, false)}`;
 }
 
-/** Runs it; tells its error, and waits until the person has read it. */
+/** Runs `work`. On an error, prints it and waits for a key. */
 async function until(io: Io, work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (error) {
-    // Whoever cancels wants to go back, and the end of the program is told by itself.
+    // Canceling returns to the list. Program shutdown is reported elsewhere.
     if (io.signal.aborted || error instanceof Interrupted) return;
     if (!(error instanceof FencepostError)) throw error;
     reportError(error, io);
@@ -109,7 +109,7 @@ async function until(io: Io, work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Ctrl-C or the end of input goes back as well. */
+/** Ctrl-C or the end of input also returns to the list. */
 function ignoreInterrupted(error: unknown): void {
   if (!(error instanceof Interrupted)) throw error;
 }
@@ -127,11 +127,11 @@ function sameTarget(target: number, { options, io }: ViewPlace): TargetOptions {
   };
 }
 
-/** The one of several targets, named in the same way. */
+/** Selects one of several targets, by context or by URL as it was given. */
 function oneTarget(options: TargetOptions, at: number, io: Io): Partial<TargetOptions> {
   const { context, target } = options;
   if (context?.[at] !== undefined) return { context: [context[at]] };
   const url = (target ?? urlsOfEnvironment(io))?.[at];
-  // None named: the current context, which is the only one.
+  // Without a URL, the current context is the only target.
   return url === undefined ? {} : { target: [url] };
 }

@@ -1,4 +1,4 @@
-/** What commander hands to the action of `watch`. */
+/** The parsed options of `watch`. */
 import type { MetricsPlace } from '../../../locks/metrics/serve-metrics.ts';
 import type { TargetOptions } from '../../target-options.ts';
 
@@ -6,27 +6,27 @@ export interface WatchOptions extends TargetOptions {
   readonly all?: boolean;
   readonly pattern?: readonly string[];
   readonly convention?: readonly string[];
-  /** Undefined: a screen on a terminal, lines of JSON elsewhere. */
+  /** Defaults to `screen` on a terminal, otherwise `jsonl`. */
   readonly output?: 'screen' | 'text' | 'jsonl';
-  /** Kinds of change to tell. */
+  /** Kinds of change to print. */
   readonly kind?: readonly string[];
-  /** Between two looks at a lock, in ms. */
+  /** Polling interval in ms. */
   readonly every: number;
-  /** Locks listed and read again per second. */
+  /** Maximum locks listed or reread per second. */
   readonly rate?: number;
   readonly limit: number;
-  /** File that what changes is appended to. */
+  /** File to append changes to. */
   readonly record?: string;
   /** Where metrics are served. */
   readonly metrics?: MetricsPlace;
-  /** File of history events, or `-`: counted with the metrics. */
+  /** File of history events to include in the metrics, or `-` for stdin. */
   readonly events?: string;
-  /** PostgreSQL of the protected resource: its refusals are counted with the metrics. */
+  /** PostgreSQL URL of the protected resource. The metrics count its rejected writes. */
   readonly resource?: string;
-  /** Globs over names: groups of metrics. */
+  /** Globs over lock names that define metric groups. */
   readonly metricsGroup?: readonly string[];
-  /** Hot locks told by name, of each target. */
+  /** Number of busiest locks per target to export by name. */
   readonly metricsTop: number;
-  /** Ends after so many ms. */
+  /** Duration of the watch in ms. */
   readonly for?: number;
 }

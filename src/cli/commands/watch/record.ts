@@ -1,4 +1,4 @@
-/** `watch --record`: the recording that the looks go to, and what it tells of the time before. */
+/** `watch --record`: writes the recording and restores earlier state from it. */
 import type { Backend } from '../../../locks/backend.ts';
 import { knownFences } from '../../../locks/recordings/known-fences.ts';
 import { readRecording } from '../../../locks/recordings/read-recording.ts';
@@ -9,7 +9,10 @@ import { version } from '../../version.ts';
 import type { WatchOptions } from './options.ts';
 import type { WatchSink } from './sink.ts';
 
-/** Begins to record. @throws {UsageError} `not-a-recording`, `unwritable-recording` */
+/**
+ * Starts recording.
+ * @throws {UsageError} `not-a-recording`, `unwritable-recording`
+ */
 export async function openRecording(
   file: string,
   pattern: string | undefined,
@@ -37,7 +40,7 @@ export async function openRecording(
   };
 }
 
-/** The last tokens recorded: what was put back while nobody looked shows at the first look. */
+/** Loads the last recorded tokens, so that the first poll detects a rollback between watches. */
 export async function rememberedFrom(
   file: string,
   backends: readonly Backend[],

@@ -1,4 +1,4 @@
-/** The work of `watch`: opens the targets, follows their locks, and hands each look to whoever shows it. */
+/** Implements `watch`: follows the locks of each target and passes every poll to the view. */
 import { setMaxListeners } from 'node:events';
 import type { Backend, LockQuery } from '../../../locks/backend.ts';
 import { loadConventions } from '../../config/conventions-file.ts';
@@ -14,8 +14,8 @@ import { openSinks, type WatchSinks } from './sinks.ts';
 import type { ViewPlace, WatchView } from './view.ts';
 
 /**
- * Watches until the signal, the end of `--for`, or what ends the view.
- * @throws {FencepostError} when a target cannot be listed at first
+ * Watches until a signal arrives, `--for` elapses, or the view stops.
+ * @throws {FencepostError} if the initial listing of a target fails
  */
 export async function runWatch(
   pattern: string | undefined,
@@ -32,7 +32,7 @@ export async function runWatch(
   }
   const { backends, names } = await opened(options, io);
   const end = new AbortController();
-  // Every request under way listens to it: more than ten are no leak.
+  // Every pending request adds a listener, so more than ten is not a leak.
   setMaxListeners(0, end.signal);
   const stop = (): void => {
     end.abort('done');
@@ -51,7 +51,7 @@ export async function runWatch(
       signal: end.signal,
     });
   } catch (error) {
-    // Ended as asked; a signal to the process is told as such.
+    // A requested stop is not an error. A process signal is still reported.
     if (!end.signal.aborted || io.signal.aborted) throw error;
   } finally {
     clearTimeout(timer);

@@ -1,4 +1,4 @@
-/** `watch` as a live screen: what its keys do, and when it is drawn. */
+/** The live screen of `watch`: key handling and redraw timing. */
 import { countWord } from '../../../domain/amount.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
@@ -18,7 +18,7 @@ import type { Paint } from '../../../platform/terminal/paint.ts';
 import { releaseOne, showOne } from './one.ts';
 import type { ViewPlace, WatchView } from './view.ts';
 
-/** Frames are at least this far apart, and never further than that. */
+/** Minimum and maximum interval between frames. */
 const framesMs = { min: 250, max: 1000 } as const;
 
 export async function screenView(place: ViewPlace): Promise<WatchView> {
@@ -102,7 +102,7 @@ class ScreenView implements WatchView {
     return this.#locks.slice(this.#from, this.#from + this.#lines());
   }
 
-  /** Locks that the screen has lines for. */
+  /** Returns the number of locks that fit on the screen. */
   #lines(): number {
     return lockLines(this.#screen.size().rows, this.#live.events.length);
   }
@@ -139,7 +139,7 @@ class ScreenView implements WatchView {
     this.#screen.draw(lines);
   }
 
-  /** Puts the locks in order; the selection stays on its lock while that is there. */
+  /** Sorts the locks. The selection follows its lock while that is listed. */
   #arrange(): void {
     this.#locks = arranged(this.#live.all(), {
       order: this.#order,
@@ -150,7 +150,7 @@ class ScreenView implements WatchView {
     this.#select(at === -1 ? 0 : at, at === -1);
   }
 
-  /** `quiet`: nobody chose it. */
+  /** `quiet` marks an automatic selection, which scrolls to the top. */
   #select(at: number, quiet = false): void {
     const last = this.#locks.length - 1;
     const index = Math.max(0, Math.min(last, at));
@@ -226,7 +226,7 @@ class ScreenView implements WatchView {
     }
   }
 
-  /** Leaves the screen for one lock, and comes back. Looking goes on meanwhile. */
+  /** Leaves the screen to act on the selected lock, then returns. Polling continues. */
   #open(work: typeof showOne): void {
     const lock = this.#selected;
     if (lock === undefined) return;

@@ -1,11 +1,11 @@
-/** One place where the looks of `watch` go. */
+/** A destination for the poll results of `watch`. */
 import type { Backend } from '../../../locks/backend.ts';
 import type { Watched } from '../../../locks/watch/watch-locks.ts';
 
-/** Takes every look, whatever is shown of it. */
+/** Receives every poll result, regardless of what the view shows. */
 export interface WatchSink {
   take(step: Watched): void;
-  /** A target went away, or is back. */
+  /** Called when a target fails or recovers. */
   trouble?(backend: Backend, reason: string | undefined): void;
   end(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Where the looks of `watch` go besides its view: a recording, and metrics. */
+/** The outputs of `watch` other than its view: a recording and metrics. */
 import type { Backend } from '../../../locks/backend.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
@@ -9,13 +9,13 @@ import type { WatchSink } from './sink.ts';
 
 export interface WatchSinks extends WatchSink {
   trouble(backend: Backend, reason: string | undefined): void;
-  /** What is known of a target before the first look. */
+  /** Returns the state of a target before the first poll. */
   remembered(backend: Backend): Memory;
 }
 
 /**
- * Opens what the options ask for, and nothing else. The caller ends it.
- * @throws {UsageError} a recording that cannot be written, an address that cannot be had
+ * Opens the sinks that the options request. The caller must call `end`.
+ * @throws {UsageError} the recording is not writable, or the address cannot be bound
  */
 export async function openSinks(
   pattern: string | undefined,

@@ -1,28 +1,28 @@
-/** What shows the looks of `watch`: lines, or a screen. */
+/** The interface between `watch` and its views. */
 import type { Backend } from '../../../locks/backend.ts';
 import type { Watched } from '../../../locks/watch/watch-locks.ts';
 import type { Io } from '../../io.ts';
 import type { WatchOptions } from './options.ts';
 
-/** Where the looks go: lines, or a screen. */
+/** Displays poll results as lines or on a screen. */
 export interface WatchView {
   take(step: Watched): Promise<void>;
-  /** A target went away, or is back. */
+  /** Called when a target fails or recovers. */
   trouble(backend: Backend, reason: string | undefined): void;
-  /** Not every lock of the target is followed. */
+  /** Called when the target has more locks than the limit. */
   limited(backend: Backend): void;
-  /** Keys of the locks that can be seen. */
+  /** Returns the keys of the visible locks. */
   visible?(backend: Backend): Iterable<string>;
-  /** Called however it ended. */
+  /** Called on both success and failure. */
   end(): Promise<void>;
 }
 
-/** What a view is made for. */
+/** The inputs of a view. */
 export interface ViewPlace {
   readonly options: WatchOptions;
   readonly io: Io;
   readonly backends: readonly Backend[];
-  /** Of the targets: of their contexts, or their URLs. As they may be printed. */
+  /** The context name or URL of each target, safe to print. */
   readonly names: readonly string[];
   /** Ends the watch with success. */
   readonly stop: () => void;
