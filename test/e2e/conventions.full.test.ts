@@ -127,13 +127,10 @@ describe('on a server', () => {
     expect(plan.stdout).toContain('PUBLISH acme-done:a');
   });
 
-  test.each(['show', 'history', 'release'])(
-    '%s rejects an unknown convention',
-    async (command) => {
-      const { code, stderr } = await on(command, 'acme:a', '--convention', 'redison');
-      expect(code).toBe(2);
-      expect(stderr).toContain('"redison" is not a convention of this lock service');
-      expect(stderr).toContain('did you mean "redisson"?');
-    },
-  );
+  test.each(['show', 'history', 'release'])('%s rejects an unknown convention', async (command) => {
+    const { code, stderr } = await on(command, 'acme:a', '--convention', 'redison');
+    expect(code).toBe(2);
+    expect(stderr).toContain('"redison" is not a convention of this lock service');
+    expect(stderr).toContain('did you mean "redisson"?');
+  });
 });

@@ -48,20 +48,23 @@ const forOwnServers = pages.flatMap((page) => {
   return commands.length === 0 ? [] : [{ ...page, page, commands }];
 });
 
-describe.each(forOwnServers)('commands in $name that require a user-supplied server', ({ page, commands }) => {
-  let reader: Reader;
-  beforeAll(async () => {
-    reader = await readerOf(page);
-  });
-  afterAll(() => reader.leave());
+describe.each(forOwnServers)(
+  'commands in $name that require a user-supplied server',
+  ({ page, commands }) => {
+    let reader: Reader;
+    beforeAll(async () => {
+      reader = await readerOf(page);
+    });
+    afterAll(() => reader.leave());
 
-  test.each(commands)('`%s` is valid and fails only to connect', async (command) => {
-    const text = await reader.bash(`${withoutServers(command)}; echo "exit $?"`);
-    expect(text).toMatch(
-      command.startsWith('fencepost ') ? /^exit 4$/m : /^Could not connect to Redis/m,
-    );
-  });
-});
+    test.each(commands)('`%s` is valid and fails only to connect', async (command) => {
+      const text = await reader.bash(`${withoutServers(command)}; echo "exit $?"`);
+      expect(text).toMatch(
+        command.startsWith('fencepost ') ? /^exit 4$/m : /^Could not connect to Redis/m,
+      );
+    });
+  },
+);
 
 describe('the first commands of the README', () => {
   const commands = shellCommands({ name: 'README.md', text: textOf('README.md') });

@@ -58,17 +58,14 @@ async function queue(): Promise<readonly [a: EtcdGrant, b: EtcdGrant, c: EtcdGra
 }
 
 describe('ls and show', () => {
-  test.each(['/locks/', '/locks', '/loc*'])(
-    'ls treats %s as a prefix',
-    async (typed) => {
-      await queue();
-      const { stdout, stderr } = await run('ls', typed, '-o', 'name');
-      expect(stdout).toBe(`${name}\n`);
-      expect(
-        stderr.includes("no lock has that exact name; showing the locks that match '/locks/*'"),
-      ).toBe(typed === '/locks');
-    },
-  );
+  test.each(['/locks/', '/locks', '/loc*'])('ls treats %s as a prefix', async (typed) => {
+    await queue();
+    const { stdout, stderr } = await run('ls', typed, '-o', 'name');
+    expect(stdout).toBe(`${name}\n`);
+    expect(
+      stderr.includes("no lock has that exact name; showing the locks that match '/locks/*'"),
+    ).toBe(typed === '/locks');
+  });
 
   test('show lists waiters in order, with their keys and remaining leases', async () => {
     const [a, b, c] = await queue();

@@ -78,43 +78,46 @@ async function command(shell: TerminalSession, line: string, answer?: string): P
   return since();
 }
 
-test.each(systems)('on %s, four commands lead from the lock name to a verified, logged release', async (system) => {
-  const lock = await hangs[system]();
-  const { target } = targets[system];
-  const shell = onShell(
-    { FENCEPOST_TARGET: target, XDG_STATE_HOME: folder, XDG_CONFIG_HOME: folder },
-    { columns: 80, rows: 24 },
-  );
-  afterwards.push(() => {
-    shell.type('\u0003\rexit\r');
-    return shell.ended();
-  });
-  await shell.shows(prompt(0));
+test.each(systems)(
+  'on %s, four commands lead from the lock name to a verified, logged release',
+  async (system) => {
+    const lock = await hangs[system]();
+    const { target } = targets[system];
+    const shell = onShell(
+      { FENCEPOST_TARGET: target, XDG_STATE_HOME: folder, XDG_CONFIG_HOME: folder },
+      { columns: 80, rows: 24 },
+    );
+    afterwards.push(() => {
+      shell.type('\u0003\rexit\r');
+      return shell.ended();
+    });
+    await shell.shows(prompt(0));
 
-  const shown = await command(shell, `fencepost show ${lock}`);
-  const [, next = ''] = /Next: [^]*?\n +(fencepost release .*?)\r?\n/.exec(shown) ?? [];
-  expect(shown).toContain('expect');
-  expect(next).toContain('--expect');
+    const shown = await command(shell, `fencepost show ${lock}`);
+    const [, next = ''] = /Next: [^]*?\n +(fencepost release .*?)\r?\n/.exec(shown) ?? [];
+    expect(shown).toContain('expect');
+    expect(next).toContain('--expect');
 
-  const planned = await command(shell, next.replace('"…"', '"the job hangs"'));
-  const [, act = ''] =
-    /(?:To proceed anyway|Ready to execute).*\r?\n +(fencepost release .*?)\r?\n/.exec(planned) ??
-    [];
-  expect(act).toContain('--execute');
-  const released = await command(
-    shell,
-    `${act.replaceAll('"…"', '"its host is off"')} --verify 1s`,
-    lock,
-  );
-  expect(released).toContain(`released   ${lock}`);
-  expect(released).toContain(prompt(0));
-  expect(released).toMatch(/\nverified {3}1s: free; the old owner did not come back/);
-  // A follow-up suggestion would require a fifth command.
-  expect(released).not.toContain('Next:');
+    const planned = await command(shell, next.replace('"…"', '"the job hangs"'));
+    const [, act = ''] =
+      /(?:To proceed anyway|Ready to execute).*\r?\n +(fencepost release .*?)\r?\n/.exec(planned) ??
+      [];
+    expect(act).toContain('--execute');
+    const released = await command(
+      shell,
+      `${act.replaceAll('"…"', '"its host is off"')} --verify 1s`,
+      lock,
+    );
+    expect(released).toContain(`released   ${lock}`);
+    expect(released).toContain(prompt(0));
+    expect(released).toMatch(/\nverified {3}1s: free; the old owner did not come back/);
+    // A follow-up suggestion would require a fifth command.
+    expect(released).not.toContain('Next:');
 
-  const log = await command(shell, 'fencepost log -o jsonl');
-  expect(log).toContain('"outcome":"released"');
-  const [, place = 'none'] = / log (\S+#\d+)/.exec(released) ?? [];
-  expect(log).toContain(`"place":"${place}"`);
-  expect(log).toContain('"reason":"the job hangs"');
-});
+    const log = await command(shell, 'fencepost log -o jsonl');
+    expect(log).toContain('"outcome":"released"');
+    const [, place = 'none'] = / log (\S+#\d+)/.exec(released) ?? [];
+    expect(log).toContain(`"place":"${place}"`);
+    expect(log).toContain('"reason":"the job hangs"');
+  },
+);

@@ -59,13 +59,10 @@ const hex = ({ sessionId }: RawZooKeeper): string => `0x${sessionId.toString(16)
 const nodeOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 describe('ls, show and history', () => {
-  test.each(['/locks/', '/locks', '/loc*'])(
-    'ls treats %s as a prefix',
-    async (typed) => {
-      await queue();
-      expect((await run('ls', typed, '-o', 'name')).stdout).toBe(`${name}\n`);
-    },
-  );
+  test.each(['/locks/', '/locks', '/loc*'])('ls treats %s as a prefix', async (typed) => {
+    await queue();
+    expect((await run('ls', typed, '-o', 'name')).stdout).toBe(`${name}\n`);
+  });
 
   test('ls shows the holder, waiter count and fencing token, with 64-bit numbers as strings', async () => {
     const [a] = await queue();

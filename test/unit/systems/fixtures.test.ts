@@ -10,10 +10,13 @@ test.each([
   ['redis', redisConventions],
   ['etcd', etcdConventions],
   ['zookeeper', zookeeperConventions],
-] as const)('each %s convention appears in a fixture, as the match or a candidate', (system, all) => {
-  const named = readFixtures(system, z.unknown()).flatMap(([, { recognised }]) => [
-    recognised.convention,
-    ...recognised.candidates,
-  ]);
-  expect([...new Set(named)].sort()).toEqual([...new Set(all.map(({ id }) => id))].sort());
-});
+] as const)(
+  'each %s convention appears in a fixture, as the match or a candidate',
+  (system, all) => {
+    const named = readFixtures(system, z.unknown()).flatMap(([, { recognised }]) => [
+      recognised.convention,
+      ...recognised.candidates,
+    ]);
+    expect([...new Set(named)].sort()).toEqual([...new Set(all.map(({ id }) => id))].sort());
+  },
+);

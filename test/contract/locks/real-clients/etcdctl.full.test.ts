@@ -46,43 +46,40 @@ test.each([
     convention: 'etcd-election',
     values: ['candidate-1', 'candidate-2'],
   },
-])(
-  'etcdctl $verb.0 is read with its queue, released, and acquired by the waiter',
-  async (of) => {
-    const [first, second] = of.values;
-    const take = (value: string | undefined): Client =>
-      start(etcdctl(...of.verb, of.name, ...(value === undefined ? [] : [value])));
-    const record = `${of.name}/${await take(first).says(`${of.name}/`)}`;
-    const waiter = take(second);
-    await untilWatched(port(), 1);
+])('etcdctl $verb.0 is read with its queue, released, and acquired by the waiter', async (of) => {
+  const [first, second] = of.values;
+  const take = (value: string | undefined): Client =>
+    start(etcdctl(...of.verb, of.name, ...(value === undefined ? [] : [value])));
+  const record = `${of.name}/${await take(first).says(`${of.name}/`)}`;
+  const waiter = take(second);
+  await untilWatched(port(), 1);
 
-    const lock = await operator.look(of.name);
-    const [waiting] = lock.waiters.kind === 'exact' ? lock.waiters.list : [];
-    const grantedMs = { kind: 'known', value: 60_000 };
-    expect(lock).toMatchObject({
-      state: 'held',
-      mode: 'exclusive',
-      recognition: { convention: of.convention, confidence: 'high', candidates: [] },
-      // A contender without a value is identified by its lease ID.
-      holders: { kind: 'known', value: [{ owner: first ?? leaseOf(record), record, holds: 1 }] },
-      lease: { kind: 'ttl', grantedMs, id: leaseOf(record) },
-      fence: { kind: 'token', source: 'create-revision' },
-    });
-    expect(lock.lease.kind === 'ttl' && lock.lease.ttlMs).toBeGreaterThan(30_000);
-    const next = second ?? leaseOf(waiting?.record ?? '');
-    expect(lock.waiters).toMatchObject({
-      list: [{ owner: next, lease: { kind: 'ttl', grantedMs } }],
-    });
+  const lock = await operator.look(of.name);
+  const [waiting] = lock.waiters.kind === 'exact' ? lock.waiters.list : [];
+  const grantedMs = { kind: 'known', value: 60_000 };
+  expect(lock).toMatchObject({
+    state: 'held',
+    mode: 'exclusive',
+    recognition: { convention: of.convention, confidence: 'high', candidates: [] },
+    // A contender without a value is identified by its lease ID.
+    holders: { kind: 'known', value: [{ owner: first ?? leaseOf(record), record, holds: 1 }] },
+    lease: { kind: 'ttl', grantedMs, id: leaseOf(record) },
+    fence: { kind: 'token', source: 'create-revision' },
+  });
+  expect(lock.lease.kind === 'ttl' && lock.lease.ttlMs).toBeGreaterThan(30_000);
+  const next = second ?? leaseOf(waiting?.record ?? '');
+  expect(lock.waiters).toMatchObject({
+    list: [{ owner: next, lease: { kind: 'ttl', grantedMs } }],
+  });
 
-    const begins = `${of.name}/`;
-    const { done, next: rest } = await handOver(operator, lock, { waiter, record, begins });
-    expect(done).toMatchObject({
-      outcome: 'taken-over-by',
-      verification: { outcome: 'taken-over', owner: next, higherFence: 'yes' },
-    });
-    expect(begins + rest).toBe(waiting?.record);
-  },
-);
+  const begins = `${of.name}/`;
+  const { done, next: rest } = await handOver(operator, lock, { waiter, record, begins });
+  expect(done).toMatchObject({
+    outcome: 'taken-over-by',
+    verification: { outcome: 'taken-over', owner: next, higherFence: 'yes' },
+  });
+  expect(begins + rest).toBe(waiting?.record);
+});
 
 function leaseOf(record: string): string {
   return record.slice(record.lastIndexOf('/') + 1);

@@ -115,32 +115,35 @@ describe('auth token expiry', () => {
     }
   });
 
-  test.each(['renews', 'releases'])('does not affect a lock client, which still %s its lock', async (act) => {
-    const protocol = await openProtocol('etcd-lease', 'etcd');
-    const client = await protocol.connect({
-      target: parseTarget(as('locks')),
-      requestTimeoutMs: 2_000,
-      clientName: 'fencepost-test',
-      mutation: undefined,
-    });
-    const lock = `/locks/client-${act}`;
-    try {
-      const lost = new Promise<string>((resolve) => {
-        client.onLost(resolve);
+  test.each(['renews', 'releases'])(
+    'does not affect a lock client, which still %s its lock',
+    async (act) => {
+      const protocol = await openProtocol('etcd-lease', 'etcd');
+      const client = await protocol.connect({
+        target: parseTarget(as('locks')),
+        requestTimeoutMs: 2_000,
+        clientName: 'fencepost-test',
+        mutation: undefined,
       });
-      const request = { lock, owner: stringToText('owner-1'), leaseMs: 30_000, waitMs: 0 };
-      const taken = await client.acquire(request);
-      if (taken.outcome !== 'ok') throw new Error(`acquire: ${taken.code}`);
-      await untilOver();
-      if (act === 'releases') {
-        expect(await client.release(lock, taken.grant)).toMatchObject({ outcome: 'ok' });
-        return;
+      const lock = `/locks/client-${act}`;
+      try {
+        const lost = new Promise<string>((resolve) => {
+          client.onLost(resolve);
+        });
+        const request = { lock, owner: stringToText('owner-1'), leaseMs: 30_000, waitMs: 0 };
+        const taken = await client.acquire(request);
+        if (taken.outcome !== 'ok') throw new Error(`acquire: ${taken.code}`);
+        await untilOver();
+        if (act === 'releases') {
+          expect(await client.release(lock, taken.grant)).toMatchObject({ outcome: 'ok' });
+          return;
+        }
+        expect(await client.renew(lock, taken.grant, 30_000)).toMatchObject({ outcome: 'ok' });
+        await raw.kv.deleteRange({ key: bytes(parseText(taken.grant.record)) });
+        expect(await lost).toBe(lock);
+      } finally {
+        await client.close();
       }
-      expect(await client.renew(lock, taken.grant, 30_000)).toMatchObject({ outcome: 'ok' });
-      await raw.kv.deleteRange({ key: bytes(parseText(taken.grant.record)) });
-      expect(await lost).toBe(lock);
-    } finally {
-      await client.close();
-    }
-  });
+    },
+  );
 });

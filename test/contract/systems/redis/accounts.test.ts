@@ -70,14 +70,11 @@ async function failure(url: string): Promise<unknown> {
 describe('reading', () => {
   const everything = ['app:hash', 'app:lock:1', 'other:lock:2'];
 
-  test.each(['reader', 'scripter'])(
-    'the account %s lists every lock',
-    async (name) => {
-      const { names, tally } = await list(as(name));
-      expect(names).toEqual(everything);
-      expect(tally).toMatchObject({ read: 3, hidden: 0 });
-    },
-  );
+  test.each(['reader', 'scripter'])('the account %s lists every lock', async (name) => {
+    const { names, tally } = await list(as(name));
+    expect(names).toEqual(everything);
+    expect(tally).toMatchObject({ read: 3, hidden: 0 });
+  });
 
   test('keys outside the ACL pattern are counted as hidden, and the listing continues', async () => {
     const { names, tally } = await list(as('tenant'));

@@ -198,12 +198,15 @@ describe('foreign release', () => {
     // These end the hold at an unknown time, possibly before the release.
     ['session-ended', 'not-exercised'],
     ['force-released', 'not-exercised'],
-  ])('a removal with cause %s observed after the lease ends is not a violation', (cause, verdict) => {
-    const history = taken()
-      .release('A', [1200, 1201])
-      .observe(2300, 'removal', { owner: 'B-owner', fence: 2n, cause });
-    expect(resultOf(history, 'no-foreign-release').verdict).toBe(verdict);
-  });
+  ])(
+    'a removal with cause %s observed after the lease ends is not a violation',
+    (cause, verdict) => {
+      const history = taken()
+        .release('A', [1200, 1201])
+        .observe(2300, 'removal', { owner: 'B-owner', fence: 2n, cause });
+      expect(resultOf(history, 'no-foreign-release').verdict).toBe(verdict);
+    },
+  );
 
   test('ignores the early removal of a later grant with the same owner', () => {
     const history = taken()

@@ -225,18 +225,15 @@ describe('incomplete data gives unknown', () => {
 });
 
 describe('non-applicable checks', () => {
-  test.each(['Z03', 'Z04', 'Z07', 'Z08', 'Z09', 'Z10', 'Z14'])(
-    '%s without locks',
-    (id) => {
-      const none = {
-        sessions: known([]),
-        queues: known([]),
-        parents: known([]),
-        folders: known([]),
-      };
-      expect(judge(id, zooKeeperFacts(none, lockSample([]))).state).toBe('not-applicable');
-    },
-  );
+  test.each(['Z03', 'Z04', 'Z07', 'Z08', 'Z09', 'Z10', 'Z14'])('%s without locks', (id) => {
+    const none = {
+      sessions: known([]),
+      queues: known([]),
+      parents: known([]),
+      folders: known([]),
+    };
+    expect(judge(id, zooKeeperFacts(none, lockSample([]))).state).toBe('not-applicable');
+  });
 
   test('Z02 on a standalone server', () => {
     expect(judge('Z02', zooKeeperFacts({ voters: known([]) })).state).toBe('not-applicable');

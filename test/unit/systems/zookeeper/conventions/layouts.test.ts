@@ -229,10 +229,13 @@ describe('ShedLock', () => {
     expect(shed('2030-01-01T11:59:59Z')).toMatchObject({ state: 'free', holders: { value: [] } });
   });
 
-  test.each(['', 'soon', '2030-99-99T99:99:99Z'])('treats the data "%s" as locked forever', (data) => {
-    expect(shed(data)).toMatchObject({ state: 'no-ttl', lease: { kind: 'never' } });
-    expect(codes(shed(data).notes)).toContain('unreadable-instant');
-  });
+  test.each(['', 'soon', '2030-99-99T99:99:99Z'])(
+    'treats the data "%s" as locked forever',
+    (data) => {
+      expect(shed(data)).toMatchObject({ state: 'no-ttl', lease: { kind: 'never' } });
+      expect(codes(shed(data).notes)).toContain('unreadable-instant');
+    },
+  );
 
   test('outside /shedlock, matches only a timestamp and with low confidence', () => {
     const instant = { data: '2030-01-01T11:59:59Z' };
