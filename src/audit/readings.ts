@@ -1,11 +1,21 @@
 /** Pairs facts with the commands that read them. A check never passes on an unknown fact. */
 import type { AuditEvidence, Judgement } from '../domain/audit/audit-report.ts';
-import { mapKnown, unknown, type Known } from '../domain/known.ts';
+import { unknown, type Known } from '../domain/known.ts';
 
 /** One fact as text, and the command that read it. */
 export interface Reading {
   readonly command: string;
   readonly answer: Known<string>;
+  /** Why the value fails its check. `judgeAll` reads it. */
+  readonly problem?: string;
+}
+
+/** The text of a value, with the finding if the value fails its check. */
+export type Description = string | { readonly text: string; readonly problem: string };
+
+/** Decides from the value itself, so that no result depends on the wording of `text`. */
+export function failIf(failed: boolean, text: string, problem: string = text): Description {
+  return failed ? { text, problem } : text;
 }
 
 /** Pass or fail, with the actual and expected values. */
@@ -22,9 +32,16 @@ export function either(first: Reading, second: Reading): Reading {
   return first.answer.kind === 'unknown' && second.answer.kind !== 'unknown' ? second : first;
 }
 
-/** Converts a fact to a reading. */
-export function reading<T>(command: string, fact: Known<T>, words: (value: T) => string): Reading {
-  return { command, answer: mapKnown(fact, words) };
+export function reading<T>(
+  command: string,
+  fact: Known<T>,
+  describe: (value: T) => Description,
+): Reading {
+  if (fact.kind === 'unknown') return { command, answer: fact };
+  const description = describe(fact.value);
+  return typeof description === 'string'
+    ? { command, answer: { ...fact, value: description } }
+    : { command, answer: { ...fact, value: description.text }, problem: description.problem };
 }
 
 /**
@@ -72,7 +89,6 @@ function undecided(
   gaps: readonly { readonly reason: string; readonly remedy?: string }[],
   evidence: readonly AuditEvidence[],
 ): Judgement {
-  const distinct = (words: readonly string[]): string => [...new Set(words)].join('; ');
   return {
     state: 'unknown',
     reason: distinct(gaps.map(({ reason }) => reason)),
@@ -81,28 +97,33 @@ function undecided(
   };
 }
 
-/** Checks each reading separately. Any problem fails the check. A pass requires all readings. */
+/** Fails if any reading has a problem. Passes only if every reading is known and complete. */
+export function judgeAll(readings: readonly Reading[], wanted: string): Judgement {
+  const failed = readings.filter(({ problem }) => problem !== undefined);
+  if (failed.length === 0)
+    return judgeBy(readings, (values) => ({ ok: true, found: distinct(values), wanted }));
+  const found = distinct(failed.flatMap(({ problem }) => problem ?? []));
+  return judgeBy(failed, () => ({ ok: false, found, wanted }));
+}
+
+/** Like `judgeAll`, for readings whose text is the server's own value, such as a setting. */
 export function judgeEach(
   readings: readonly Reading[],
-  fault: (value: string) => string | undefined,
+  findProblem: (value: string) => string | undefined,
   wanted: string,
 ): Judgement {
-  const bad = readings.flatMap((one) => {
-    const text = one.answer.kind === 'unknown' ? undefined : fault(one.answer.value);
-    return text === undefined ? [] : [{ one, text }];
-  });
-  if (bad.length === 0) {
-    return judgeBy(readings, (values) => ({
-      ok: true,
-      found: [...new Set(values)].join('; '),
-      wanted,
-    }));
-  }
-  const found = [...new Set(bad.map(({ text }) => text))].join('; ');
-  return judgeBy(
-    bad.map(({ one }) => one),
-    () => ({ ok: false, found, wanted }),
+  const describe = (text: string): Description => {
+    const problem = findProblem(text);
+    return problem === undefined ? text : { text, problem };
+  };
+  return judgeAll(
+    readings.map(({ command, answer }) => reading(command, answer, describe)),
+    wanted,
   );
+}
+
+function distinct(texts: readonly string[]): string {
+  return [...new Set(texts)].join('; ');
 }
 
 /** Describes a problem across several readings, or the absence of one. */

@@ -3,9 +3,10 @@ import { formatDuration } from '../../../domain/duration.ts';
 import { versionNumber, versionWord, type Threshold } from '../../../domain/audit/profile.ts';
 import { limit } from '../../../audit/check.ts';
 import {
+  failIf,
   inForm,
+  judgeAll,
   judgeBy,
-  judgeEach,
   judgeTogether,
   notApplicable,
   reading,
@@ -79,21 +80,16 @@ export const leaderChanges: EtcdCheck = {
       const changes = values.get(name);
       const startS = values.get('process_start_time_seconds');
       if (changes === undefined || startS === undefined) return undefined;
-      return `${changes} in ${Math.max(0, Math.round(Date.parse(server.at) / 1000 - startS))} s`;
+      const uptimeS = Math.max(0, Math.round(Date.parse(server.at) / 1000 - startS));
+      // A short uptime is not extrapolated, because every member starts with an election.
+      const perHour = changes / Math.max(1, uptimeS / 3600);
+      return failIf(
+        perHour > maxChangesPerHour,
+        `${changes} in ${uptimeS} s`,
+        `${changes} in the ${formatDuration(uptimeS * 1000)} since its start`,
+      );
     });
-    return judgeEach(
-      readings,
-      (text) => {
-        const [changes = 0, seconds = 0] = text.split(' in ').map(parseFloat);
-        // Do not extrapolate from less than an hour, or the initial election would inflate the
-        // rate.
-        const perHour = changes / Math.max(1, seconds / 3600);
-        return perHour > maxChangesPerHour
-          ? `${changes} in the ${formatDuration(seconds * 1000)} since its start`
-          : undefined;
-      },
-      wanted,
-    );
+    return judgeAll(readings, wanted);
   },
 };
 

@@ -1,39 +1,35 @@
 /** Converts the replies of etcd members to audit readings. */
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
-import { known, mapKnown, unknown, type Known } from '../../../domain/known.ts';
-import type { Reading } from '../../../audit/readings.ts';
+import { unknown } from '../../../domain/known.ts';
+import { reading, type Description, type Reading } from '../../../audit/readings.ts';
 
 /** One reading per member, from its status. */
 export function statuses(
   { members }: EtcdFacts,
-  words: (status: EtcdStatus) => string,
+  describe: (status: EtcdStatus) => Description,
 ): readonly Reading[] {
-  return members.map(({ member, status }) => ({
-    command: `endpoint status of ${member}`,
-    answer: mapKnown(status, words),
-  }));
+  return members.map(({ member, status }) =>
+    reading(`endpoint status of ${member}`, status, describe),
+  );
 }
 
-/** One reading per member, from its metrics. `words` returns undefined if a metric is missing. */
+/** One reading per member, from its metrics. `describe` returns undefined if a metric is missing. */
 export function metrics(
   { members }: EtcdFacts,
   name: string,
-  words: (metrics: ReadonlyMap<string, number>, member: EtcdMemberFacts) => string | undefined,
+  describe: (
+    metrics: ReadonlyMap<string, number>,
+    member: EtcdMemberFacts,
+  ) => Description | undefined,
 ): readonly Reading[] {
-  return members.map((one) => ({
-    command: `/metrics ${name} of ${one.member}`,
-    answer: reported(one.metrics, name, (values) => words(values, one)),
-  }));
-}
-
-function reported(
-  values: EtcdMemberFacts['metrics'],
-  name: string,
-  words: (metrics: ReadonlyMap<string, number>) => string | undefined,
-): Known<string> {
-  if (values.kind === 'unknown') return values;
-  const text = words(values.value);
-  return text === undefined ? unknown(`/metrics has no ${name}`) : known(text);
+  return members.map((member) => {
+    const command = `/metrics ${name} of ${member.member}`;
+    if (member.metrics.kind === 'unknown') return { command, answer: member.metrics };
+    const description = describe(member.metrics.value, member);
+    return description === undefined
+      ? { command, answer: unknown(`/metrics has no ${name}`) }
+      : reading(command, member.metrics, () => description);
+  });
 }
 
 /** Returns an unknown reading if the target omits some members, because they were not queried. */

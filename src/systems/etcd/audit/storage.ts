@@ -1,7 +1,8 @@
 /** Checks of conditions that delay or block lock writes: disk latency, quota and alarms. */
 import type { Threshold } from '../../../domain/audit/profile.ts';
+import { valueOf } from '../../../domain/known.ts';
 import { limit } from '../../../audit/check.ts';
-import { judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
+import { failIf, judgeAll, judgeBy, reading } from '../../../audit/readings.ts';
 import { metrics, statuses } from './readings.ts';
 import type { EtcdCheck } from './facts.ts';
 
@@ -29,23 +30,19 @@ export const diskLatency: EtcdCheck = {
   judge: ({ server }, limits) => {
     const [fsyncMs, commitMs] = disks.map(({ max }) => limit(limits, max));
     const wanted = `p99 of wal fsync at most ${fsyncMs} ms, of backend commit ${commitMs} ms`;
-    const readings = disks.flatMap(({ name, words }) =>
+    const readings = disks.flatMap(({ name, words, max }) =>
       metrics(server, name, (values) => {
         const p99Ms = percentile99Ms(values, name);
-        return p99Ms === undefined ? undefined : `${words} ${p99Ms} ms`;
+        if (p99Ms === undefined) return undefined;
+        const text = `${words} ${p99Ms} ms`;
+        return failIf(
+          p99Ms > limit(limits, max),
+          text,
+          `p99 of ${text} since the start of the member`,
+        );
       }),
     );
-    return judgeEach(
-      readings,
-      (text) => {
-        const ms = parseFloat(/[\d.]+ ms$/.exec(text)?.[0] ?? '');
-        const disk = disks.find(({ words }) => text.startsWith(words));
-        return disk !== undefined && ms > limit(limits, disk.max)
-          ? `p99 of ${text} since the start of the member`
-          : undefined;
-      },
-      wanted,
-    );
+    return judgeAll(readings, wanted);
   },
 };
 
@@ -86,14 +83,16 @@ export const databaseSize: EtcdCheck = {
   fix: 'compact, then `etcdctl defrag` one member after the other; or raise --quota-backend-bytes',
   thresholds: [maxUsed],
   judge: ({ server }, limits) =>
-    judgeEach(
+    judgeAll(
       metrics(server, quotaName, (values, { status }) => {
         const quota = values.get(quotaName);
         if (quota === undefined || quota <= 0 || status.kind === 'unknown') return undefined;
         const percent = Math.round((status.value.dbSizeBytes / quota) * 100);
-        return `${percent} % of ${Math.round(quota / 1024 / 1024)} MiB`;
+        return failIf(
+          percent > limit(limits, maxUsed) * 100,
+          `${percent} % of ${Math.round(quota / 1024 / 1024)} MiB`,
+        );
       }),
-      (text) => (parseFloat(text) > limit(limits, maxUsed) * 100 ? text : undefined),
       `at most ${Math.round(limit(limits, maxUsed) * 100)} %`,
     ),
 };
@@ -128,9 +127,10 @@ export const applyLag: EtcdCheck = {
   fix: 'reduce large range reads and watchers on that member, or use a faster disk (E04)',
   thresholds: [maxBehind],
   judge: ({ server }, limits) =>
-    judgeEach(
-      statuses(server, ({ behind }) => `${behind} entries behind`),
-      (text) => (parseInt(text, 10) > limit(limits, maxBehind) ? text : undefined),
+    judgeAll(
+      statuses(server, ({ behind }) =>
+        failIf(behind > limit(limits, maxBehind), `${behind} entries behind`),
+      ),
       `at most ${limit(limits, maxBehind)}`,
     ),
 };
@@ -144,17 +144,16 @@ export const keptHistory: EtcdCheck = {
   fix: 'increase --auto-compaction-retention, or record changes with fencepost watch --record FILE',
   judge: ({ server }) => {
     const name = 'etcd_debugging_mvcc_compact_revision';
-    const readings = metrics(server, name, (values) => {
-      const [from, to] = [name, 'etcd_debugging_mvcc_current_revision'].map((one) =>
-        values.get(one),
-      );
-      return from === undefined || to === undefined ? undefined : `${from} to ${to}`;
-    });
+    const first = server.members[0] && valueOf(server.members[0].metrics);
+    const [from, to] = [first?.get(name), first?.get('etcd_debugging_mvcc_current_revision')];
+    const readings = metrics(server, name, () =>
+      from === undefined || to === undefined ? undefined : `${from} to ${to}`,
+    );
     return judgeBy(readings.slice(0, 1), ([text = '']) => {
-      const [from = 0, to = 0] = text.split(' to ').map(Number);
       const wanted = 'some retained history';
-      if (from <= 0) return { ok: true, found: 'never compacted', wanted };
-      if (from >= to) return { ok: false, found: `compacted up to now, revision ${to}`, wanted };
+      if (Number(from) <= 0) return { ok: true, found: 'never compacted', wanted };
+      if (Number(from) >= Number(to))
+        return { ok: false, found: `compacted up to now, revision ${to}`, wanted };
       return {
         state: 'unknown',
         reason: `revisions ${text} are retained; etcd does not report their age`,

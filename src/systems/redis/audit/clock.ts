@@ -27,40 +27,36 @@ export const shortTtl: RedisCheck = {
   why: 'a very short lease expires during any brief pause of the holder or the network',
   fix: 'use a lease of several seconds and at least ten round trips; renew it after a third of its length',
   thresholds: [minTtl],
-  judge: ({ server: { clock, shortLocks } }, limits) =>
-    judgeBy(
-      [
-        reading(
-          'TIME',
-          clock,
-          ({ roundTripMs, samples }) =>
-            `maximum round trip ${roundTripMs.toFixed(1)} ms (${samples} samples)`,
-        ),
-        reading('PTTL', shortLocks, (all) =>
-          all
-            .flatMap(({ name, maxMs, renewed }) =>
-              renewed ? [`${name} renewed to ${maxMs} ms`] : [],
-            )
-            .join('; '),
-        ),
-      ],
-      ([trip = '', renewed = '']) => {
-        const minMs = Math.max(
-          limit(limits, minTtl),
-          roundTrips * (valueOf(clock)?.roundTripMs ?? Infinity),
-        );
-        const short = renewed
-          .split('; ')
-          .filter((one) => Number(/ (\d+) ms$/.exec(one)?.[1] ?? Infinity) < minMs);
-        const wanted = `at least ${formatDuration(minMs)}: ${roundTrips} round trips`;
-        if (short.length > 0) return { ok: false, found: short.join('; '), wanted };
-        return {
-          ok: limits.leaseMs >= minMs,
-          found: `a lease of ${formatDuration(limits.leaseMs)} (${leaseSource(limits)}), ${trip}`,
-          wanted,
-        };
-      },
-    ),
+  judge: ({ server: { clock, shortLocks } }, limits) => {
+    const describeRenewals = (belowMs: number): string =>
+      (valueOf(shortLocks) ?? [])
+        .filter(({ renewed, maxMs }) => renewed && maxMs < belowMs)
+        .map(({ name, maxMs }) => `${name} renewed to ${maxMs} ms`)
+        .join('; ');
+    const readings = [
+      reading(
+        'TIME',
+        clock,
+        ({ roundTripMs, samples }) =>
+          `maximum round trip ${roundTripMs.toFixed(1)} ms (${samples} samples)`,
+      ),
+      reading('PTTL', shortLocks, () => describeRenewals(Infinity)),
+    ];
+    return judgeBy(readings, ([trip = '']) => {
+      const minMs = Math.max(
+        limit(limits, minTtl),
+        roundTrips * (valueOf(clock)?.roundTripMs ?? Infinity),
+      );
+      const tooShort = describeRenewals(minMs);
+      const wanted = `at least ${formatDuration(minMs)}: ${roundTrips} round trips`;
+      if (tooShort !== '') return { ok: false, found: tooShort, wanted };
+      return {
+        ok: limits.leaseMs >= minMs,
+        found: `a lease of ${formatDuration(limits.leaseMs)} (${leaseSource(limits)}), ${trip}`,
+        wanted,
+      };
+    });
+  },
 };
 
 const maxOffset: Threshold = {
@@ -90,9 +86,10 @@ export const steadyClock: RedisCheck = {
       ],
       ([found = '']) => {
         const max = limit(limits, maxOffset);
-        const [offset = 0, step = 0] = (found.match(/-?\d+ ms/g) ?? []).map(parseFloat);
+        const measured = valueOf(clock);
         return {
-          ok: Math.abs(offset) <= max && step <= max,
+          ok:
+            measured !== undefined && Math.abs(measured.offsetMs) <= max && measured.stepMs <= max,
           found: `${found}, relative to this machine`,
           wanted: `an offset and step of at most ${formatDuration(max)}`,
         };

@@ -1,7 +1,14 @@
 /** Checks of a Redis Cluster: slots, replicas, and locks that span slots. */
 import type { ClusterLine, ClusterNodeFacts, ClusterCheck } from './group-facts.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
-import { judgeEach, reading, type Reading } from '../../../audit/readings.ts';
+import {
+  failIf,
+  judgeAll,
+  judgeEach,
+  reading,
+  type Description,
+  type Reading,
+} from '../../../audit/readings.ts';
 import { setting } from './readings.ts';
 
 export const allSlots: ClusterCheck = {
@@ -49,11 +56,17 @@ export const replicated: ClusterCheck = {
   why: 'if a primary without a replica fails, the locks in its slots are unavailable',
   fix: 'add a replica: `redis-cli --cluster add-node NEW HOST:PORT --cluster-slave`',
   judge: ({ server }) =>
-    judgeEach(
+    judgeAll(
       server.nodes.map((node) =>
-        lines(node, (all, own) => `${node.endpoint} has ${living(all, own)}`),
+        lines(node, (all, own) => {
+          const replicas = living(all, own);
+          return failIf(
+            replicas === 0,
+            `${node.endpoint} has ${replicas}`,
+            `${node.endpoint} has no replica`,
+          );
+        }),
       ),
-      (text) => (text.endsWith(' has 0') ? text.replace(/ has 0$/, ' has no replica') : undefined),
       'a replica for each primary',
     ),
 };
@@ -67,7 +80,7 @@ function living(all: readonly ClusterLine[], own: ClusterLine | undefined): numb
 
 function lines(
   { endpoint, lines: reported }: ClusterNodeFacts,
-  words: (all: readonly ClusterLine[], own: ClusterLine | undefined) => string,
+  words: (all: readonly ClusterLine[], own: ClusterLine | undefined) => Description,
 ): Reading {
   return reading(`CLUSTER NODES of ${endpoint}`, reported, (all) =>
     words(

@@ -1,12 +1,13 @@
 /** Checks that the servers of a Redlock form a valid quorum. */
 import { formatDuration } from '../../../domain/duration.ts';
-import { mapKnown, valueOf } from '../../../domain/known.ts';
+import { unknown, valueOf } from '../../../domain/known.ts';
 import type { RedisNode, RedlockCheck } from './group-facts.ts';
 import type { Text } from '../../../domain/text.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {
+  failIf,
+  judgeAll,
   judgeBy,
-  judgeEach,
   judgeTogether,
   reading,
   type Reading,
@@ -55,8 +56,11 @@ export const independent: RedlockCheck = {
       ),
       [],
       {
-        fault: (reported) => {
-          const replicas = reported.filter((one) => one.startsWith('replica')).length;
+        fault: () => {
+          const replicas = nodes.filter(
+            ({ facts }) =>
+              facts.kind !== 'unknown' && valueOf(facts.value.info)?.get('role') === 'slave',
+          ).length;
           if (replicas > 0)
             return `${replicas} of them ${replicas === 1 ? 'is a replica' : 'are replicas'}`;
           return oneServer(nodes);
@@ -132,19 +136,15 @@ export const remembered: RedlockCheck = {
         fsync !== undefined &&
         valueOf(aof) === 'yes' &&
         valueOf(fsync) === 'always';
-      const answer = mapKnown(
-        info,
-        (fields) =>
-          `${endpoint} up for ${fields.get('uptime_in_seconds') ?? '?'} s${durable ? ', writes at once' : ''}`,
-      );
-      return { command, answer };
+      if (info.kind === 'unknown') return { command, answer: info };
+      const uptimeS = Number(info.value.get('uptime_in_seconds'));
+      if (Number.isNaN(uptimeS))
+        return { command, answer: unknown('INFO has no uptime_in_seconds') };
+      const text = `${endpoint} up for ${uptimeS} s${durable ? ', appendfsync always' : ''}`;
+      return reading(command, info, () => failIf(!durable && uptimeS * 1000 < longestMs, text));
     });
-    return judgeEach(
+    return judgeAll(
       readings,
-      (text) => {
-        const upMs = Number(/up for (\d+) s/.exec(text)?.[1] ?? NaN) * 1000;
-        return upMs < longestMs && !text.endsWith('at once') ? text : undefined;
-      },
       `up for ${formatDuration(longestMs)}, the longest lease, or appendfsync always`,
     );
   },
@@ -181,13 +181,13 @@ export const clocksTogether: RedlockCheck = {
       if (facts.kind === 'unknown') return { command, answer: facts };
       return reading(command, facts.value.clock, ({ offsetMs }) => `${offsetMs} ms`);
     });
-    const offsets = (reported: readonly string[]): number => {
-      const all = reported.map(parseFloat);
-      return Math.max(...all) - Math.min(...all);
-    };
-    return judgeBy(clocks, (reported) => ({
-      ok: offsets(reported) <= allowedDriftMs(leaseMs),
-      found: `${offsets(reported)} ms apart`,
+    const offsetsMs = nodes.flatMap(({ facts }) =>
+      facts.kind === 'unknown' ? [] : (valueOf(facts.value.clock)?.offsetMs ?? []),
+    );
+    const spreadMs = Math.max(...offsetsMs) - Math.min(...offsetsMs);
+    return judgeBy(clocks, () => ({
+      ok: spreadMs <= allowedDriftMs(leaseMs),
+      found: `${spreadMs} ms apart`,
       wanted: `at most ${Math.round(allowedDriftMs(leaseMs))} ms, the drift allowance of a ${formatDuration(leaseMs)} lease`,
     }));
   },

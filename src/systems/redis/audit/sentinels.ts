@@ -1,13 +1,17 @@
 /** Checks of the sentinels and their failover settings. */
 import { formatDuration } from '../../../domain/duration.ts';
+import { valueOf } from '../../../domain/known.ts';
 import type { SentinelFacts, SentinelStatus, SentinelCheck } from './group-facts.ts';
 import { isFencedElsewhere } from '../../../audit/lock-group.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
 import {
+  failIf,
+  judgeAll,
   judgeBy,
   judgeEach,
   judgeTogether,
   reading,
+  type Description,
   type Reading,
 } from '../../../audit/readings.ts';
 import { lostLock } from './durability.ts';
@@ -15,7 +19,7 @@ import { lostLock } from './durability.ts';
 function words(
   { sentinels }: SentinelFacts,
   command: string,
-  of: (word: SentinelStatus) => string,
+  of: (word: SentinelStatus) => Description,
 ): readonly Reading[] {
   return sentinels.map(({ sentinel, word }) => reading(`${command} of ${sentinel}`, word, of));
 }
@@ -28,9 +32,11 @@ export const sentinelCount: SentinelCheck = {
   why: 'a failover requires a majority: fewer than three sentinels tolerate no failure, and an even number adds no tolerance',
   fix: 'run three or five sentinels on separate machines',
   judge: ({ server }) =>
-    judgeEach(
-      words(server, 'SENTINEL MASTER', ({ others }) => `${others + 1} sentinels`),
-      (text) => (parseInt(text, 10) >= 3 && parseInt(text, 10) % 2 === 1 ? undefined : text),
+    judgeAll(
+      words(server, 'SENTINEL MASTER', ({ others }) => {
+        const total = others + 1;
+        return failIf(total < 3 || total % 2 !== 1, `${total} sentinels`);
+      }),
       '3 or 5',
     ),
 };
@@ -43,12 +49,12 @@ export const quorumMajority: SentinelCheck = {
   why: 'with a quorum below the majority, a few partitioned sentinels can declare a healthy primary down',
   fix: 'run SENTINEL SET NAME quorum N on every sentinel, where N is a majority',
   judge: ({ server }) =>
-    judgeEach(
-      words(server, 'SENTINEL MASTER', ({ quorum, others }) => `${quorum} of ${others + 1}`),
-      (text) => {
-        const [quorum = 0, all = 0] = text.split(' of ').map(Number);
-        return quorum > all / 2 ? undefined : `quorum ${text}`;
-      },
+    judgeAll(
+      words(server, 'SENTINEL MASTER', ({ quorum, others }) => {
+        const isMajority = quorum > (others + 1) / 2;
+        const text = `${quorum} of ${others + 1}`;
+        return failIf(!isMajority, text, `quorum ${text}`);
+      }),
       'more than half',
     ),
 };
@@ -72,9 +78,10 @@ export const failoverInLease: SentinelCheck = {
       fence.kind === 'token' || isFencedElsewhere(ref.name, groups) ? undefined : 'no fence',
     );
     if (judged.state !== 'fail') return judged;
-    return judgeBy(downAfter.slice(0, 1), ([after = '']) => ({
-      ok: leaseMs < parseInt(after, 10),
-      found: `lease ${formatDuration(leaseMs)}, failover after ${formatDuration(parseInt(after, 10))}: ${judged.found}`,
+    const [failoverMs = 0] = server.sentinels.map(({ word }) => valueOf(word)?.downAfterMs);
+    return judgeBy(downAfter.slice(0, 1), () => ({
+      ok: leaseMs < failoverMs,
+      found: `lease ${formatDuration(leaseMs)}, failover after ${formatDuration(failoverMs)}: ${judged.found}`,
       wanted,
     }));
   },

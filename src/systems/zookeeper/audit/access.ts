@@ -1,7 +1,7 @@
 /** Checks of lock permissions, encryption and monitoring access. */
 import { known, unknown } from '../../../domain/known.ts';
 import { noLocks, nothingSeen } from '../../../audit/locks.ts';
-import { inForm, judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
+import { failIf, inForm, judgeAll, judgeBy, judgeEach, reading } from '../../../audit/readings.ts';
 import { settings } from './readings.ts';
 import type { ZooKeeperCheck } from './facts.ts';
 
@@ -45,19 +45,18 @@ export const operatorAccess: ZooKeeperCheck = {
         adminSkipped === true && (interfaces.length === 0 || !server.local)
           ? unknown('AdminServer requests are off for this target', 'add admin=PORT to the target')
           : known(interfaces),
-        (open) => (open.length === 0 ? `${member} reports nothing` : open.join(' and ')),
+        (open) => {
+          const text = open.join(' and ') || `${member} reports nothing`;
+          if (open.length === 0) return { text, problem: text };
+          return failIf(
+            !server.local && open.length > 1,
+            text,
+            `${text} respond without authentication`,
+          );
+        },
       ),
     );
-    return judgeEach(
-      readings,
-      (text) => {
-        if (text.endsWith('reports nothing')) return text;
-        return !server.local && text.includes(' and ')
-          ? `${text} respond without authentication`
-          : undefined;
-      },
-      'the AdminServer or four-letter words, for operators only',
-    );
+    return judgeAll(readings, 'the AdminServer or four-letter words, for operators only');
   },
 };
 

@@ -3,11 +3,14 @@ import { valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit } from '../../../audit/check.ts';
 import {
+  failIf,
+  judgeAll,
   judgeBy,
   judgeEach,
   judgeTogether,
   notApplicable,
   reading,
+  type Reading,
 } from '../../../audit/readings.ts';
 import { everyVoter, numbers, properties, settings } from './readings.ts';
 import type { ZooKeeperCheck } from './facts.ts';
@@ -104,21 +107,15 @@ export const synced: ZooKeeperCheck = {
       wanted,
     );
     if (lost.state === 'fail') return lost;
-    const disks = server.members.map((one) => diskOf({ ...server, members: [one] }));
-    return judgeEach(
-      [...forced, ...disks],
-      (text) =>
-        /^one folder.* (\d+) ms/.test(text) &&
-        Number(/(\d+) ms/.exec(text)?.[1]) > limit(limits, maxSync)
-          ? text
-          : undefined,
-      wanted,
+    const disks = server.members.map((one) =>
+      diskOf({ ...server, members: [one] }, limit(limits, maxSync)),
     );
+    return judgeAll([...forced, ...disks], wanted);
   },
 };
 
 /** Reports whether the log and snapshots share a folder, and the average fsync time. */
-function diskOf(server: Parameters<typeof numbers>[0]) {
+function diskOf(server: Parameters<typeof numbers>[0], maxSyncMs: number): Reading {
   const [dataDir] = settings(server, 'dataDir');
   const [logDir] = settings(server, 'dataLogDir');
   const [sync] = numbers(server, 'avg_fsynctime', (value) => String(Math.round(value)));
@@ -132,9 +129,10 @@ function diskOf(server: Parameters<typeof numbers>[0]) {
     logDir !== undefined &&
     valueOf(dataDir.answer) === valueOf(logDir.answer);
   const took = sync === undefined ? '?' : valueOf(sync.answer);
-  return reading(
-    command,
-    { kind: 'known', value: same },
-    (one) => `${one ? 'one folder' : 'two folders'} for log and snapshots, a sync takes ${took} ms`,
+  return reading(command, { kind: 'known', value: same }, (shared) =>
+    failIf(
+      shared && Number(took) > maxSyncMs,
+      `${shared ? 'one folder' : 'two folders'} for log and snapshots, a sync takes ${took} ms`,
+    ),
   );
 }

@@ -1,7 +1,7 @@
 /** Converts the members' replies to audit readings. */
 import { known, mapKnown, unknown, type Known } from '../../../domain/known.ts';
 import type { ZooKeeperFacts } from './facts.ts';
-import type { Reading } from '../../../audit/readings.ts';
+import { reading, type Description, type Reading } from '../../../audit/readings.ts';
 
 /** A `conf` setting of each member. */
 export function settings({ members }: ZooKeeperFacts, name: string): readonly Reading[] {
@@ -11,16 +11,15 @@ export function settings({ members }: ZooKeeperFacts, name: string): readonly Re
   }));
 }
 
-/** A formatted `mntr` metric of each member. */
+/** One reading per member, from one of its `mntr` values. */
 export function numbers(
   { members }: ZooKeeperFacts,
   name: string,
-  words: (value: number) => string,
+  describe: (value: number) => Description,
 ): readonly Reading[] {
-  return members.map(({ member, monitor }) => ({
-    command: `mntr ${name} of ${member}`,
-    answer: mapKnown(lineOf(monitor, name, 'mntr'), words),
-  }));
+  return members.map(({ member, monitor }) =>
+    reading(`mntr ${name} of ${member}`, lineOf(monitor, name, 'mntr'), describe),
+  );
 }
 
 /** A system property of each member, or `otherwise` if it is unset. */

@@ -6,11 +6,13 @@ import type { ZooKeeperFacts, ZooKeeperCheck } from './facts.ts';
 import { leaseSource, limit, type Limits } from '../../../audit/check.ts';
 import { nothingSeen } from '../../../audit/locks.ts';
 import {
+  failIf,
+  judgeAll,
   judgeBy,
-  judgeEach,
   notApplicable,
   reading,
   whole,
+  type Description,
   type Reading,
 } from '../../../audit/readings.ts';
 import { numbers, settings } from './readings.ts';
@@ -68,25 +70,23 @@ export const clampedTimeouts: ZooKeeperCheck = {
   judge: ({ server }, limits) => {
     const { leaseMs } = limits;
     const bounds = [
-      ...settings(server, 'minSessionTimeout').map((one) => bound(one, 'min')),
-      ...settings(server, 'maxSessionTimeout').map((one) => bound(one, 'max')),
+      ...settings(server, 'minSessionTimeout').map((one) => bound(one, 'min', leaseMs)),
+      ...settings(server, 'maxSessionTimeout').map((one) => bound(one, 'max', leaseMs)),
     ];
-    return judgeEach(
-      bounds,
-      (text) => {
-        const ms = Number(/(\d+) ms/.exec(text)?.[1]);
-        return (text.startsWith('min') ? leaseMs < ms : leaseMs > ms)
-          ? `a requested session timeout of ${formatDuration(leaseMs)} becomes ${formatDuration(ms)}`
-          : undefined;
-      },
-      `bounds around ${formatDuration(leaseMs)} (${leaseSource(limits)})`,
-    );
+    return judgeAll(bounds, `bounds around ${formatDuration(leaseMs)} (${leaseSource(limits)})`);
   },
 };
 
-function bound(one: Reading, word: 'min' | 'max'): Reading {
-  const checked = whole(one);
-  return reading(checked.command, checked.answer, (ms) => `${word} ${ms} ms`);
+function bound(setting: Reading, side: 'min' | 'max', requestedMs: number): Reading {
+  const { command, answer } = whole(setting);
+  return reading(command, answer, (value) => {
+    const boundMs = Number(value);
+    return failIf(
+      side === 'min' ? requestedMs < boundMs : requestedMs > boundMs,
+      `${side} ${boundMs} ms`,
+      `a requested session timeout of ${formatDuration(requestedMs)} becomes ${formatDuration(boundMs)}`,
+    );
+  });
 }
 
 /** A member that exceeds this in two polls is falling behind. */
@@ -114,20 +114,20 @@ export const latency: ZooKeeperCheck = {
   judge: ({ server }, limits) => {
     const maxMs = shortestMs(server, limits) * limit(limits, maxShare);
     const maxOutstanding = limit(limits, maxWaiting);
-    const waits = numbers(server, 'max_latency', (ms) => `at most ${ms} ms`);
-    const queue = server.members.map(({ member, outstanding }) =>
-      reading(`mntr outstanding_requests of ${member}`, outstanding, (count) => `${count} waiting`),
+    const waits = numbers(server, 'max_latency', (ms) =>
+      failIf(
+        ms > maxMs,
+        `at most ${ms} ms`,
+        `a request took ${formatDuration(ms)} since the start of the member, or srst`,
+      ),
     );
-    return judgeEach(
+    const queue = server.members.map(({ member, outstanding }) =>
+      reading(`mntr outstanding_requests of ${member}`, outstanding, (count) =>
+        failIf(count > maxOutstanding, `${count} waiting`, `${count} requests wait`),
+      ),
+    );
+    return judgeAll(
       [...waits, ...queue],
-      (text) => {
-        const value = Number(/\d+/.exec(text)?.[0]);
-        if (text.endsWith('waiting'))
-          return value > maxOutstanding ? `${value} requests wait` : undefined;
-        return value > maxMs
-          ? `a request took ${formatDuration(value)} since the start of the member, or srst`
-          : undefined;
-      },
       `at most ${formatDuration(maxMs)}, ${Math.round(limit(limits, maxShare) * 100)} % of the shortest session, and ${maxOutstanding} waiting`,
     );
   },
@@ -157,19 +157,17 @@ export const connectionRoom: ZooKeeperCheck = {
   why: 'clients that cannot reconnect lose their sessions, and with them their locks',
   fix: 'raise maxClientCnxns (clients behind NAT share one limit) and the limit of open files',
   thresholds: [maxUsed],
-  judge: ({ server }, limits) =>
-    judgeEach(
-      [
-        ...server.members.map((one) => filesOf({ ...server, members: [one] })),
-        connectionsOf(server),
-      ],
-      (text) =>
-        Number(/^(\d+) %/.exec(text)?.[1] ?? 0) > limit(limits, maxUsed) * 100 ? text : undefined,
-      `at most ${Math.round(limit(limits, maxUsed) * 100)} % of each limit`,
-    ),
+  judge: ({ server }, limits) => {
+    const maxPercent = limit(limits, maxUsed) * 100;
+    const files = server.members.map((one) => filesOf({ ...server, members: [one] }, maxPercent));
+    return judgeAll(
+      [...files, connectionsOf(server, maxPercent)],
+      `at most ${Math.round(maxPercent)} % of each limit`,
+    );
+  },
 };
 
-function filesOf(server: ZooKeeperFacts): Reading {
+function filesOf(server: ZooKeeperFacts, maxPercent: number): Reading {
   const [open] = numbers(server, 'open_file_descriptor_count', String);
   const [max] = numbers(server, 'max_file_descriptor_count', String);
   const command = `mntr open_file_descriptor_count of ${server.members[0]?.member ?? '?'}`;
@@ -180,11 +178,11 @@ function filesOf(server: ZooKeeperFacts): Reading {
   return reading(
     command,
     { kind: 'known', value: [open.answer.value, max.answer.value] as const },
-    ([files, all]) => `${percent(Number(files), Number(all))} % of ${all} open files`,
+    ([files, all]) => usage(Number(files), Number(all), 'open files', maxPercent),
   );
 }
 
-function connectionsOf(server: ZooKeeperFacts): Reading {
+function connectionsOf(server: ZooKeeperFacts, maxPercent: number): Reading {
   const [limit] = settings(server, 'maxClientCnxns');
   if (limit === undefined || limit.answer.kind === 'unknown') {
     return (
@@ -196,10 +194,11 @@ function connectionsOf(server: ZooKeeperFacts): Reading {
     return reading('conf maxClientCnxns', limit.answer, () => 'no limit of connections');
   return reading('cons', server.connections, (counts) => {
     const [from, count] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? ['nobody', 0];
-    return `${percent(count, max)} % of ${max} connections from ${from}`;
+    return usage(count, max, `connections from ${from}`, maxPercent);
   });
 }
 
-function percent(part: number, all: number): number {
-  return Math.round((part / Math.max(1, all)) * 100);
+function usage(used: number, total: number, unit: string, maxPercent: number): Description {
+  const percent = Math.round((used / Math.max(1, total)) * 100);
+  return failIf(percent > maxPercent, `${percent} % of ${total} ${unit}`);
 }
