@@ -27,7 +27,10 @@ function judgeRights(
   { server: { application }, locks }: AuditFacts<CommonFacts>,
   command: string,
 ): Judgement {
-  if (application === undefined) return notApplicable('no account was specified; add --as USER');
+  if (application === undefined)
+    return notApplicable(
+      'no application account was specified; add --as USER to check its permissions',
+    );
   const { user, locks: tried = 0, denied = [], harm = [] } = valueOf(application) ?? {};
   if (user !== undefined && tried === 0 && harm.length === 0) {
     const reason = `no lock exists on which to test the permissions of ${user}`;
@@ -42,7 +45,7 @@ function judgeRights(
 }
 
 function triedWords({ locks, denied, harm }: ApplicationRights): string {
-  return `locks tried ${locks}, steps refused ${denied.length}, ${harm.length === 0 ? 'no destructive permissions' : harm.join(', ')}`;
+  return `locks tested: ${locks}, operations denied: ${denied.length}, ${harm.length === 0 ? 'no destructive permissions' : harm.join(', ')}`;
 }
 
 /** `take: app may; renew: app may; release: app will be refused at DEL a:lock (…)`. */
@@ -51,7 +54,7 @@ function rightsWords({ user, locks, denied, harm }: ApplicationRights): string {
     const refused = denied.find((one) => one.step === step);
     return refused === undefined
       ? `${step}: ${user} may`
-      : `${step}: ${user} will be refused at ${refused.command} (${refused.why})`;
+      : `${step}: ${user} lacks permission for ${refused.command} (${refused.why})`;
   });
   return [...tried, ...(harm.length === 0 ? [] : [`harm: ${harm.join(', ')}`])].join('; ');
 }

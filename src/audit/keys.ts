@@ -17,7 +17,7 @@ function partsOf(name: string): readonly string[] {
 const scoped: Check = {
   id: 'N01',
   enabledBy: 'keys',
-  title: 'names with type and id',
+  title: 'lock names include a type and an ID',
   severity: 'low',
   reads: [sampleReads],
   why: "a name without a tenant or type can collide with another team's lock, and does not identify the resource",
@@ -40,7 +40,7 @@ const typed = /\s|\\x[0-9a-f]{2}|[^@\s]+@[^@\s]+\.[a-z]|["<>[\]]|:\/\//i;
 const boundedNames: Check = {
   id: 'N02',
   enabledBy: 'keys',
-  title: 'names without user input',
+  title: 'lock names contain no user input',
   severity: 'med',
   reads: [sampleReads],
   why: 'user input creates unlimited lock names, and two spellings of one resource get two locks',
@@ -73,12 +73,16 @@ const fineLocks: Check = {
   thresholds: [maxWaiters],
   judge: ({ locks }, limits) => {
     const max = limit(limits, maxWaiters);
-    return judgeLocks(locks, `at most ${max} waiters at a lock without an id`, (lock) => {
-      const waiting = waitersOf(lock);
-      return waiting > max && !/\d/.test(lock.ref.name)
-        ? `${waiting} waiters, and no ID in the name`
-        : undefined;
-    });
+    return judgeLocks(
+      locks,
+      `at most ${max} waiters for a lock without an ID in its name`,
+      (lock) => {
+        const waiting = waitersOf(lock);
+        return waiting > max && !/\d/.test(lock.ref.name)
+          ? `${waiting} waiters, and no ID in the name`
+          : undefined;
+      },
+    );
   },
 };
 

@@ -19,7 +19,7 @@ export const partOnly = {
 } as const;
 
 /** The result of a lock check when there are no locks. */
-export const noLocks = notApplicable('no locks exist at the moment');
+export const noLocks = notApplicable('no locks exist at the moment, so there are none to check');
 
 /** The result for a sample without findings: `whole` if it is complete, otherwise unknown. */
 export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgement {

@@ -50,7 +50,7 @@ export function reading<T>(
  */
 export function inForm({ command, answer }: Reading, form: RegExp): Reading {
   if (answer.kind === 'unknown' || form.test(answer.value)) return { command, answer };
-  const reason = `${command} answered "${answer.value}"`;
+  const reason = `the server replied to ${command} with "${answer.value}"`;
   return { command, answer: unknown(reason, 'check the server and any proxy in front of it') };
 }
 

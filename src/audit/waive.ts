@@ -22,7 +22,9 @@ export function waive(
   const idle = here.flatMap(({ id, place }) => {
     const state = results.find((result) => result.id === id)?.judgement.state;
     return state === 'pass' || state === 'not-applicable'
-      ? [`the waiver of ${id} (${place}) is not needed: the check is "${state}"`]
+      ? [
+          `the waiver of ${id} (${place}) is not needed and can be removed: the check result is "${state}"`,
+        ]
       : [];
   });
   return { results: results.map((result) => waiveOne(result, here, atMs)), idle };

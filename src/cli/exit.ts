@@ -3,6 +3,7 @@ import {
   exitCodes,
   failedPath,
   FencepostError,
+  InternalError,
   systemCode,
   systemReason,
   type ExitCode,
@@ -27,11 +28,9 @@ export const exitCodeHelp = `Exit codes:
 /** Prints an error to stderr without a stack trace or secrets, and returns its exit code. */
 export function reportError(error: unknown, io: Io): ExitCode {
   if (io.signal.aborted && !isOwnResult(error)) return reportAbort(io);
+  if (error instanceof InternalError && error.hint === undefined) return reportBug(error, io);
   if (error instanceof FencepostError) {
-    io.err(`fencepost: ${redactSecrets(printable(error.message))}\n`);
-    if (error.hint !== undefined) {
-      io.err(`  ${redactSecrets(printable(error.hint)).replaceAll('\n', '\n  ')}\n`);
-    }
+    writeError(error.message, error.hint, io);
     return error.exitCode;
   }
   const path = failedPath(error);
@@ -69,13 +68,23 @@ const ranOut: ReadonlySet<string> = new Set([
 ]);
 
 function reportSystem(error: unknown, path: string, io: Io): ExitCode {
-  const place = path === '' ? 'a fencepost file' : `"${printable(path)}"`;
-  io.err(`fencepost: ${place} cannot be used: ${systemReason(error)}\n`);
-  if (ranOut.has(systemCode(error, ''))) return exitCodes.inconclusive;
-  io.err(
-    "  choose a writable location with XDG_STATE_HOME, XDG_CACHE_HOME or the command's option\n",
+  const message = `${path === '' ? 'a fencepost file' : `"${path}"`} cannot be used: ${systemReason(error)}`;
+  if (ranOut.has(systemCode(error, ''))) {
+    writeError(message, undefined, io);
+    return exitCodes.inconclusive;
+  }
+  writeError(
+    message,
+    "choose a writable location with XDG_STATE_HOME, XDG_CACHE_HOME or the command's option",
+    io,
   );
   return exitCodes.usage;
+}
+
+function writeError(message: string, hint: string | undefined, io: Io): void {
+  const safe = (text: string): string => redactSecrets(printable(text));
+  const advice = hint === undefined ? '' : `  ${safe(hint).replaceAll('\n', '\n  ')}\n`;
+  io.err(`fencepost: ${safe(message)}\n${advice}`);
 }
 
 /** After Ctrl-C, only errors that describe a result or a failed undo are still reported. */
@@ -96,8 +105,11 @@ function reportAbort(io: Io): ExitCode {
 
 function reportBug(error: unknown, io: Io): ExitCode {
   const message = error instanceof Error ? error.message : String(error);
-  io.err(`fencepost: internal error: ${redactSecrets(printable(message))}\n`);
-  io.err('  this is a bug in fencepost; set FENCEPOST_DEBUG=1 for a stack trace\n');
+  writeError(
+    `internal error: ${message}`,
+    'this is a bug in fencepost; set FENCEPOST_DEBUG=1 for a stack trace',
+    io,
+  );
   if (io.env['FENCEPOST_DEBUG'] === '1' && error instanceof Error) {
     io.err(`${redactSecrets(printable(error.stack ?? ''))}\n`);
   }

@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { systemReason } from '../domain/errors.ts';
 import { outputRedactor, type Redactor } from './output-redactor.ts';
+import { wrapDiagnostic } from './wrap-diagnostic.ts';
 
 export interface Io {
   /** Writes data. Resolves when the stream can accept more (back-pressure). */
@@ -62,7 +63,7 @@ export function processIo(argv: readonly string[]): Io {
     if (closed === undefined) lost = { stream: 'standard output', error, reportedElsewhere: false };
     abort.abort(closed ?? error);
   });
-  const stderr = outputStream(process.stderr, redact, (error) => {
+  const stderr = outputStream(process.stderr, diagnosticFormatter(redact), (error) => {
     if (error.code !== 'EPIPE')
       lost ??= { stream: 'standard error', error, reportedElsewhere: false };
   });
@@ -104,7 +105,7 @@ export function processIo(argv: readonly string[]): Io {
       if (stdin.isTTY) stdin.off('error', nothingNew).on('error', nothingNew);
       return stdin.isTTY;
     },
-    columns: outIsTerminal ? terminalWidth(env) : undefined,
+    columns: outIsTerminal ? terminalWidth(env, process.stdout) : undefined,
     color: wantsColor(argv, env, outIsTerminal),
     signal: abort.signal,
     holdExit: () => {
@@ -163,9 +164,14 @@ export function lossSentence({ stream, error }: Lost): string {
   return `fencepost: ${stream} could not be written: ${systemReason(error)}`;
 }
 
-function terminalWidth(env: Io['env']): number {
-  const [fromEnvironment, fromTerminal] = [Number(env['COLUMNS']), process.stdout.columns];
+function terminalWidth(env: Io['env'], stream: NodeJS.WriteStream): number {
+  const [fromEnvironment, fromTerminal] = [Number(env['COLUMNS']), stream.columns];
   return fromEnvironment > 0 ? fromEnvironment : fromTerminal > 0 ? fromTerminal : 80;
+}
+
+function diagnosticFormatter(redact: Redactor): Redactor {
+  if (!process.stderr.isTTY) return redact;
+  return (text) => wrapDiagnostic(redact(text), terminalWidth(process.env, process.stderr));
 }
 
 function wantsColor(argv: readonly string[], env: Io['env'], outIsTerminal: boolean): boolean {

@@ -36,7 +36,7 @@ export async function namedLock<Options extends ChoiceOptions>(
   const { lockNames } = contextNamed(context, await contextsOf(options, io));
   const name = lockOfResource(named.name, lockNames);
   if (name === undefined) return named;
-  io.err(`fencepost: the lock of "${printable(named.name)}" is ${printable(name)}\n`);
+  io.err(`fencepost: the lock for the resource "${printable(named.name)}" is ${printable(name)}\n`);
   return { name, options: { ...named.options, readableName: named.name } };
 }
 

@@ -27,7 +27,7 @@ export async function buildProgram(
     .description('Inspect, safely release and chaos-test distributed locks.')
     .usage('COMMAND [options]')
     .version(version(), '-V, --version')
-    .option('--no-color', 'disable colour (also: NO_COLOR)')
+    .option('--no-color', 'disable color (also: NO_COLOR)')
     .exitOverride()
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .configureOutput({

@@ -7,14 +7,14 @@ export function addRecordOptions(command: Command): Command {
   return command
     .option('--all', 'include records that are not recognized as locks')
     .addOption(
-      new Option('--pattern <glob>', 'treat matching names as locks (repeatable)')
+      new Option('--pattern <glob>', 'treat keys whose names match this glob as locks (repeatable)')
         .argParser(listValue)
         .default(undefined, 'the words lock, mutex, lease, leader'),
     )
     .addOption(
       new Option(
         '--convention <ids>',
-        'only locks with these conventions (comma-separated or repeatable)',
+        'include only locks in these formats, from `fencepost conventions` (comma-separated or repeatable)',
       ).argParser(wordsValue),
     );
 }

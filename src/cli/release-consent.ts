@@ -95,7 +95,7 @@ export async function openAuditLog({ auditLog, auditCopy }: ActOptions, io: Io):
   const log = await AuditLog.open(auditLog ?? auditLogFile(io.env), copyTo);
   if (log.brokenAt !== undefined) {
     io.err(
-      `fencepost: the audit log's chain is broken at line ${log.brokenAt}: it was edited or truncated\n`,
+      `fencepost: the release log's hash chain is broken at line ${log.brokenAt}: the log was edited or truncated\n`,
     );
   }
   return log;
@@ -145,10 +145,10 @@ export async function refuseTwoLocks(
   const { convention } = other.recognition;
   if (meant?.ref.name === other.ref.name && meant.recognition.convention === convention) return;
   throw new UsageError(
-    `"${own}" is ambiguous: it is a lock, and also a resource whose lock is ${made}`,
+    `"${own}" is ambiguous: it is the name of a lock, and the context also maps it to the lock ${made}`,
     {
       code: 'two-locks',
-      hint: `for the lock itself, use --target ${backend.display} instead of the context; for the resource, use the name ${made}`,
+      hint: `for the first lock, use --target ${backend.display} instead of the context; for the second, use the name ${made}`,
       definite: true,
     },
   );

@@ -241,7 +241,7 @@ function resolveTls(
   }
   if (Object.keys(tls).length === 0) return undefined;
   throw bad(
-    `"${redactUrl(url)}" has TLS options on a clear-text scheme`,
+    `"${redactUrl(url)}" has TLS options, but its scheme does not use TLS`,
     scheme.tlsName === undefined
       ? 'remove them'
       : `use the TLS form of the scheme, ${scheme.tlsName}://`,
@@ -252,7 +252,7 @@ function parseNat(text: string, { url, scheme }: SchemeMatch): NatEntry {
   const [announced, reachable, ...more] = text.split('~');
   if (announced === undefined || reachable === undefined || more.length > 0) {
     throw bad(
-      `"${redactUrl(url)}" has nat=${text}`,
+      `"${redactUrl(url)}" has an invalid address mapping, nat=${text}`,
       'write nat=10.0.0.1:6379~localhost:16379: the announced address, then the reachable one',
     );
   }
@@ -304,7 +304,7 @@ function decode(text: string, url: string): string {
   try {
     return decodeURIComponent(text);
   } catch (cause) {
-    throw new UsageError(`"${redactUrl(url)}" has a broken %-escape`, {
+    throw new UsageError(`"${redactUrl(url)}" has an invalid %-escape`, {
       code: 'bad-target',
       hint: 'write % as %25',
       cause,

@@ -48,10 +48,13 @@ export async function killLabProcesses(
   const deadline = Date.now() + killDeadlineMs;
   while (await anythingLeft(groups, folder)) {
     if (Date.now() > deadline) {
-      throw new InternalError(`processes in "${folder}" survive SIGKILL`, {
-        code: 'unkillable',
-        hint: 'they are blocked on I/O or belong to another user: check them with ps',
-      });
+      throw new InternalError(
+        `the lab's server processes in "${folder}" are still running after SIGKILL`,
+        {
+          code: 'unkillable',
+          hint: 'they are blocked on I/O or belong to another user: check them with ps',
+        },
+      );
     }
     for (const found of await processesOf(folder)) killNow(found);
     await delay(20);

@@ -86,7 +86,10 @@ function parseOption(recipe: LabRecipe, text: string): readonly [name: string, v
     );
   }
   if (recipe.reservedOptions.test(name)) {
-    throw badOption(`option "${name}" is set by the lab itself`, 'remove the option');
+    throw badOption(
+      `the server option "${name}" cannot be changed, because fencepost sets it`,
+      'remove the option',
+    );
   }
   const allowed = new Map(Object.entries(recipe.optionValues ?? {})).get(name);
   if (allowed?.includes(value) === false) {

@@ -183,7 +183,7 @@ class RunningLab implements Lab {
     if (this.#isRunning(name)) {
       throw new UsageError(`${name} of lab ${this.id} is already running`, {
         code: 'lab-server-runs',
-        hint: 'kill it first',
+        hint: 'stop the server before you restart it',
         definite: true,
       });
     }

@@ -129,7 +129,7 @@ class Readings {
     const moved = ttlMs > 0 && next.earliestDeadlineMs > this.#deadlineMs + this.#toleranceMs;
     if (epoch !== this.#epoch) {
       this.discard(
-        `the server restarted or the leader changed (${this.#epoch ?? '?'} → ${epoch ?? '?'}), so TTLs cannot be compared`,
+        `the server restarted or the leader changed (${this.#epoch ?? '?'} → ${epoch ?? '?'}), so the TTLs before and after cannot be compared`,
       );
     } else if (next.end !== undefined) {
       this.#end = next.end;

@@ -63,7 +63,7 @@ describe('fencepost audit', () => {
     await redisDo(redis, ['PEXPIRE', 'app:job', '600000']);
     const asked = await audit(redis.target, '--as', 'app', '--check', 'R23');
     expect(asked.stdout).toMatch(
-      /^FAIL .*R23.*take: app may; renew: app may; release: app will be refused/m,
+      /^FAIL .*R23.*take: app may; renew: app may; release: app lacks permission for /m,
     );
     expect(asked.stdout).toContain('redisson_unlock_latch:{app:job}');
     const unable = await audit(asReader(), '--as', 'app', '--check', 'R23');

@@ -46,7 +46,7 @@ describe('the verdict of a history', () => {
         '  event 7: 12.10 s  Z acquire: ok',
       ].join('\n'),
     );
-    expect(ran.stderr).toContain('numbered by their time');
+    expect(ran.stderr).toContain('ordered by their time');
     expect(ran.stderr).toContain('3 violated');
   });
 

@@ -118,9 +118,9 @@ describe('the clean script rechecks the planned entries', () => {
     [
       'a head that came back',
       () => stage.raw.zadd(times, Date.now() + 60_000, waiter(1)),
-      /another time/,
+      /new expiry time/,
     ],
-    ['a member that is gone', () => stage.raw.zrem(times, waiter(1)), /no longer there/],
+    ['a member that is gone', () => stage.raw.zrem(times, waiter(1)), /already removed/],
     ['a lost one that queues again', () => stage.raw.rpush(queue, waiter(3)), /in the queue again/],
   ])('%s: nothing is removed', async (_what, meanwhile, words) => {
     await fairQueue();
@@ -187,7 +187,7 @@ describe('with nothing to clean', () => {
     ['etcd', /removes a waiter's key when its lease expires/],
     [
       'zk',
-      /ZooKeeper removes a waiter's node when its session ends; Hadoop's ActiveBreadCrumb node must remain, so that the next holder can fence the old one/,
+      /ZooKeeper leaves no expired entries, because it removes a waiter's node when its session ends; do not delete Hadoop's ActiveBreadCrumb node, which the next holder needs/,
     ],
     ['redlock', /each Redlock server has its own expired entries/],
   ])('%s is refused at once, with the reason', async (scheme, reason) => {

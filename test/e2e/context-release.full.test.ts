@@ -155,7 +155,7 @@ test("rejects a name that matches both a lock and another lock's resource", asyn
     const { stderr, code } = await run(act, name, '--context', 'hashed');
     expect(code).toBe(2);
     expect(stderr).toMatch(
-      /"order\/lock-7" is ambiguous: it is a lock, .* whose lock is lock:[0-9a-f]{32}/,
+      /"order\/lock-7" is ambiguous: it is the name of a lock, .*maps it to the lock lock:[0-9a-f]{32}/,
     );
     expect(stderr).toContain(`--target ${other.target}`);
   }
@@ -180,7 +180,9 @@ describe('context test', () => {
     await writeFile(bare, `version: 1\ncontexts:\n  bare: ${entry}\n`);
     await raw.call('ACL', 'SETUSER', 'bare', 'on', '>look', '~*', '+@read', '+info', '+ping');
     const { stdout } = await run('context', 'test', '--config', bare);
-    expect(stdout).toContain('release      no: scripts were refused; needs +eval');
+    expect(stdout).toContain(
+      'release      no: the server does not allow this account to run Lua scripts; needs +eval',
+    );
     expect(stdout).toContain('clients      no: CLIENT LIST was refused; needs +client|list');
   });
 });

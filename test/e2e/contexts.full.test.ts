@@ -97,8 +97,8 @@ describe('a context', () => {
     expect(namesOfAll(stdout).sort()).toEqual(['all lock:home-made', 'all order:42']);
     expect(stderr).toContain('cannot reach redis://127.0.0.1:1');
     expect(stderr).toContain('the password command of context "fails" failed: exit code 3');
-    expect(stderr).toContain('reading nowhere failed, so some or all');
-    expect(stderr).toContain('reading fails failed, so some or all');
+    expect(stderr).toContain('reading nowhere failed, so this listing may lack some or all');
+    expect(stderr).toContain('reading fails failed, so this listing may lack some or all');
   });
 
   test.each([['ls'], ['audit', '--check', 'R07', '--fail-on', 'crit']])(

@@ -75,7 +75,7 @@ describe.each(commands)('fencepost %s', (...command) => {
     expectOneSentence(wrong, /refused the user name or password/);
     const weak = await run('--target', url('nothing'));
     expect(weak.code).toBe(4);
-    expectOneSentence(weak, /the account "nothing" may not run /);
+    expectOneSentence(weak, /the account "nothing" cannot run /);
   });
 
   test('does not print the password of an invalid URL', async () => {

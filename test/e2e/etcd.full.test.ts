@@ -157,12 +157,12 @@ describe('release', () => {
         'm',
       ),
     );
-    expect(stdout).toContain('worker-b acquires it next (2 waiting)');
+    expect(stdout).toContain('worker-b acquires the lock next (2 waiting)');
     expect(stdout).toMatch(/warning +the holder is not notified: lease [0-9a-f]+ remains valid/);
     const held = await run('release', name, ...unwatched, '--hold', '10m');
     expect(held.stdout).toContain(`Would replace ${a.key}`);
     expect(held.stdout).toContain('--hold keeps the waiters blocked (2 waiting)');
-    expect(held.stdout).toMatch(/warning +the fence stays \d+ under the hold/);
+    expect(held.stdout).toMatch(/warning +the fencing token stays \d+ during --hold/);
   });
 
   test('a plan for a key without a lease does not say that the lease remains valid', async () => {

@@ -81,7 +81,7 @@ test.each(['text', 'json'])(
 );
 
 test.each(['/dev/full', '/dev/null/x/log'])(
-  'an unwritable audit log at %s refuses the release',
+  'an unwritable release log at %s refuses the release',
   async (file) => {
     await stage.raw.set('lock:a', token);
     const args = [...(await stage.consent('lock:a')), ...checked, ...unwatched, ...briefly];
@@ -92,7 +92,7 @@ test.each(['/dev/full', '/dev/null/x/log'])(
   },
 );
 
-test('an audit log on a full disk refuses the release and leaves no lock file', async () => {
+test('an release log on a full disk refuses the release and leaves no lock file', async () => {
   await stage.raw.set('lock:a', token);
   const log = join(folder, 'no-room', 'log.jsonl');
   const args = [
@@ -102,7 +102,7 @@ test('an audit log on a full disk refuses the release and leaves no lock file', 
   const { stdout, code } = await withoutRoom(
     `fencepost ${args.map(shellQuote).join(' ')} | cat; exit \${PIPESTATUS[0]}`,
   );
-  expect(stdout).toMatch(/audit log cannot be written: .*EFBIG/);
+  expect(stdout).toMatch(/release log cannot be written: .*EFBIG/);
   expect(code).toBe(5);
   expect(await stage.raw.get('lock:a')).toBe(token);
   expect(readdirSync(join(folder, 'no-room'))).toEqual(['log.jsonl']);

@@ -99,7 +99,7 @@ test('history reports overlapping holders together with the recorded lock state'
   const asked = ['history', `prod/${resource}`, '--config', config];
   const told = await fencepost([...asked, '--events', file, '--recording', recording]);
   expect(told).toMatchObject({ code: 0 });
-  expect(told.stderr).toContain(`the lock of "${resource}" is ${lock}`);
+  expect(told.stderr).toContain(`the lock for the resource "${resource}" is ${lock}`);
   expect(told.stderr).toMatch(/2 grants · 1 interval of overlapping work/);
   const lines = told.stdout.trimEnd().split('\n');
   const placeOf = (part: RegExp): number => {

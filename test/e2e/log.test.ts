@@ -85,11 +85,7 @@ describe('fencepost log --verify', () => {
 
   test.each([
     ['edited', (text: string) => text.replace('INC-1', 'INC-2'), 2],
-    [
-      ': a line was edited, removed or truncated',
-      (text: string) => text.split('\n').toSpliced(1, 1).join('\n'),
-      2,
-    ],
+    ['removed', (text: string) => text.split('\n').toSpliced(1, 1).join('\n'), 2],
     ['cut off', (text: string) => text.slice(0, -20), 3],
   ])('exits 1 and names the line of a damaged log (%s)', async (_, change, line) => {
     await twoReleases();

@@ -235,7 +235,7 @@ describe('several targets', () => {
     expect(stdout).toMatch(/^TARGET +NAME /);
     expect(stdout).toContain(`${redis.target}  lock:import`);
     expect(stderr).toContain(
-      `incomplete: reading ${dead} failed, so some or all of its locks are missing`,
+      `incomplete: reading ${dead} failed, so this listing may lack some or all of its locks`,
     );
   });
 

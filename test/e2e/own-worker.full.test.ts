@@ -51,7 +51,8 @@ test.each([
   const env = { XDG_STATE_HOME: join(folder, 'state') };
   const ran = await fencepost(['run', file, '--lab', '--out', folder], env);
   expect(ran.stderr).toContain(told);
-  if (told.includes('JSON')) expect(ran.stderr).toContain('expected first: {"type":"ready"');
+  if (told.includes('JSON'))
+    expect(ran.stderr).toContain('the worker\'s first output line must be: {"type":"ready"');
   expect(ran.code).toBe(2);
 });
 

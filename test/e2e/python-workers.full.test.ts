@@ -41,7 +41,7 @@ test("kazoo's lock passes paused-holder-resumes with czxid as the fencing token"
   const python = pythonWith({ module: 'kazoo', debian: 'python3-kazoo', pypi: 'kazoo' });
   const ran = await run('paused-holder-resumes', 'kazoo_worker.py', python, inLab('zookeeper'));
   expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-  expect(ran.stdout).toMatch(/A goes on +REFUSED stale-token/);
+  expect(ran.stdout).toMatch(/A continues +REFUSED stale-token/);
   expect(ran.stdout).toMatch(/A releases +REFUSED not-owner/);
   expect(ran.stdout).toMatch(/control resource-accepts-any +failed as expected/);
   expect(ran.stdout).toMatch(/control release-without-owner-check +prevented by design/);
@@ -58,7 +58,7 @@ describe("redis-py's lock without a fence", () => {
       const where = how === 'over TLS' ? ['--target', server.target] : inLab('redis');
       const ran = await run('redis-py-paused-holder', 'redis_py_worker.py', python, where);
       expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-      expect(ran.stdout).toMatch(/A goes on +accepted/);
+      expect(ran.stdout).toMatch(/A continues +accepted/);
       expect(ran.stdout).toMatch(/mutual-exclusion effect +violated, as expected/);
       expect(ran.stdout).toMatch(/no-foreign-release +held/);
       expect(ran.stdout).toMatch(/control release-without-owner-check +failed as expected/);

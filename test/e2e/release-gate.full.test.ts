@@ -130,5 +130,5 @@ test('the checklist receives the audit and the violations', async () => {
   writeChecklist(folder, { isolation: { checks: ['R04'] } });
   await expectJob('gitlab', folder, 1, redis.target);
   expect(read(folder, 'checklist.md')).toContain('ok: check R04');
-  expect(read(folder, 'checklist.md')).toContain('8 answered · 3 failed · 1 unanswered');
+  expect(read(folder, 'checklist.md')).toContain('8 answered · 3 failed · 1 open');
 });

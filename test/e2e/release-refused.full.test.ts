@@ -69,7 +69,7 @@ describe('confirmation', () => {
     const silent = await stage.release('lock:job', ...dead, '--override', 'no-renewal');
     expect([silent.code, silent.stderr]).toEqual([
       2,
-      expect.stringContaining('is not GUARD=REASON'),
+      expect.stringContaining('is not in the form GUARD=REASON'),
     ]);
   });
 });
@@ -112,7 +112,7 @@ describe('a lock that changed since inspection', () => {
   });
 });
 
-describe('the audit log', () => {
+describe('the release log', () => {
   test('an unwritable log refuses the release despite overrides', async () => {
     await stage.raw.set('lock:job', token);
     const consent = await stage.consent('lock:job');
@@ -122,7 +122,7 @@ describe('the audit log', () => {
     const log = ['--audit-log', `${file}/log.jsonl`];
     const done = await stage.release('lock:job', ...consent, ...checked, ...log);
     expect(done.code).toBe(5);
-    expect(done.stdout).toMatch(/REFUSED +audit-record +the audit log cannot be written/);
+    expect(done.stdout).toMatch(/REFUSED +audit-record +the release log cannot be written/);
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 

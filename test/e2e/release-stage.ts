@@ -1,4 +1,4 @@
-/** Shared setup for end-to-end `release` tests: a Redis server and a private audit log. */
+/** Shared setup for end-to-end `release` tests: a Redis server and a private release log. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -168,7 +168,7 @@ describe('an executed release', () => {
     });
     const done = await stage.release('job', ...ready, '--notify', 'cat > /dev/null');
     expect(done.code).toBe(0);
-    expect(done.stdout).toContain('notify     the resource accepted floor 2');
+    expect(done.stdout).toContain('notify     the resource accepted 2');
     const told = (await stage.auditLines()).map(({ outcome, notified }) => [outcome, notified]);
     expect(told).toMatchObject([
       [undefined, undefined],

@@ -96,7 +96,7 @@ describe('fencepost run in a CI job', () => {
     expect(cells.map(({ seed }) => seed)).toEqual(['7', '7/2', '7/3', '7/4', '7/5']);
     expect(cells.at(-1)).toMatchObject({
       outcome: 'inconclusive',
-      problems: ['not started because an earlier run failed'],
+      problems: ['not started, because an earlier scenario failed'],
     });
     const failed = cells.findIndex(({ outcome }) => outcome === 'failed') + 1;
     const latest = join(folder, 'runs', 'latest');

@@ -165,7 +165,7 @@ describe('missing locks and other records', () => {
   test('exits 2 if the key is a string and --convention requires a hash', async () => {
     const { stdout, stderr, code } = await show('sku:12', '--convention', 'redisson');
     expect({ stdout, code }).toEqual({ stdout: '', code: 2 });
-    expect(stderr).toMatch(/"sku:12" holds a string.*fail with WRONGTYPE/);
+    expect(stderr).toMatch(/"sku:12" is a string.*fail with WRONGTYPE/);
   });
 
   test('a cache entry and a list are unrecognized and get no release command', async () => {

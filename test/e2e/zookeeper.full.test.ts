@@ -101,10 +101,10 @@ describe('ls, show and history', () => {
     await queue();
     const { code, stdout, stderr } = await run('history', name);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^\d+ +worker-a .* holding .*present contenders$/m);
-    expect(stdout).toMatch(/^\? +worker-b .* waiting .*present contenders$/m);
+    expect(stdout).toMatch(/^\d+ +worker-a .* holding .*current queue$/m);
+    expect(stdout).toMatch(/^\? +worker-b .* waiting .*current queue$/m);
     expect(stderr).toMatch(/^1 grant, 1 waiting · .*ZooKeeper stores no past holders/);
-    expect(stderr).toContain("changes of its parent's children: 2");
+    expect(stderr).toContain('child nodes created or deleted so far: 2');
   });
 
   test('hostile names and owners are escaped, and the printed name shows the same lock', async () => {
@@ -165,7 +165,7 @@ describe('release', () => {
     expect(stdout).toContain(
       `Would delete ${a} if its czxid is still ${czxid}, its parent’s czxid is`,
     );
-    expect(stdout).toContain('worker-b acquires it next (1 waiting)');
+    expect(stdout).toContain('worker-b acquires the lock next (1 waiting)');
     expect(stdout).toMatch(/REFUSED +owner-connection +connected from 127\.0\.0\.1:/);
     expect(stdout).toMatch(/warning +the holder is not notified: its session remains open/);
     expect(await first.read(a)).toBeDefined();

@@ -48,7 +48,7 @@ function invariantGap(
 ): string | undefined {
   return invariants.length > builtInInvariants.length
     ? undefined
-    : 'the application file has no invariants';
+    : 'the application file declares no invariants; add one and repeat `fencepost test`';
 }
 
 /** Only in a pair does B still hold the lock when A resumes. An expired session cannot deliver its request. */
@@ -61,9 +61,9 @@ function ownerGap(trials: readonly TrialReport[], { points }: AppReport): string
     .map(({ point }) => point.lockEffect);
   const renews = points.some(({ lockEffect }) => lockEffect === 'renew');
   if (!tested.includes('release'))
-    return 'no trial sent a release while another instance held the lock';
+    return 'not tested: in no trial did the program release the lock while another instance held it';
   return renews && !tested.includes('renew')
-    ? 'no trial sent a renewal while another instance held the lock'
+    ? 'not tested: in no trial did the program renew the lock while another instance held it'
     : undefined;
 }
 
@@ -76,7 +76,9 @@ function staleWriteGap(trials: readonly TrialReport[], test: AppReport): string 
       delivered &&
       outcome === 'passed',
   );
-  return tested ? invariantGap(trials, test) : 'no trial delivered a write after a takeover';
+  return tested
+    ? invariantGap(trials, test)
+    : 'not tested: in no trial did the old holder write after another instance took the lock';
 }
 
 interface Age {

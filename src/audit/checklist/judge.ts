@@ -48,7 +48,7 @@ function judgePoint(
       state: 'missing',
       text:
         sources.length === 0
-          ? 'none is listed'
+          ? 'this checklist point lists no evidence'
           : 'no listed check applies; if the audit found no lock, repeat it while a lock is held',
       next,
       ...(sources.length === 0 && { absent: true }),
@@ -115,7 +115,9 @@ function answerMissing(
   const fault = id === 'fault-tests' ? 'all' : 'pause';
   const need =
     evidence.hasAppFile === true ? ({ kind: 'test', file: undefined, fault } as const) : undefined;
-  return [{ source: 'a test of your code', state: 'missing', text, next, absent: true, need }];
+  return [
+    { source: 'a fault test of your own code', state: 'missing', text, next, absent: true, need },
+  ];
 }
 
 /** Any contradiction fails the point. A signed answer can replace only an unknown result. */

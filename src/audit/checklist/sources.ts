@@ -180,7 +180,12 @@ export function coverageResult(
   const source = 'coverage of the runs';
   if (lacking.length === 0) return { source, state: 'ok', text: Object.keys(coverage).join(', ') };
   const text = `no listed run of your own worker covers ${lacking.join(', ')}`;
-  return { source, state: 'unknown', text, next: 'list a scenario that does, or sign an answer' };
+  return {
+    source,
+    state: 'unknown',
+    text,
+    next: 'list a scenario that covers it, or add a signed answer to the checklist',
+  };
 }
 
 function proven({ main }: CellReport, fault: string): boolean {

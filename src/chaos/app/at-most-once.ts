@@ -70,8 +70,8 @@ export function requireDetectable(
       .map(({ request, reply }) => `${request.text} (${reply?.text ?? 'no reply'})`);
     throw new Inconclusive(
       'invariant-unchecked',
-      `${spec.name}: "${spec.on}" accepted no ${spec.request} request`,
-      `The program sent: ${[...new Set(seen)].slice(0, 5).join(', ')}.`,
+      `cannot check invariant ${spec.name}: the dependency "${spec.on}" accepted no ${spec.request} request`,
+      `Correct "request" in the invariant. The program sent: ${[...new Set(seen)].slice(0, 5).join(', ')}.`,
     );
   }
   const first = effects(
@@ -84,7 +84,7 @@ export function requireDetectable(
   ) {
     throw new Inconclusive(
       'baseline-violation',
-      `${spec.name}: without a fault, both instances send ${spec.request}, and its content differs in every run`,
+      `cannot check invariant ${spec.name}: even without a fault, both program instances send ${spec.request}, with different content each time`,
       'Give the program one item of work in "setup", so that a second request is a duplicate.',
     );
   }

@@ -123,7 +123,7 @@ export function requireRepeatable(
   if (lost === undefined) return;
   throw new Inconclusive(
     'state-not-reset',
-    `only the first run changed data with ${lost.channel} ${lost.request.text}`,
+    `only the first run of the program changed data with ${lost.channel} ${lost.request.text}`,
     'Make "setup" restore all the data that the program changes.',
   );
 }

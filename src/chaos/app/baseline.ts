@@ -84,7 +84,7 @@ class BaselineRuns {
     );
     const runs = [first, slow].map(({ gate }) => gate.trace.exchanges);
     requireRepeatable(section, runs.flat(), scope);
-    requireNone(violations, 'after A and then B ran without a fault');
+    requireNone(violations, 'after two instances ran one after the other without a fault');
     for (const { 'at-most-once': spec } of file.invariants) {
       if (spec !== undefined) requireDetectable(spec, faultFree, slow.gate.trace.exchanges);
     }
@@ -119,7 +119,7 @@ class BaselineRuns {
       return { ...a, profile: { ...a.profile, b: b.profile } };
     throw new Inconclusive(
       'no-takeover',
-      `A takes ${a.lockNames.join(', ')}, but B takes ${b.lockNames.join(', ')}`,
+      `program instance A takes the lock ${a.lockNames.join(', ')}, but instance B takes ${b.lockNames.join(', ')}`,
       'The two versions do not exclude each other. Make them use the same lock.',
     );
   }
@@ -239,19 +239,19 @@ class BaselineRuns {
     if (invariants.length === 0)
       yield 'No business invariant is declared. Only the lock was checked.';
     if (otherLockNames.length > 0)
-      yield `Leases were not ended for ${otherLockNames.join(', ')}. To test another lock, set lock.name.`;
+      yield `These locks were not tested: ${otherLockNames.join(', ')}. To test one of them, set lock.name.`;
     if (acquiresUnconditionally)
       yield 'The lock is written without NX, so two instances can take it at once. That race was not tested.';
     const direct = [...new Set(this.#direct.map(displayEndpoint))].slice(0, 5);
     if (direct.length > 0)
-      yield `The program also connects to ${direct.join(', ')}, without a proxy. Those requests are not pause points.`;
+      yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
     if (app.b !== undefined)
-      yield 'Faults were injected only into A. To test the other version, swap app and app.b.';
+      yield 'Faults were injected only into instance A. To test the other version, swap app and app.b in the application file.';
     if (app.container !== undefined)
       yield 'Connections from the container that bypass the proxies cannot be detected.';
     if (app.mode === 'job') return;
     if (profile.loopStart !== undefined)
-      yield `The service keeps its lock. It was stopped after ${loopIterations} iterations of its loop.`;
+      yield `The service never releases its lock, so fencepost stopped it after ${loopIterations} iterations of its loop.`;
     else if (profile.releases.length === 0)
       yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
     else if (app.trigger === undefined)

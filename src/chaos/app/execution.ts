@@ -104,7 +104,7 @@ export class Execution {
     const { timeout, mode } = this.#context.file.app;
     return new Inconclusive(
       'timeout',
-      `${name} did not finish within ${formatDuration(timeout)} (${summary})`,
+      `program instance ${name} did not finish within ${formatDuration(timeout)} (${summary})`,
       `Raise app.timeout${mode === 'job' ? ', or set "mode: service" if the program does not exit' : ''}.`,
     );
   }
@@ -125,7 +125,7 @@ export class Execution {
     if ((await this.waitFor(isGone, 50)) || (await this.waitFor(isGone, timeoutMs, 50))) return;
     throw new Inconclusive(
       'lease-not-ended',
-      `the lock of ${owner} had not expired after ${formatDuration(timeoutMs)}`,
+      `the lock held by instance ${owner} had not expired after ${formatDuration(timeoutMs)}`,
       'Check whether another process renews it.',
     );
   }

@@ -16,7 +16,7 @@ export class RowLocked extends Inconclusive {
   constructor(name: string) {
     super(
       'lease-not-ended',
-      `an open transaction locks the row of ${name}`,
+      `fencepost cannot end the lease early, because an open transaction locks the row of ${name}`,
       'Run the test with --natural-expiry.',
     );
   }

@@ -50,7 +50,11 @@ export async function checkInvariants(
 }
 
 function unchecked(name: string, cause: string): Inconclusive {
-  return new Inconclusive('invariant-unchecked', `cannot check ${name}: ${cause}`);
+  return new Inconclusive(
+    'invariant-unchecked',
+    `cannot check invariant ${name}: ${cause}`,
+    'Correct the query or command of the invariant, and check that its server is running.',
+  );
 }
 
 async function checkSql(

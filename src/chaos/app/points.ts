@@ -39,7 +39,7 @@ export function selectPoints(runs: readonly (readonly Exchange[])[]): PointSelec
         .join(', ');
       skipped.set(
         signature,
-        `${channel} ${request.text} is sent up to ${max} times. Pause points: ${tested}.`,
+        `${channel} ${request.text} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);

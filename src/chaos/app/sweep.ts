@@ -198,8 +198,8 @@ export class Sweep {
     const { points } = this.#baseline;
     const unknown = new Inconclusive(
       'unknown-trial',
-      `the program has no trial ${id}`,
-      'An ID changes with its request. List the current IDs with --list.',
+      `no trial of this program has the ID ${id}`,
+      "A trial ID changes when the program's request changes. List the current IDs with --list.",
     );
     const spec = planTrials([fault], this.#baseline).find(
       (one) => trialId(one) === id.split('+')[0],
@@ -279,7 +279,7 @@ export class Sweep {
       );
     if (unreached.length > 0)
       this.notCovered.push(
-        `${amount(unreached.length, noun)} not reached: B took another path or was blocked.`,
+        `${amount(unreached.length, noun)} not reached: instance B did not send the expected request, or was blocked.`,
       );
   }
 }

@@ -10,7 +10,7 @@ export function pointNotReached({ plan: { point }, baseline }: Trial, a: Instanc
   if (point.writes && (baseline.stable.has(point.id) || point.lockEffect === 'acquire')) {
     throw new Inconclusive(
       'point-not-reached',
-      `A finished without sending ${pointText(point)} (${a.summary})`,
+      `the fault was not injected, because the program finished without sending ${pointText(point)} (${a.summary})`,
       'The program must do the same work after every "setup".',
     );
   }
@@ -30,7 +30,7 @@ export function noTakeover({ records, blocked, rowLocked }: Trial, b: Instance):
   if (rowLocked)
     return {
       outcome: 'not-reached',
-      note: 'an open transaction locked the lease row, which prevents a takeover',
+      note: 'the second instance could not take over the lock, because an open transaction locked the lease row',
     };
   if (blocked === databaseLock)
     return {
@@ -44,7 +44,7 @@ export function noTakeover({ records, blocked, rowLocked }: Trial, b: Instance):
     };
   throw new Inconclusive(
     'no-takeover',
-    `no takeover: B did not acquire the lock after A's lease ended (${b.summary})`,
+    `no takeover: the second program instance (B) did not acquire the lock after the first instance's lease ended (${b.summary})`,
     'Two instances must be able to run at once, and use the same lock name.',
   );
 }
@@ -74,7 +74,7 @@ export function undelivered(
   const request = lost.instance === 'A' ? pointText(plan.point) : lost.request.text;
   throw new Inconclusive(
     'not-delivered',
-    `${request} was not delivered: "${lost.channel}" closed the connection while it was held`,
+    `${request} was not delivered: "${lost.channel}" closed the connection while fencepost delayed the request`,
     'Raise the idle timeouts of that server for the test.',
   );
 }

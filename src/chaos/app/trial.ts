@@ -200,7 +200,7 @@ export class Trial {
     if (missing === undefined && this.evidence.length > 0) return;
     throw new Inconclusive(
       'fault-not-proven',
-      `the fault ${this.plan.fault} was not proven: ${missing?.fact ?? 'there is no evidence'}`,
+      `cannot confirm that the fault ${this.plan.fault} took effect: ${missing?.fact ?? 'there is no evidence'}`,
       hint,
     );
   }

@@ -36,5 +36,5 @@ export function missingPermission(
   );
   if (lacking.length === 0) return undefined;
   const which = lacking.map((hook) => `"${hook}"`).join(' and ');
-  return `this fault requires a ${which} command for each server, under \`servers\` of context ${context}`;
+  return `this fault requires a ${which} command for each server; add it under \`servers\` of context ${context} in the config file`;
 }

@@ -18,7 +18,7 @@ export function cannotAim(
   { servers }: FaultContext['options'],
 ): string | undefined {
   if (servers === undefined || support.independentKinds?.includes(kind) === true) return undefined;
-  return 'only Redlock has independent servers';
+  return 'selecting servers by number requires a Redlock target';
 }
 
 /** Returns the worker's proxies to the selected servers, or to all servers by default. */

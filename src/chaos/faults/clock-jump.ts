@@ -39,13 +39,13 @@ export function createClockJump(setter: ClockSetter = byMessage, withinMs = 5000
     title: "shift a worker's wall clock without changing its monotonic clock",
     options: z.strictObject({
       by: durationShape
-        .refine((by) => by >= minMs && by <= maxMs, 'from 500ms to 365 days')
+        .refine((by) => by >= minMs && by <= maxMs, 'use a duration from 500ms to 365 days')
         .transform(exactText),
       way: z.enum(['forward', 'back']),
     }),
     kind: 'lasting',
     silences: false,
-    undo: 'restore the clock; after a crash: SIGKILL',
+    undo: 'restore the clock; if fencepost crashes, kill the worker',
     capability: 'clock-jump',
     begin: (context) => beginJump(context, setter, withinMs),
   };

@@ -57,7 +57,7 @@ export function createCut(
     silences: false,
     needsProxies: true,
     unavailable: cannotAim,
-    undo: 'resume forwarding and close connections that lost data; after a crash: SIGKILL',
+    undo: 'resume forwarding and close connections that lost data; if fencepost crashes, kill the worker',
     begin: (context) => beginCut(context, cutter, timeouts),
   };
 }
@@ -269,7 +269,7 @@ async function usedEvidence({ worker, observer, nowNs }: FaultContext): Promise<
   return {
     source: `proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: `${bytes} bytes from it before; ${reported}`,
+    fact: `the worker sent ${bytes} bytes before the fault; ${reported}`,
     proves: `worker ${worker.id} connects through its proxies`,
     holds: bytes > 0 && strangers.length === 0,
   };

@@ -47,7 +47,7 @@ export function createDelay(delayer: Delayer = byProxy, timeouts = byDefault): F
     title: 'delay traffic between a worker and the lock service, in one or both directions',
     options: z.strictObject({
       by: waitShape
-        .refine((by) => by >= minMs && by <= maxMs, 'from 50ms to 60s')
+        .refine((by) => by >= minMs && by <= maxMs, 'use a duration from 50ms to 60s')
         .transform((by) => `${by}ms`),
       way: z.enum([...directions, 'both']).optional(),
       ...serversOption,
@@ -56,7 +56,7 @@ export function createDelay(delayer: Delayer = byProxy, timeouts = byDefault): F
     silences: false,
     needsProxies: true,
     unavailable: cannotAim,
-    undo: 'remove the delay; after a crash: SIGKILL',
+    undo: 'remove the delay; if fencepost crashes, kill the worker',
     begin: (context) => beginDelay(context, delayer, timeouts),
   };
 }

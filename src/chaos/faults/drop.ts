@@ -53,14 +53,15 @@ export function createDrop(
     kind: 'lasting',
     silences: false,
     needsProxies: true,
-    undo: 'forward later messages; after a crash: SIGKILL',
+    undo: 'forward later messages; if fencepost crashes, kill the worker',
     unavailable: notAimed,
     begin: (context) => beginDrop(context, what, dropper),
   };
 }
 
 function notAimed({ protocol, kind, support }: FaultPlace): string | undefined {
-  if (protocol.wire === undefined) return "the proxy cannot distinguish this protocol's requests";
+  if (protocol.wire === undefined)
+    return 'the fault proxy cannot drop a single message of this protocol';
   if (support.independentKinds?.includes(kind) !== true) return undefined;
   return 'each operation goes to several servers, so losing one message has no effect';
 }

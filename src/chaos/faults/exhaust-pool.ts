@@ -37,7 +37,7 @@ export function createExhaustPool(setExhausted: PoolExhauster = byMessage): Faul
     kind: 'lasting',
     silences: false,
     needsProxies: true,
-    undo: 'free the connections; after a crash: SIGKILL',
+    undo: 'free the connections; if fencepost crashes, kill the worker',
     capability: 'exhaust-pool',
     unavailable,
     begin: (context) => beginExhaustion(context, setExhausted),

@@ -33,7 +33,7 @@ export function createHalfOpen(broken: Partial<Halver> = {}): Fault {
     kind: 'lasting',
     silences: false,
     needsProxies: true,
-    undo: 'close the remaining connections; after a crash: SIGKILL',
+    undo: 'close the remaining connections; if fencepost crashes, kill the worker',
     begin: (context) => beginHalfOpen(context, { ...byProxy, ...broken }),
   };
 }
@@ -97,7 +97,9 @@ async function closedEvidence(
   return {
     source: seen === undefined ? 'proxies' : 'server',
     atNs: nowNs(),
-    fact: holds ? `${who} none of them any more` : `${who} some of them still`,
+    fact: holds
+      ? `${who} closed all of these connections`
+      : `${who} not closed all of these connections`,
     proves: 'the connections are broken',
     holds,
   };

@@ -39,7 +39,7 @@ export class HeartbeatWatch {
       fact:
         next === undefined
           ? 'no heartbeat after it was resumed'
-          : `no heartbeat for ${ms(next - this.#beganNs)} ms, then again`,
+          : `no heartbeat for ${ms(next - this.#beganNs)} ms, then heartbeats resumed`,
       proves: `worker ${this.#worker.id} was silent for the ${ms(endingNs - this.#beganNs)} ms of its ${fault}`,
       holds: next !== undefined && next >= endingNs,
     };

@@ -41,7 +41,7 @@ export function createLoseQuorum(
     title: 'temporarily kill all members but one, so that the cluster has no quorum',
     options: z.strictObject({
       for: waitShape
-        .refine((span) => span >= 100 && span <= 60_000, 'from 100ms to 60s')
+        .refine((span) => span >= 100 && span <= 60_000, 'use a duration from 100ms to 60s')
         .transform((span) => `${span}ms`),
     }),
     kind: 'instant',

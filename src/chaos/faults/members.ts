@@ -16,7 +16,7 @@ export const minMembers = 3;
 /** Returns the reason why member faults cannot run on this target, if any. */
 export function withoutMembers({ support }: FaultPlace): string | undefined {
   if (support.members !== undefined) return undefined;
-  return 'only etcd and ZooKeeper elect a leader';
+  return 'this fault requires etcd or ZooKeeper, which elect a leader';
 }
 
 export interface Ensemble {

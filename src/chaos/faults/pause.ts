@@ -29,7 +29,7 @@ export function createPause(send: SendSignal): Fault {
     options: z.strictObject({}),
     kind: 'lasting',
     silences: true,
-    undo: 'SIGCONT; after a crash: SIGKILL, so that the worker cannot write',
+    undo: 'resume the worker (SIGCONT); if fencepost crashes, kill the worker so that it cannot write',
     begin: (context) => beginPause(context, send),
   };
 }

@@ -62,11 +62,13 @@ export function createRetryHerd(insist = again, withinMs = withinMsByDefault): F
     name: 'retry-herd',
     title: 'make many clients retry the lock without backoff',
     unavailable: ({ protocol }) =>
-      protocol.excludes === false ? 'this protocol never refuses an acquire' : undefined,
+      protocol.excludes === false
+        ? 'this fault requires a lock that can refuse an acquire'
+        : undefined,
     options: z.strictObject({
       clients: z.int().min(2).max(50).optional(),
       jitter: durationShape
-        .refine((jitter) => jitter >= 100 && jitter <= 60_000, 'from 100ms to 60s')
+        .refine((jitter) => jitter >= 100 && jitter <= 60_000, 'use a duration from 100ms to 60s')
         .transform((jitter) => `${jitter}ms`)
         .optional(),
     }),
@@ -74,7 +76,7 @@ export function createRetryHerd(insist = again, withinMs = withinMsByDefault): F
     silences: false,
     // The fault does not modify the servers, but it adds load.
     live: () => [],
-    undo: 'stop the clients and release their locks; after a crash: they exit with the run',
+    undo: 'stop the clients and release their locks; if fencepost crashes, they exit with it',
     begin: (context) => beginHerd(context, insist, withinMs),
   };
 }

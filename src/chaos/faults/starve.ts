@@ -49,7 +49,7 @@ export function createStarve(broken: Partial<Starver> = {}, beginMs = 2000): Fau
     kind: 'lasting',
     silences: true,
     needsProxies: true,
-    undo: 'unblock the event loop; after a crash: SIGKILL',
+    undo: 'unblock the event loop; if fencepost crashes, kill the worker',
     capability: 'starve',
     begin: (context) => beginStarve(context, starver, beginMs),
   };
@@ -150,7 +150,7 @@ function silenceEvidence({ worker, renewEveryMs, nowNs }: FaultContext, bytes: n
   return {
     source: `proxies of ${worker.id}`,
     atNs: nowNs(),
-    fact: `${bytes} bytes from it to the lock service; ${due}`,
+    fact: `the worker sent ${bytes} bytes to the lock service; ${due}`,
     proves: `worker ${worker.id} renewed nothing`,
     holds: bytes === 0,
   };

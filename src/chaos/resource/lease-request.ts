@@ -29,7 +29,7 @@ export type LeaseStep = (typeof leaseSteps)[number];
 
 export const leaseRequest = z.object({
   kind: z.literal('lease'),
-  requestId: z.string().regex(/^[\w./:@+-]{1,200}$/, 'letters, digits and ./:@+-_'),
+  requestId: z.string().regex(/^[\w./:@+-]{1,200}$/, 'use only letters, digits and ./:@+-_'),
   step: z.enum(leaseSteps),
   /** The lock name, or a name prefix for `clean`. */
   name: z.string().max(500),

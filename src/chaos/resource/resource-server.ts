@@ -82,7 +82,13 @@ function portOf(child: ChildProcessWithoutNullStreams, url: string | undefined):
       child.kill('SIGKILL');
       const where = url === undefined ? 'the embedded database' : redactUrl(url);
       const message = `the scenario's test resource, which stores its data in ${where}, ${what}: ${stringToText(words.trim())}`;
-      reject(new TargetError(message, { code: 'resource-unreachable', definite: true }));
+      reject(
+        new TargetError(message, {
+          code: 'resource-unreachable',
+          hint: 'if you use --resource, check its URL and that the database is running; then repeat the run',
+          definite: true,
+        }),
+      );
     };
     const timer = setTimeout(() => {
       fail(`was not ready within ${startTimeoutMs} ms`);
@@ -122,6 +128,7 @@ async function readRows(
       `the test resource that the lock protects did not answer: ${answer.detail ?? answer.code}`,
       {
         code: 'resource-unreachable',
+        hint: 'if you use --resource, check that its database is running; then repeat the run',
         definite: true,
       },
     );

@@ -27,7 +27,9 @@ export const resourceActions = [
 ] as const;
 export type ResourceAction = (typeof resourceActions)[number];
 
-const requestIdShape = z.string().regex(/^[\w./:@+-]{1,200}$/, 'letters, digits and ./:@+-_');
+const requestIdShape = z
+  .string()
+  .regex(/^[\w./:@+-]{1,200}$/, 'use only letters, digits and ./:@+-_');
 
 export const writeRequest = z.object({
   kind: z.literal('write'),
@@ -98,7 +100,7 @@ export const serverSettings = z.object({
   accept: z.enum(['greater', 'greater-or-equal', 'any']),
   url: z.string().nullable(),
   file: z.string(),
-  run: z.string().regex(/^[a-z0-9_]{1,40}$/, 'lower-case letters, digits and _'),
+  run: z.string().regex(/^[a-z0-9_]{1,40}$/, 'use only lower-case letters, digits and _'),
   /** The stock goes to a second database: file or schema of `stockRun`. */
   stockApart: z.boolean(),
 });

@@ -93,7 +93,7 @@ export class CellRunner {
           cell,
           deployment,
           'inconclusive',
-          'not started because an earlier run failed',
+          'not started, because an earlier scenario failed',
         );
       }
       deployment = await this.#open(cell);

@@ -109,7 +109,7 @@ export async function onColumn(
 
 function requireSpoken({ name, worker }: Scenario, kind: TargetKind): void {
   if (worker?.targets?.includes(kind) !== false) return;
-  throw new UsageError(`the worker of ${name} does not support ${kind}`, {
+  throw new UsageError(`the custom worker of scenario ${name} does not support ${kind}`, {
     code: 'protocol-target',
     hint: `use a target from worker.targets in the scenario: ${worker.targets.join(', ')}`,
     definite: true,
@@ -125,7 +125,7 @@ function requireRunDatabase({ name, worker }: Scenario, live: boolean): void {
     `scenario ${name} cannot keep its locks in the run's temporary database: ${why}`,
     {
       code: 'protocol-target',
-      hint: 'run it on a lock server',
+      hint: 'select a lock server instead, such as with --matrix redis',
       definite: true,
     },
   );

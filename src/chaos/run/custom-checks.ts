@@ -56,7 +56,9 @@ export class CustomChecks {
   async steadyState(): Promise<readonly string[]> {
     const answers = await this.#queryAll('before');
     return answers.flatMap(({ name, answer }) =>
-      answer === undefined ? [] : [`no steady state: ${name}: ${answer.note}`],
+      answer === undefined
+        ? []
+        : [`a check failed before any fault was injected: ${name}: ${answer.note}`],
     );
   }
 

@@ -292,15 +292,25 @@ async function steadyState(
     const owner = stringToText(`probe.${randomBytes(6).toString('hex')}`);
     const leaseMs = Math.max(scenario.lock.leaseMs, minSteadyStateLeaseMs);
     const taken = await client.acquire({ lock, owner, leaseMs, waitMs: 0 });
-    if (taken.outcome !== 'ok') return [`no steady state: acquire ended ${taken.code}`];
+    if (taken.outcome !== 'ok')
+      return [
+        `the lock did not work before any fault was injected: the acquire result was ${taken.code}`,
+      ];
     const held = await observer.state(lock);
     const released = await client.release(lock, taken.grant);
     const after = await observer.state(lock);
     if (held.kind !== 'held' || held.owner !== owner) {
-      return ['no steady state: the observer did not see a lock that was granted'];
+      return [
+        'the lock did not work before any fault was injected: a granted lock was not visible on the server',
+      ];
     }
-    if (released.outcome !== 'ok') return [`no steady state: release ended ${released.code}`];
-    return after.kind === 'absent' ? [] : ['no steady state: a released lock is still held'];
+    if (released.outcome !== 'ok')
+      return [
+        `the lock did not work before any fault was injected: the release result was ${released.code}`,
+      ];
+    return after.kind === 'absent'
+      ? []
+      : ['the lock did not work before any fault was injected: a released lock is still held'];
   } finally {
     await client.close();
   }

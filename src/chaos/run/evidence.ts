@@ -57,7 +57,7 @@ function faultProblems({ faults }: ExecutionFacts): readonly string[] {
     if (proven) return [];
     const wrong = evidence.find(({ holds }) => !holds);
     const why = wrong?.fact ?? (endedAtMs === undefined ? 'it did not end' : 'no evidence');
-    return [`fault ${fault} (${id}) is not proven: ${why}`];
+    return [`fault ${fault} (${id}) is not proven to have taken effect: ${why}`];
   });
 }
 
@@ -106,7 +106,7 @@ function ownerProblems({ scenario, grantOwners, steps }: ExecutionFacts): readon
   const seen = new Set(grantOwners).size;
   const complete = steps.every(({ status }) => status !== 'not-reached');
   if (!complete || seen >= Math.min(2, wanted)) return [];
-  return [`the service granted the lock to ${seen} owners only`];
+  return [`too few workers acquired the lock: ${seen}`];
 }
 
 /** A slow machine can let a healthy holder's lease expire, which invalidates the later steps. */

@@ -127,13 +127,18 @@ function keyFinding(key: PermissionKey, support: ChaosSupport): LiveFinding {
     support.permissionCommand?.(permissionKey, inAnHour) ?? `write ${inAnHour} to ${permissionKey}`;
   const remedy = `the target's administrator can allow faults for an hour with: ${write}`;
   if (value === undefined) {
-    return { guard, state: 'refused', text: `there is no key ${permissionKey}`, remedy };
+    return {
+      guard,
+      state: 'refused',
+      text: `the permission key ${permissionKey} does not exist on the target`,
+      remedy,
+    };
   }
   if (until === undefined) {
     return {
       guard,
       state: 'refused',
-      text: `${permissionKey} does not contain a timestamp: "${value}"`,
+      text: `the permission key ${permissionKey} does not contain an expiry time: "${value}"`,
       remedy,
     };
   }
@@ -147,10 +152,10 @@ function keyFinding(key: PermissionKey, support: ChaosSupport): LiveFinding {
     };
   }
   if (leftMs > longestMs) {
-    const text = `${permissionKey} allows faults until ${value}, which exceeds the limit of one day`;
+    const text = `the permission key ${permissionKey} allows faults until ${value}, which exceeds the limit of one day`;
     return { guard, state: 'refused', text, remedy };
   }
-  return { guard, state: 'ok', text: `allowed until ${value}` };
+  return { guard, state: 'ok', text: `the permission key allows faults until ${value}` };
 }
 
 type Seen = LiveFinding & { readonly guard: LiveGuard };
@@ -179,7 +184,7 @@ function recordsOf({ records }: Surroundings): Seen {
     };
   }
   const state = records > manyRecords ? 'refused' : 'ok';
-  return { guard, state, text: `the service stores ${records} records` };
+  return { guard, state, text: `the lock service stores ${records} records` };
 }
 
 const ofProduction = /(?:^|[^a-z])(?:prod|production|prd|live)(?:[^a-z]|$)/i;

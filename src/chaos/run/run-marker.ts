@@ -67,7 +67,9 @@ export async function markTarget(
   if (taken.outcome === 'fail') done();
   await client.close();
   if (taken.code === 'busy') throw await inUse(protocol, target);
-  return unmarked(`its marker "${markerName}" could not be written: ${taken.code}`);
+  return unmarked(
+    `the key "${markerName}", which marks the target as in use, could not be written: ${taken.code}`,
+  );
 }
 
 /** Removes the marker of a finished run, if it still exists. */
@@ -95,7 +97,7 @@ async function forgetRelease(protocol: LockProtocol, target: Target): Promise<vo
 }
 
 function unmarked(why: string): RunMarker {
-  const doubt = `another run on this target would not be noticed: ${why}`;
+  const doubt = `cannot detect other fencepost runs on this target: ${why}`;
   return { doubt, release: () => Promise.resolve() };
 }
 
@@ -106,7 +108,7 @@ async function inUse(protocol: LockProtocol, target: Target): Promise<TargetErro
     const who = state.kind === 'held' ? `run ${state.owner}` : 'another run, which is just ending,';
     return new TargetError(`${who} is active on ${displayTarget(target)}`, {
       code: 'target-in-use',
-      hint: `wait for that run to finish; the marker of a killed run expires after ${leaseMs / 1000} s`,
+      hint: `wait for that run to finish; if it was killed, try again after ${leaseMs / 1000} s`,
       definite: true,
     });
   } finally {
@@ -146,7 +148,7 @@ class HeldMarker implements RunMarker {
   async #renew(): Promise<void> {
     const reply = await this.#client.renew(markerName, this.#grant, leaseMs);
     if (reply.outcome !== 'fail') return;
-    this.#doubt ??= `the marker of this run was lost (${reply.code}): another run may have used the target`;
+    this.#doubt ??= `the key that marks the target as in use was lost (${reply.code}): another run may have used the target at the same time`;
   }
 
   async #end(): Promise<void> {

@@ -187,7 +187,8 @@ class Script {
 
   async #go(step: Step & { kind: 'go' }): Promise<Outcome> {
     const parked = this.#parked.get(step.worker);
-    if (parked === undefined) return { status: 'failed', note: `${step.worker} is not parked` };
+    if (parked === undefined)
+      return { status: 'failed', note: `worker ${step.worker} is not waiting at a \`park\` point` };
     this.#parked.delete(step.worker);
     const actor = this.#actor(step.worker);
     await this.#pollLocks(parked.step);

@@ -91,7 +91,7 @@ export function controlProblems(
   );
   if (red || seen === true || broken.length > 0) return broken;
   return [
-    'no control run failed as expected, so the run does not show that a violation would be detected',
+    'no control run (the scenario with one protection removed) failed as expected, so it is unknown whether a violation would be detected',
   ];
 }
 

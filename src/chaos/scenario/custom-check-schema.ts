@@ -7,7 +7,9 @@ import type { Path, Problem } from '../../platform/files/yaml-source.ts';
 const times = ['before', 'during', 'after'] as const satisfies readonly CustomCheckTime[];
 
 const common = {
-  name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'lower-case letters, digits and "-"'),
+  name: z
+    .string()
+    .regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'use only lower-case letters, digits and "-"'),
   when: z.array(z.enum(times)).min(1).default(['before', 'after']),
 };
 const text = z.string().min(1).max(20_000);

@@ -98,7 +98,7 @@ function customInvariant(
   if (custom === undefined || !Object.hasOwn(known, custom.name)) {
     return custom === undefined ? undefined : { ...custom, options: {} };
   }
-  const message = `"${custom.name}" is a built-in invariant`;
+  const message = `a custom invariant cannot be named "${custom.name}", which is a built-in invariant; choose another name`;
   problems.push({ path: [...place.path, 'name'], message, hint: 'choose another name' });
   return undefined;
 }
@@ -133,7 +133,10 @@ function checkLevel(
       hint: levels.join(', '),
     });
   } else if (level !== undefined && !levels.includes(level)) {
-    problems.push({ path, ...unknownWord(level, levels, `"${name}" has no level`) });
+    problems.push({
+      path,
+      ...unknownWord(level, levels, `invariant "${name}" does not take a level; remove it`),
+    });
   }
 }
 

@@ -51,7 +51,10 @@ const word = z.string().min(1).max(200);
 const reasoned = z.strictObject({ verdict, because: word });
 const workerName = z
   .string()
-  .regex(/^[A-Za-z][\w-]{0,30}$/, 'a worker name is a letter, then letters, digits, "-" or "_"');
+  .regex(
+    /^[A-Za-z][\w-]{0,30}$/,
+    'a worker name must start with a letter, and can contain only letters, digits, "-" and "_"',
+  );
 
 const workerShape = z.strictObject({
   command: z.tuple([z.string().min(1)], z.string()),
@@ -59,7 +62,9 @@ const workerShape = z.strictObject({
 });
 
 const fileShape = z.strictObject({
-  name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'lower-case letters, digits and "-"'),
+  name: z
+    .string()
+    .regex(/^[a-z0-9][a-z0-9-]{0,60}$/, 'use only lower-case letters, digits and "-"'),
   title: word,
   version: z.literal(1),
   seed: z.union([z.string().max(100), z.int()]).optional(),
@@ -208,7 +213,10 @@ function checkCustomNames(specs: readonly InvariantSpec[], problems: Problem[]):
   const custom = specs.filter(({ probe }) => probe !== undefined).map(({ name }) => name);
   const twice = custom.find((name, index) => custom.indexOf(name) !== index);
   if (twice === undefined) return;
-  problems.push({ path: ['invariants'], message: `two invariants have the name "${twice}"` });
+  problems.push({
+    path: ['invariants'],
+    message: `two invariants have the name "${twice}"; rename one`,
+  });
 }
 
 function checkExpectations(
@@ -235,7 +243,7 @@ function checkExpectations(
     const path: Path = ['controls', index, 'expect'];
     check(expect, path);
     if (!Object.values(expect).includes('violated')) {
-      const message = `control "${mutate}" removes a protection, so its \`expect\` must list an invariant as violated`;
+      const message = `the control run "${mutate}" repeats the scenario without one protection, so its \`expect\` must list an invariant as violated`;
       problems.push({ path, message });
     }
   }

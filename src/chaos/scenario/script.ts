@@ -53,16 +53,23 @@ function workerStep(
     const { id, fault, forGood } = life.silencedBy;
     const hint = forGood
       ? 'use another worker'
-      : `end it first: - ${fault === 'pause' ? `resume: ${worker}` : `end: ${id}`}`;
-    complain(`${worker} is affected by "${fault}" since step ${id}`, hint);
+      : `end the fault first, with the step: - ${fault === 'pause' ? `resume: ${worker}` : `end: ${id}`}`;
+    complain(
+      `worker ${worker} cannot act: the fault "${fault}" from step ${id} is still active`,
+      hint,
+    );
   }
   if (step.kind === 'go') {
-    if (life.parkedBy === undefined) complain(`${worker} is not parked`);
+    if (life.parkedBy === undefined)
+      complain(`worker ${worker} is not waiting at a \`park\` point`);
     life.parkedBy = undefined;
     return;
   }
   if (life.parkedBy !== undefined) {
-    complain(`${worker} is parked by step ${life.parkedBy}`, `resume it: - ${worker}: go`);
+    complain(
+      `worker ${worker} cannot act: \`park\` in step ${life.parkedBy} suspended it`,
+      `resume it first, with the step: - ${worker}: go`,
+    );
   }
   if ('park' in step || ('later' in step && step.later)) life.parkedBy = step.id;
 }
@@ -78,7 +85,7 @@ function beginFault(
   if (fault?.silences !== true || step.worker === undefined) return;
   const life = lifeOf(lives, step.worker);
   if (life.silencedBy !== undefined) {
-    complain(`${step.worker} is already affected by "${life.silencedBy.fault}"`);
+    complain(`the fault "${life.silencedBy.fault}" is already active on worker ${step.worker}`);
   }
   life.silencedBy = { id: step.id, fault: step.fault, forGood: fault.kind === 'instant' };
 }
@@ -94,7 +101,7 @@ function endFault(
     complain(
       step.worker === undefined
         ? `no step with the ID "${step.fault}" started a fault`
-        : `${step.worker} is not paused`,
+        : `cannot resume worker ${step.worker}: it is not paused`,
     );
     return;
   }

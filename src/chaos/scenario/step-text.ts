@@ -17,7 +17,7 @@ const verbs: Readonly<Record<string, string>> = {
   relay: 'sends the command',
 };
 
-/** `A closes o-42, parked before-send`. */
+/** `A closes o-42, suspended before send`. */
 export function stepText(step: Step): string {
   switch (step.kind) {
     case 'wait':
@@ -27,7 +27,7 @@ export function stepText(step: Step): string {
     case 'end-fault':
       return step.worker === undefined ? `end of ${step.fault}` : `${step.worker} resumed`;
     case 'go':
-      return `${step.worker} goes on`;
+      return `${step.worker} continues`;
     case 'business':
       return `${doing(step.worker, step.action)} ${step.subject}${parkText(step.park)}`;
     case 'acquire':
@@ -58,5 +58,12 @@ function lockText(lock: string | undefined): string {
 }
 
 function parkText(park: string | undefined): string {
-  return park === undefined ? '' : `, parked ${park}`;
+  return park === undefined ? '' : `, suspended ${park.replace('-', ' ')}`;
+}
+
+/** Converts a step's text from the wording of the first release, which saved plans can contain. */
+export function upgradeStepText(text: string): string {
+  return text
+    .replace(/ goes on$/, ' continues')
+    .replace(/, parked (\S+)$/, (_, park: string) => parkText(park));
 }

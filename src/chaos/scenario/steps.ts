@@ -26,7 +26,7 @@ const expectation = z.strictObject({
 
 const workerName = z.string();
 const name = z.string().min(1).max(200);
-export const lockName = z.string().regex(/^[\w./:-]{1,120}$/, 'letters, digits and ._/:-');
+export const lockName = z.string().regex(/^[\w./:-]{1,120}$/, 'use only letters, digits and ._/:-');
 const waitShape = z.strictObject({
   lock: z.enum(['absent', 'held-by', 'free-or-other']),
   worker: workerName.optional(),
@@ -108,7 +108,8 @@ function parseStep(
   const expect = readExpectation(entries, path, problems);
   if (draft === undefined || expect === undefined) return draft;
   if (hasReply(draft)) return { ...draft, expect };
-  const message = '`expect` is allowed only in a worker step';
+  const message =
+    '`expect` is allowed only in a step that a worker performs, such as `- A: acquire`';
   problems.push({ path: [...path, 'expect'], atKey: true, message });
   return undefined;
 }
@@ -133,7 +134,7 @@ function headOf(
   if (unknown.length > 0) return undefined;
   if (heads.length === 1) return heads[0];
   const message =
-    heads.length === 0 ? 'this step does nothing' : 'a step must have exactly one action';
+    heads.length === 0 ? 'this step has no action' : 'a step must have exactly one action';
   problems.push({ path, message, hint: 'write one worker, fault or `wait` per step' });
   return undefined;
 }
@@ -208,7 +209,7 @@ function refuseLockKeys(
     const message =
       key === 'lock'
         ? '`lock` is allowed only with acquire and release'
-        : '`wait` is allowed only with acquire';
+        : `\`${key}\` is allowed only with acquire`;
     at.problems.push({ path: [...at.path, key], atKey: true, message });
   }
 }

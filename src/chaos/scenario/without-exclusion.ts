@@ -14,11 +14,14 @@ const exclusion = ({ name, level }: InvariantSpec): boolean =>
 export function withoutExclusion(scenario: Scenario): Scenario {
   const why = needsLock(scenario);
   if (why !== undefined) {
-    throw new UsageError(`scenario ${scenario.name} needs a lock: ${why}`, {
-      code: 'protocol-target',
-      hint: 'run it on a lock service, for example with --matrix redis',
-      definite: true,
-    });
+    throw new UsageError(
+      `scenario ${scenario.name} cannot run with a protocol that takes no lock: ${why}`,
+      {
+        code: 'protocol-target',
+        hint: 'run it on a lock service, for example with --matrix redis',
+        definite: true,
+      },
+    );
   }
   return {
     ...scenario,

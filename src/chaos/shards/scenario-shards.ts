@@ -112,7 +112,7 @@ function notRun(cell: PlannedCell): CellReport {
     target: '',
     round: 1,
     outcome: 'inconclusive',
-    problems: ['none of the merged shards ran it'],
+    problems: ['this scenario is missing from all of the merged shards'],
     reasons: ['not-started'],
     controls: [],
   };

@@ -11,6 +11,7 @@ import { planRun, type CellPlan, type Column, type RunPlan } from '../run/plan.t
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { Shard } from '../../domain/run/shard.ts';
+import { upgradeStepText } from '../scenario/step-text.ts';
 import { shardShape } from './run-report-schema.ts';
 
 /** A scenario with its source text. */
@@ -22,7 +23,7 @@ export interface ScenarioSource {
 /** Descriptions that come from fencepost, not from the scenario. They can differ between versions. */
 const wordingShape = z.object({
   protocolTitle: z.string(),
-  steps: z.array(z.object({ undo: z.string().optional() })).readonly(),
+  steps: z.array(z.object({ text: z.string(), undo: z.string().optional() })).readonly(),
   controls: z.array(z.object({ reason: z.string().optional() })).readonly(),
 });
 type CellWording = z.output<typeof wordingShape>;
@@ -79,7 +80,7 @@ export function readPlanFile(
 ): PlayedPlan {
   const parsed = fileShape.safeParse(readJson(file));
   if (!parsed.success || parsed.data.columns.some(({ kind }) => !kinds.includes(kind)))
-    throw badPlan(`"${file}" is not the plan of a run`);
+    throw badPlan(`"${file}" is not a fencepost run plan`);
   const { hash, seed, repeat, varySeed, shard, columns, sources, cells } = parsed.data;
   return {
     hash,
@@ -108,7 +109,11 @@ function withWording(cell: CellPlan, { protocolTitle, steps, controls }: CellWor
   return {
     ...cell,
     protocolTitle,
-    steps: cell.steps.map((step, at) => ({ ...step, undo: steps[at]?.undo })),
+    steps: cell.steps.map((step, at) => {
+      const { text = '', undo } = steps[at] ?? {};
+      // The text is what ties the hash to the scenario, so only an equivalent one is adopted.
+      return { ...step, text: upgradeStepText(text) === step.text ? text : step.text, undo };
+    }),
     controls: cell.controls.map((control, at) => ({ ...control, reason: controls[at]?.reason })),
   };
 }

@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { writeLine } from '../../history/format/write-history.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import type { History } from '../../domain/run/event.ts';
-import { failedPath, UsageError } from '../../domain/errors.ts';
+import { failedPath, systemReason, UsageError } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run/run-report.ts';
 import { isAppReport, unsealAppReport } from '../app/stored-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
@@ -26,7 +26,7 @@ export function makeRunFolder(out: string, runId: string): string {
   try {
     makeFolder(folder);
   } catch (cause) {
-    throw new UsageError(`cannot write the run's folder "${folder}"`, {
+    throw new UsageError(`cannot write the run's folder "${folder}": ${systemReason(cause)}`, {
       code: 'bad-out',
       hint: 'choose another folder with --out',
       cause,
@@ -117,8 +117,9 @@ export function readRun(run: string, out: string): StoredRun {
       checkSeal(folder, parsed.data);
       return { folder, report: parsed.data };
     }
-    throw new UsageError(`"${join(folder, 'run.json')}" is not the report of a run`, {
+    throw new UsageError(`"${join(folder, 'run.json')}" is not a valid fencepost run report`, {
       code: 'no-run',
+      hint: 'restore the file, or repeat the run',
       definite: true,
     });
   }

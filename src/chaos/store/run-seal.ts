@@ -39,14 +39,14 @@ export function sealRun(folder: string, report: RunReport): RunReport {
  */
 export function checkSeal(folder: string, report: RunReport): void {
   const { seal } = report;
-  if (seal === undefined) throw lost(`${folder} has no digests of its files`);
+  if (seal === undefined) throw lost(`${folder} contains no checksums of the run's files`);
   if (digestOf(report) !== seal.report) {
     throw lost(`${join(folder, 'run.json')} was modified after the run`);
   }
   for (const path of filesOf(report)) {
     const file = join(folder, path);
     const then = seal.files.find((one) => one.path === path);
-    if (then === undefined) throw lost(`${folder} has no digest of ${path}`);
+    if (then === undefined) throw lost(`${folder} contains no checksum of ${path}`);
     const size = sizeOf(file);
     if (size === undefined) throw lost(`${file} is missing`);
     if (size !== then.bytes) {

@@ -26,7 +26,7 @@ export function saveExecution(
     return report;
   } catch (error) {
     if (failedPath(error) === undefined) throw error;
-    const problem = `its history could not be written: ${systemReason(error)}`;
+    const problem = `the scenario's history file could not be written: ${systemReason(error)}`;
     return withProblems(report, coded('evidence-missing', [problem]));
   }
 }

@@ -60,7 +60,7 @@ export class BypassCheck {
       .flatMap(({ grants }) => grants)
       .find(({ owner }) => proxies.traffic.lacksToken(owner));
     if (grant !== undefined)
-      return `the lock was granted to ${grant.owner}, but that token never passed the proxies`;
+      return `the lock was granted to ${grant.owner}, but no request with that owner token went through the proxies`;
     const action = this.#unsentActions.get(id);
     return action === undefined
       ? undefined

@@ -129,7 +129,7 @@ export class WorkerProcess implements WorkerHandle {
     const [broken] = this.#problems;
     if (broken !== undefined) {
       const { code, message, hint = '' } = broken;
-      const first = `expected first: {"type":"ready","version":${init.version},"workerId":"${init.workerId}","pid":…,"honours":[…]}`;
+      const first = `the worker's first output line must be: {"type":"ready","version":${init.version},"workerId":"${init.workerId}","pid":…,"honours":[…]}`;
       throw new UsageError(message, { code, hint: `${first}\n${hint}`, definite: true });
     }
     const stderr = this.#stderr.slice(-5).join('\n');
@@ -189,6 +189,7 @@ export class WorkerProcess implements WorkerHandle {
     if (check === undefined) {
       throw new FencepostError(`worker ${this.id} did not answer a ping within ${timeoutMs} ms`, {
         code: 'worker-silent',
+        hint: 'check that the worker answers ping messages, and that the machine is not overloaded',
       });
     }
     const { workerNs, receivedNs } = check;

@@ -14,7 +14,7 @@ import { z } from 'zod';
 
 export const workerProtocolVersion = 1;
 
-const decimal = z.string().regex(/^\d{1,20}$/, 'a decimal number as a string');
+const decimal = z.string().regex(/^\d{1,20}$/, 'write a decimal number as a string');
 const timeNs = decimal;
 
 /**

@@ -105,7 +105,7 @@ export class WorkerSession {
     if (op.action === 'acquire' || op.action === 'confirm') return this.#take(op);
     const grant = this.#grant;
     if (grant === undefined) {
-      this.#notSent(op, 'no-grant', 'this worker never had a grant');
+      this.#notSent(op, 'no-grant', 'this worker never acquired the lock');
       return;
     }
     await this.#beforeSend(op);
@@ -204,7 +204,7 @@ export class WorkerSession {
     const bare = op.bypass === true || op.business === 'relay';
     const grant = bare ? await this.#noGrant(op) : this.#grant;
     if (grant === undefined) {
-      this.#notSent(op, 'no-grant', 'this worker never had a grant');
+      this.#notSent(op, 'no-grant', 'this worker never acquired the lock');
       return;
     }
     const doubt = op.selfCheck === true ? this.#doubt(grant) : undefined;

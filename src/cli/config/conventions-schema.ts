@@ -38,9 +38,14 @@ export function parseConventions(
     const convention = catalog?.parseCustom(value, entry);
     if (catalog === undefined || convention === undefined) continue;
     const hasSameId = ({ id }: ConventionInfo): boolean => id === convention.id;
-    if (conventions.some(hasSameId)) entry.report(['name'], `"${convention.id}" is defined twice`);
+    if (conventions.some(hasSameId))
+      entry.report(['name'], `the convention "${convention.id}" is defined twice`);
     else if (catalog.builtIn.some(hasSameId)) {
-      entry.report(['name'], `"${convention.id}" is a built-in convention`, 'choose another name');
+      entry.report(
+        ['name'],
+        `the name "${convention.id}" is already used by a built-in convention`,
+        'choose another name',
+      );
     }
     conventions.push(convention);
   }

@@ -23,7 +23,7 @@ export function problemOf({ resources, lock }: LockNames): string | undefined {
     return `"${lock}" contains an unknown placeholder`;
   const many = /[*?[]/.test(resources);
   return many && lock.search(placeholder) < 0
-    ? `"${lock}" has no placeholder, so all resources "${resources}" would share one lock`
+    ? `the lock name "${lock}" has no placeholder, so all resources that match "${resources}" would share one lock`
     : undefined;
 }
 

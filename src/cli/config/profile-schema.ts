@@ -57,7 +57,7 @@ const versionShape = z.union([z.string(), z.number()]).transform((value, context
   const number = versionNumber(String(value));
   if (!Number.isNaN(number)) return number;
   const params = { hint: "write '7.2', in quotes" };
-  context.addIssue({ code: 'custom', message: `"${value}" is not a version`, params });
+  context.addIssue({ code: 'custom', message: `"${value}" is not a version number`, params });
   return z.NEVER;
 });
 

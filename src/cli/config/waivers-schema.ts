@@ -67,7 +67,7 @@ function wrongExpiry(expires: string, nowMs: number): Omit<Problem, 'path'> | un
   const days = daysUntil(expires, nowMs);
   if (days <= maxDays) return undefined;
   return {
-    message: `"${expires}" is ${days} days from now`,
+    message: `the expiry date "${expires}" is ${days} days from now`,
     hint: `a waiver can last at most ${maxDays} days: choose an earlier date`,
   };
 }

@@ -1,4 +1,4 @@
-/** One release in the audit log. */
+/** One release in the release log. */
 import type { Text } from '../text.ts';
 
 export interface AuditRecord {

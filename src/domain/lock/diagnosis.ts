@@ -32,7 +32,11 @@ const causes: readonly Cause[] = [
     advice: 'If no migration is running, release the lock.',
   },
   { code: 'no-ttl', cure: 'release', advice: checkHolder },
-  { code: 'stranded-in-pool', cure: 'release', advice: 'End the pooled session.' },
+  {
+    code: 'stranded-in-pool',
+    cure: 'release',
+    advice: 'End the pooled database session that holds the lock.',
+  },
   {
     code: 'implausible-deadline',
     cure: 'clean',
@@ -87,7 +91,10 @@ export function diagnoseHolder<L extends LockSnapshot>(
     return withNotes(lock, [warning('dead-holder', 'the holder has probably stopped')]);
   if (sample?.outcome !== 'renewed' || !blocksForUnknownTime(lock)) return lock;
   return withNotes(lock, [
-    warning('still-renewed', 'renewed while other clients wait; the hold time is unknown'),
+    warning(
+      'still-renewed',
+      'the holder keeps renewing while other clients wait; the hold time is unknown',
+    ),
   ]);
 }
 
@@ -97,7 +104,11 @@ function leaseNote(lock: LockSnapshot): LockNote | undefined {
   const { state, lease } = lock;
   if (state === 'no-ttl') return noTtl;
   if (state !== 'held' || lease.kind !== 'ttl') return undefined;
-  if (lease.ttlMs > dayMs) return warning('implausible-ttl', 'TTL is over a day; check its unit');
+  if (lease.ttlMs > dayMs)
+    return warning(
+      'implausible-ttl',
+      'TTL is over a day; the client may confuse seconds and milliseconds',
+    );
   const heldMs = valueOf(lock.heldForMs) ?? 0;
   if (heldMs < hourMs || isElection(lock)) return undefined;
   return heldMs > 10 * (valueOf(lease.grantedMs) ?? lease.ttlMs)

@@ -63,7 +63,7 @@ export interface LockNote {
 const maybeDataNote: LockNote = {
   code: 'maybe-data',
   severity: 'info',
-  text: 'may be application data',
+  text: 'may be application data, not a lock',
 };
 
 export function markMaybeData(lock: LockSnapshot): LockSnapshot {

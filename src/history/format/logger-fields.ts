@@ -65,9 +65,15 @@ export class LoggerFields {
     if (this.#firstTimestamp === undefined) return notes;
     const { line, field, hasZone } = this.#firstTimestamp;
     if (this.#timestamps < events) {
-      failAt(line, field, 'bad-history-line', 'this event has no atNs, but other events do', {
-        hint: `use atNs in every event, or "${field}" in every event: the two clocks cannot be compared`,
-      });
+      failAt(
+        line,
+        field,
+        'bad-history-line',
+        'this event has no atNs timestamp, but other events do',
+        {
+          hint: `use atNs in every event, or "${field}" in every event: the two clocks cannot be compared`,
+        },
+      );
     }
     return [
       ...notes,
@@ -126,7 +132,7 @@ function requireUnixDeadline({ validUntilNs }: Fields, line: Line): void {
     line,
     'validUntilNs',
     'bad-history-line',
-    'validUntilNs is not on the clock of the timestamp',
+    "validUntilNs and the event's timestamp appear to come from different clocks",
     {
       hint: 'write it as Unix time in nanoseconds, or add atNs to every event',
     },

@@ -106,7 +106,7 @@ export class HistoryParser {
       );
     }
     if (this.#unnumbered !== undefined && this.#numbered) {
-      const message = 'this event has no seq, but others have';
+      const message = 'this event has no "seq" (sequence number), but other events do';
       failAt(this.#unnumbered, 'seq', 'bad-history-line', message, {
         hint: 'add seq to every event, or remove it from all',
       });
@@ -151,9 +151,15 @@ export class HistoryParser {
     if (this.#header === undefined) this.#header = header;
     else if (isDeepStrictEqual(header, this.#header)) this.#partStarts.add(this.#table.length);
     else {
-      failAt(line, 'kind', 'unknown-kind', 'this header differs from the first one', {
-        hint: 'split the file at this line and pass both files; add --merge if they belong to one run',
-      });
+      failAt(
+        line,
+        'kind',
+        'unknown-kind',
+        'the history has a second header line that differs from the first',
+        {
+          hint: 'split the file at this line and pass both files; add --merge if they belong to one run',
+        },
+      );
     }
   }
 
@@ -189,5 +195,5 @@ function numberedNote(table: EventTable): string {
   for (let row = 0; row < table.length; row += 1) {
     clocks.add(table.text(fields.clock, row) ?? "the header's clock");
   }
-  return `events carry no seq: numbered by their time on ${[...clocks].join(', ')}`;
+  return `the events have no "seq" field, so they were ordered by their time on ${[...clocks].join(', ')}`;
 }

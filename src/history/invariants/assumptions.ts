@@ -75,7 +75,7 @@ export class AssumptionsCheck {
 function brokenSequence(table: EventTable): string | undefined {
   for (let row = 0; row < table.length; row += 1) {
     const seq = table.seq(row);
-    if (seq !== row) return `seq has a gap: event ${row} carries seq ${seq}`;
+    if (seq !== row) return `events are missing or out of order: event ${row} has seq ${seq}`;
   }
   return undefined;
 }
@@ -97,7 +97,7 @@ function brokenConcurrency(operations: readonly Operation[]): string | undefined
     const before = lane.get(worker);
     // A completion frees the worker, even if its outcome is unknown.
     if (before !== undefined && invoke.seq < (before.complete?.seq ?? Infinity)) {
-      return `event ${invoke.seq}: worker ${invoke.worker} began an operation while "${before.invoke.op}" was open`;
+      return `event ${invoke.seq}: worker ${invoke.worker} began an operation before "${before.invoke.op}" had completed`;
     }
     lane.set(worker, operation);
   }
@@ -115,7 +115,7 @@ function ambiguousGrant(operations: readonly Operation[]): string | undefined {
     const open = (acquiring.get(worker) ?? []).filter((one) => invoke.seq < lastSeq(one));
     const rival = open.find((one) => !haveDifferentOwners(one, operation));
     if (rival !== undefined) {
-      return `event ${invoke.seq}: worker ${invoke.worker} began an operation while its acquire "${rival.invoke.op}" was open; give each concurrent task its own worker or owner`;
+      return `event ${invoke.seq}: worker ${invoke.worker} began an operation before its acquire "${rival.invoke.op}" had completed; give each concurrent task its own worker or owner`;
     }
     if (acquires) acquiring.set(worker, [...open, operation]);
   }
@@ -129,7 +129,7 @@ function haveDifferentOwners(a: Operation, b: Operation): boolean {
 
 function brokenClocks(clocks: ReadonlySet<string>): string | undefined {
   if (clocks.size < 2) return undefined;
-  return `its events are on several clocks (${[...clocks].sort().join(', ')}), which have no common time`;
+  return `the events use several clocks (${[...clocks].sort().join(', ')}), whose times cannot be compared`;
 }
 
 /** A release can be matched to its permit only if each permit has a distinct owner. */

@@ -23,7 +23,7 @@ function judge(lock: LockHistory): Findings {
     violation: faults.find(({ sure }) => sure)?.fault,
     doubt: possible && `possible violation: ${possible.fault.note}`,
     exercised: counted,
-    held: `${count(counted, 'accepted step')}, each under a grant`,
+    held: `${count(counted, 'accepted step')}, each while the lock was held`,
     idle: 'no work was accepted',
   };
 }

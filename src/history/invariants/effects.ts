@@ -72,7 +72,7 @@ function judgeOnce(lock: LockHistory, what: Counted): Findings {
     if (twice !== undefined) {
       violation ??= {
         witness: twice.slice(0, 2),
-        note: `${noun} "${key}" counted ${twice.length} times`,
+        note: `${noun} "${key}" was applied ${twice.length} times`,
       };
     } else if (tries > 1 || subject.attempts.some(({ fate }) => fate === 'maybe')) {
       doubt ??= unsettled(noun, key, subject);
@@ -87,7 +87,7 @@ function judgeOnce(lock: LockHistory, what: Counted): Findings {
     idle:
       subjects.size === 0
         ? `the history has no ${noun} of this kind`
-        : `each ${noun} was attempted once only`,
+        : `each ${noun} was attempted only once, so duplicates were not tested`,
   };
 }
 
@@ -162,13 +162,15 @@ function unsettled(noun: string, key: string, subject: Mentions): string | undef
     -1,
   );
   if (!readAfter(subject, lastReply) && !rows.some(({ seq }) => seq > lastReply)) {
-    return `${noun} "${key}": no ledger was read after its last attempt`;
+    return `${noun} "${key}": the resource's write log was not read after the last attempt`;
   }
   if (attempts.some(({ fate }) => fate === 'maybe')) {
     return `possible violation: ${noun} "${key}" has an attempt with an unknown outcome`;
   }
   const counted = attempts.filter(({ fate }) => fate === 'counted').length;
-  return counted > 1 ? `${noun} "${key}": replies and ledger disagree` : undefined;
+  return counted > 1
+    ? `${noun} "${key}": the replies disagree with the resource's write log`
+    : undefined;
 }
 
 /** Whether the resource's ledger was read to its end after `seq`. */

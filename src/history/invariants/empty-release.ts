@@ -29,8 +29,8 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
   return {
     violation: secondRun(lock, empty),
     exercised: empty.length,
-    held: `${count(empty.length, 'release')} matched nothing, and no work was repeated`,
-    idle: 'every release found its record',
+    held: `${count(empty.length, 'release')} found no lock to delete, and no work was repeated`,
+    idle: 'no worker tried to release a lock that it had already lost',
     remarks: empty.length === 0 ? [] : [`causes: ${summary}`],
   };
 }

@@ -53,7 +53,7 @@ function judge(history: HistoryIndex, lock: LockHistory, bound: number, graceNs:
     doubt,
     exercised: waits.length,
     held: `${count(waits.length, 'waiter')}, overtaken at most ${count(worst, 'time')}`,
-    idle: 'no worker waited long enough to be overtaken',
+    idle: 'no worker waited long enough for a later one to overtake it',
   };
 }
 

@@ -57,14 +57,14 @@ function judge(lock: LockHistory): Findings {
   return {
     violation: unexplained && {
       witness: bothSeqs(unexplained),
-      note: `${unexplained.invoke.worker} was refused although the lock was free`,
+      note: `the acquire request of ${unexplained.invoke.worker} was refused although the lock was free`,
     },
     doubt:
       late.length === 0
         ? undefined
         : `possible violation: ${count(late.length, 'refusal')} after the last lease must have ended`,
     exercised: refusals.length,
-    held: `${count(refusals.length, 'refusal')}, each with a possible holder`,
+    held: `${count(refusals.length, 'refusal')}, each while another worker may have held the lock`,
     idle: 'no acquire was refused',
   };
 }

@@ -39,8 +39,8 @@ function judge(lock: LockHistory): Findings {
     held: `${count(grants, 'token')}, each larger than the one before`,
     idle:
       grants === 0
-        ? `no ${lock.shared ? 'exclusive ' : ''}grant carries a token`
-        : 'only one token was issued, so there is nothing to compare',
+        ? `no ${lock.shared ? 'exclusive ' : ''}grant has a fencing token`
+        : 'only one fencing token was issued, so there is nothing to compare',
   };
 }
 
@@ -127,7 +127,7 @@ function changedByRenewal(grants: readonly Grant[]): Violation | undefined {
     if (changed === undefined) continue;
     return {
       witness: [lastSeq(grant.proof), lastSeq(changed)],
-      note: `a renewal must keep its fencing token, but that of ${grantName(grant)} returned token ${changed.complete?.fence ?? ''}`,
+      note: `a renewal must keep the same fencing token, but the renewal by ${grantName(grant)} returned token ${changed.complete?.fence ?? ''}`,
     };
   }
   return undefined;

@@ -19,7 +19,7 @@ interface Loss {
 
 export const noForeignRelease: Checker = {
   name: 'no-foreign-release',
-  title: 'no release removes the record of another holder',
+  title: "no release deletes another holder's lock",
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock)),
 };
 
@@ -35,7 +35,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
     const pair = `${release.invoke.worker}'s release while ${grantName(victim)} held the lock`;
     if (loss === undefined || isOwnDoing(victim, release, loss)) {
       if (!survived(victim, release, seen)) {
-        doubt ??= `the record was not read after ${pair}`;
+        doubt ??= `the lock was not read from the server after ${pair}`;
       }
       continue;
     }

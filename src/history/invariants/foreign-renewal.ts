@@ -31,7 +31,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
     doubt:
       unknown === 0
         ? undefined
-        : `${count(unknown, 'renewal')} during another worker's grant got no reply`,
+        : `${count(unknown, 'renewal')} got no reply while another worker held the lock, so the outcome is unknown`,
     onlyUnobserved: true,
     exercised: foreign.length,
     held: `${count(foreign.length, 'renewal')} by a non-holder, each refused`,
@@ -130,7 +130,7 @@ function recreated(lock: LockHistory): Violation | undefined {
     if (since === undefined || renewal === undefined) continue;
     return {
       witness: [since, renewal.invoke.seq, fact.seq],
-      note: `the lock record of owner ${now} was gone, and a renewal re-created it`,
+      note: `the lock of owner ${now} had already ended, but a renewal re-created it`,
     };
   }
   return undefined;

@@ -43,7 +43,7 @@ function judge(lock: LockHistory): Findings {
     violation,
     exercised: nested,
     held: `${nested} counts of nested acquires and releases, all correct`,
-    idle: 'no owner took the lock a second time, or the replies carry no hold count',
+    idle: 'no owner acquired the lock reentrantly, or the replies contain no hold count',
   };
 }
 

@@ -10,7 +10,7 @@ import { grantName, lastSeq } from './witness.ts';
 
 export const noWorkAfterKnownLoss: Checker = {
   name: 'no-work-after-known-loss',
-  title: 'no step starts after the worker knows that its lease is lost or expired',
+  title: 'no work starts after the worker knows that its lease is lost or expired',
   check: (history, spec) => perLock(history, spec, judge),
 };
 
@@ -30,7 +30,7 @@ function judge(lock: LockHistory): Findings {
     held: `${count(actedAfterLoss.size, 'holder')} resumed after a known loss of the lock, and started no work`,
     idle:
       overrun === 0
-        ? 'no holder learned of a loss or outlived its lease'
+        ? 'no worker was notified that it had lost the lock, or kept running past its lease'
         : 'no work was begun or committed outside a lease',
     remarks,
   };
@@ -74,7 +74,7 @@ function overruns(lock: LockHistory): { overrun: number; remarks: readonly strin
 
 function overrunNote(lock: LockHistory, grant: Grant, endNs: number): string {
   const next = lock.grants[grant.index + 1];
-  const outlived = `${grantName(grant)} outlived its lease by ${formatNs(endNs - grant.validUntilNs)}`;
+  const outlived = `${grantName(grant)} kept working for ${formatNs(endNs - grant.validUntilNs)} after its lease expired`;
   if (next === undefined || next.grantedNs >= endNs) return `${outlived}, with no other holder`;
   const alone = Math.max(0, next.grantedNs - grant.validUntilNs);
   const together = endNs - Math.max(next.grantedNs, grant.validUntilNs);

@@ -63,7 +63,9 @@ function judgeService(lock: LockHistory, history: HistoryIndex): Findings {
     exercised: contested(lock),
     held: `${count(lock.grants.length, 'grant')}, none overlapping`,
     idle: `${count(lock.grants.length, 'grant')}, and no workers competed for the lock`,
-    remarks: unbounded ? ['a grant without a known lease counts until its release'] : [],
+    remarks: unbounded
+      ? ['a lock with an unknown lease is assumed to be held until its release']
+      : [],
   };
 }
 
@@ -178,7 +180,7 @@ function judgeEffect(lock: LockHistory): Findings {
     violation: sure
       ? {
           witness: [found.newer.seq, found.older.seq],
-          note: `work of ${workerName(found.older)} was accepted after work of ${workerName(found.newer)}`,
+          note: `a write by the earlier holder ${workerName(found.older)} was accepted after a write by the later holder ${workerName(found.newer)}`,
         }
       : undefined,
     doubt:
@@ -187,8 +189,8 @@ function judgeEffect(lock: LockHistory): Findings {
     onlyUnobserved:
       found === undefined && possible !== undefined && !sentOutOfOrder(ranked, rankOf),
     exercised: Math.max(0, grants.size - 1),
-    held: `work of ${count(grants.size, 'grant')} arrived; accepted writes follow the order of the grants`,
-    idle: `work of fewer than two ${lock.shared ? 'exclusive ' : ''}grants arrived at the resource`,
+    held: `the resource received writes under ${count(grants.size, 'grant')}, and accepted them in the order of the grants`,
+    idle: `fewer than two ${lock.shared ? 'exclusive ' : ''}lock holders wrote to the resource, so no overlap was possible`,
   };
 }
 

@@ -41,7 +41,7 @@ function judge(lock: LockHistory): Findings {
     violation,
     doubt,
     exercised,
-    held: `${count(exercised, 'order')} to be both paid and closed, and one step was refused`,
+    held: `${count(exercised, 'order')} had both a payment and a close attempt, and one of the two was refused`,
     idle: 'no order had both a payment attempt and a close attempt',
   };
 }

@@ -49,8 +49,8 @@ function judge(lock: LockHistory, marginNs: number): Findings {
   return {
     violation,
     exercised: refrained,
-    held: `${count(refrained, 'step')} due past the deadline and not begun, ${onTime} on time`,
-    idle: `no step was due past a deadline; ${count(onTime, 'step')} on time`,
+    held: `${count(refrained, 'step')} correctly skipped after the lease deadline, ${onTime} started before it`,
+    idle: `no work was due after a lease deadline; ${count(onTime, 'step')} started before it`,
   };
 }
 

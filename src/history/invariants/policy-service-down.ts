@@ -42,7 +42,7 @@ export function judgeServiceDown(
     },
     doubt: open && `possible violation: the outcome of ${nameOf(open)} is unknown`,
     exercised: refused.length + bare.length,
-    held: `${count(refused.length, 'acquire')} without a reply and ${count(bare.length, 'step')} without a valid grant: no write was accepted`,
+    held: `${count(refused.length, 'acquire')} got no reply, and ${count(bare.length, 'step')} had no valid lock; no write was accepted`,
     idle:
       outages.length === 0
         ? 'the lock service was never unreachable'
@@ -56,7 +56,7 @@ function degraded(counted: readonly Attempt[], endOf: (one: Operation) => number
   }, 0);
   return {
     exercised: counted.length,
-    held: `degraded for ${formatNs(timeNs)}: ${count(counted.length, 'step')} accepted without the lock`,
+    held: `the workers continued for ${formatNs(timeNs)} without the lock service: ${count(counted.length, 'step')} accepted without the lock`,
     idle: 'no work continued while the lock service was unreachable',
   };
 }

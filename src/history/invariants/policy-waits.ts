@@ -206,11 +206,11 @@ function notSkipped(one: Try, next: Operation | undefined): string | undefined {
   const { operation, tookNs, holder } = one;
   const { worker } = operation.invoke;
   if (isAnswered(one) && tookNs > requestNs) {
-    return `${worker} waited ${formatNs(tookNs)}; the declared policy is to skip`;
+    return `${worker} waited ${formatNs(tookNs)} for a busy lock; the declared policy is to skip the work`;
   }
   if (!isBusy(operation) || holder === undefined || next === undefined) return undefined;
   return next.startNs < holder.endNs
-    ? `${worker} retried while ${holder.worker} held the lock; the declared policy is to skip`
+    ? `${worker} retried while ${holder.worker} held the lock; the declared policy is to skip the work`
     : undefined;
 }
 
@@ -259,7 +259,7 @@ export function judgeDeadline(lock: LockHistory, boundNs: number, work: Work): F
   return {
     violation,
     exercised: late + onTime,
-    held: `${count(onTime, 'grant')} in time, ${late} too late for the work, which was not begun`,
+    held: `${count(onTime, 'grant')} in time; ${late} too late for the caller's deadline, and the work was skipped`,
     idle: 'no worker acquired the lock',
   };
 }

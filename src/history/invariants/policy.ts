@@ -69,7 +69,11 @@ const judges: Readonly<Record<PolicyWord, Judge>> = {
 function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): Findings {
   const boundNs = spec.within === undefined ? undefined : spanNs(spec.within, longestLease(lock));
   if (spec.within !== undefined && boundNs === undefined) {
-    return { exercised: 0, held: '', idle: 'no grant reports its lease length' };
+    return {
+      exercised: 0,
+      held: '',
+      idle: 'the history does not include the lease length of any lock',
+    };
   }
   const word = policyWords.find((known) => known === spec.level);
   const found = word && judges[word](history, lock, spec.options, boundNs);

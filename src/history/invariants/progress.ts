@@ -16,7 +16,11 @@ export const progress: Checker = {
 const defaultSpan = { leaseFactor: 3, addMs: 0 };
 
 function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): Findings {
-  const idle = { exercised: 0, held: '', idle: 'no fault ended in this history' };
+  const idle = {
+    exercised: 0,
+    held: '',
+    idle: 'no fault ended in this history, so recovery was not tested',
+  };
   if (history.faults.length === 0) return idle;
   const unproven = unhealed(history);
   if (unproven !== undefined) return { ...idle, doubt: unproven };
@@ -26,7 +30,7 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
   if (boundNs === undefined)
     return {
       ...idle,
-      doubt: 'the lease length is unknown, so the time limit cannot be calculated',
+      doubt: 'the lease length is unknown, so the time limit for recovery cannot be calculated',
     };
   const deadline = startNs + boundNs;
   const tries = lock.operations.filter(
@@ -43,8 +47,8 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
       ? {}
       : stalled(history.endNs >= deadline, [healed.seq, tries[0].invoke.seq], boundNs)),
     exercised: tries.length,
-    held: `first success ${formatNs((first?.replyNs ?? startNs) - startNs)} after the last fault's end`,
-    idle: 'no request was made within the time limit after the last fault',
+    held: `the first operation succeeded ${formatNs((first?.replyNs ?? startNs) - startNs)} after the last fault ended`,
+    idle: 'no worker sent a request soon enough after the last fault to test recovery',
   };
 }
 
@@ -56,7 +60,10 @@ function stalled(
   const note = `no worker made progress within ${formatNs(boundNs)} after the last fault ended`;
   return over
     ? { violation: { witness, note } }
-    : { doubt: 'the history ends before the time limit, with no successful operation' };
+    : {
+        doubt:
+          'no operation succeeded after the last fault, but the history ends before the time limit for recovery',
+      };
 }
 
 /** Liveness is checked only if every fault is proven to have ended. */
@@ -66,7 +73,7 @@ function unhealed(history: HistoryIndex): string | undefined {
     if (phase !== 'end') continue;
     ended.add(faultId);
     const wrong = evidence.find(({ holds }) => !holds);
-    if (wrong !== undefined) return `the end of ${fault} is not proven: ${wrong.fact}`;
+    if (wrong !== undefined) return `cannot confirm that the fault ${fault} ended: ${wrong.fact}`;
   }
   const open = history.faults.find(({ faultId }) => !ended.has(faultId));
   return open && `the fault ${open.fault} did not end`;

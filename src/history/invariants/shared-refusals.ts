@@ -33,7 +33,7 @@ export function judgeSharedRefusals(lock: LockHistory, refused: readonly Operati
   return {
     ...(open.length === 0 ? {} : searched(lock, open)),
     exercised: refusals.length,
-    held: `${count(refusals.length, 'refusal')}, each with a possible conflicting holder`,
+    held: `${count(refusals.length, 'refusal')}, each while a conflicting holder may have had the lock`,
     idle: 'no acquire was refused',
   };
 }
@@ -48,13 +48,15 @@ function searched(
     findIntrusion(holds) !== undefined ||
     findCrowd(permits, permitLimit(lock)).holds.length > 0
   ) {
-    return { doubt: 'the recorded holders are inconsistent, so refusals cannot be checked' };
+    return {
+      doubt: 'the recorded holders are inconsistent, so refused acquires cannot be checked',
+    };
   }
   const stays = staysOf(lock);
   const inOrder = refusals.toSorted((a, b) => a.at.to - b.at.to);
   const all = isExplained(stays, inOrder);
   if (all === undefined) {
-    return { doubt: `too many operations overlap to check ${refusals.length} refusals` };
+    return { doubt: `too many operations overlap to check ${refusals.length} refused acquires` };
   }
   return all ? {} : unexplained(lock, stays, inOrder);
 }
@@ -76,7 +78,7 @@ function unexplained(
   const first = refusals[not - 1];
   if (first === undefined) return {};
   const { operation } = first;
-  const note = `${operation.invoke.worker} was refused although there was no conflicting holder`;
+  const note = `the acquire request of ${operation.invoke.worker} was refused although there was no conflicting holder`;
   const queued = lock.acquires.find((one) => one !== operation && waitedBeside(one, first));
   return queued === undefined
     ? { violation: { witness: bothSeqs(operation), note } }

@@ -26,7 +26,7 @@ function judge(lock: LockHistory): Findings {
     const found = findInversion(counted, attemptOf);
     violation ??= found && {
       witness: [found.newer.seq, found.older.seq],
-      note: `a checkpoint of attempt ${attemptOf(found.older)} was accepted after one of attempt ${attemptOf(found.newer)}`,
+      note: `a checkpoint from the older task attempt ${attemptOf(found.older)} was accepted after one from attempt ${attemptOf(found.newer)}`,
     };
     const possible = findPossibleInversion(task, attemptOf);
     if (possible !== undefined) {

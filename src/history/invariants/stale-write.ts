@@ -41,11 +41,11 @@ function judge(lock: LockHistory): Findings {
     held: `${count(exercised, 'older write')} arrived after a newer one, and each was refused`,
     idle: unfenced
       ? 'the writes have no fencing token'
-      : 'no write with an older token arrived after a newer one had been accepted',
+      : 'no write with an older fencing token arrived after a newer one had been accepted',
     remarks:
       falseRefusals === 0
         ? []
-        : [`${count(falseRefusals, 'refusal')} as stale that no newer write explains`],
+        : [`${count(falseRefusals, 'refusal')} as stale, although no newer write was recorded`],
   };
 }
 
@@ -113,7 +113,7 @@ function underOneToken(accepted: readonly Attempt[]): readonly [Attempt, Attempt
   return undefined;
 }
 
-const unsettled = 'a reply was lost, and no ledger records the outcome';
+const unsettled = "a reply was lost, and the resource's write log does not show the outcome";
 
 function possiblyStale(row: readonly Attempt[]): string | undefined {
   const found = findPossibleInversion(row, tokenOf);

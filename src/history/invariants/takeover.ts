@@ -24,7 +24,7 @@ const stopping = /^(pause|starve|crash|kill|partition|cut|session|expiry|lease)/
 
 export const takeover: Checker = {
   name: 'takeover',
-  title: 'a stopped holder is replaced within its bound',
+  title: 'another worker takes over from a stopped holder within the time limit',
   check: (history, spec) => perLock(history, spec, (lock) => judge(history, lock, spec)),
 };
 
@@ -37,16 +37,16 @@ function judge(history: HistoryIndex, lock: LockHistory, spec: InvariantSpec): F
   return {
     violation: verdicts.find((verdict) => typeof verdict === 'object'),
     doubt: verdicts.includes('unknown-lease')
-      ? 'the granted lease is unknown, so the time limit cannot be calculated'
+      ? 'the lease length is unknown, so the time limit for a takeover cannot be calculated'
       : verdicts.includes('open')
-        ? 'the history ends before a stopped holder had to be replaced'
+        ? 'a holder was stopped, but the history ends before the time limit for a takeover'
         : undefined,
     exercised: bounded ? done.length : 0,
     held: `${count(done.length, 'takeover')}, the longest ${longest}`,
     idle:
       bounded || done.length === 0
-        ? 'no holder was stopped and replaced'
-        : `no bound given; the longest takeover was ${longest}`,
+        ? 'no worker took over the lock from a stopped holder'
+        : `no time limit is set; the longest takeover took ${longest}`,
   };
 }
 
@@ -130,11 +130,11 @@ function describeLongest(lock: LockHistory, takeovers: readonly Takeover[]): str
     ({ fate, operation }) => fate === 'counted' && operation.grant === to,
   );
   const parts = [
-    `${formatNs(Math.max(0, endedNs - one.startNs))} to the lease's end`,
-    `${formatNs(to.grantedNs - endedNs)} to the grant`,
+    `${formatNs(Math.max(0, endedNs - one.startNs))} until the lease ended`,
+    `${formatNs(to.grantedNs - endedNs)} until the next grant`,
   ];
   if (first !== undefined && first.operation.replyNs !== Infinity) {
-    parts.push(`${formatNs(first.operation.replyNs - to.grantedNs)} more to the first effect`);
+    parts.push(`${formatNs(first.operation.replyNs - to.grantedNs)} more until the first write`);
   }
   return `${formatNs(tookNs)} (${parts.join(', ')})`;
 }

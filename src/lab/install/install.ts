@@ -128,7 +128,7 @@ function refuseWithoutApt(
     hint:
       platform === 'darwin'
         ? `run: brew install ${missing.map(({ homebrewName }) => homebrewName).join(' ')}`
-        : `install ${what} with your package manager, so that ${missing.map(({ location }) => location).join(', ')} can be found`,
+        : `install ${what} with your package manager; fencepost looks for ${missing.map(({ location }) => location).join(', ')}`,
     definite: true,
   });
 }

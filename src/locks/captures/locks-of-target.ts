@@ -22,7 +22,7 @@ export async function locksOfTarget(
   if (match === undefined) {
     const sources = header.targets.map((target) => target.display).join(', ');
     throw new GuardRefused(
-      `the capture is from ${sources}; the server identity or database of ${display} is different`,
+      `the capture was saved from ${sources}, but ${display} is a different server or database`,
       {
         code: 'other-target',
         hint: 'check --target; after a restart or failover, save a new capture',

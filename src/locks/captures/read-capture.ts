@@ -30,7 +30,7 @@ export interface Capture {
 
 /** A lock with ten thousand waiters produces a line of several megabytes. */
 const maxLineMib = 64;
-const anew = 'save a new capture with `fencepost ls --save FILE`';
+const recaptureHint = 'save a new capture with `fencepost ls --save FILE`';
 
 /**
  * Opens a capture and reads its header. Rejects a truncated regular file immediately.
@@ -161,7 +161,11 @@ function bad(file: string, line: number, message: string): InputFileError {
   return new InputFileError(
     message,
     { file, line, column: 1 },
-    { code: 'bad-capture', hint: `the file was edited or damaged; ${anew}`, definite: true },
+    {
+      code: 'bad-capture',
+      hint: `the file was edited or damaged; ${recaptureHint}`,
+      definite: true,
+    },
   );
 }
 
@@ -169,7 +173,7 @@ function cutOff(file: string, line: number | undefined): UsageError {
   const place = line === undefined ? '' : ` after line ${line}`;
   return new UsageError(`the capture "${file}" is truncated${place}: its end line is missing`, {
     code: 'capture-cut-off',
-    hint: `copy the complete file again, or ${anew}`,
+    hint: `copy the complete file again, or ${recaptureHint}`,
     definite: true,
   });
 }

@@ -33,7 +33,7 @@ export function overdueAfterMs(
   const leaseMs = grantedMs ?? ttlMs;
   if (leaseMs > maxLeaseMs) {
     return unknown(
-      `a lease longer than ${formatDuration(maxLeaseMs)} might be a fixed one, which is never renewed, so a missing renewal proves nothing`,
+      `the library does not renew explicitly set leases, and a lease longer than ${formatDuration(maxLeaseMs)} may be one, so the holder may be alive without renewing`,
     );
   }
   const overdueTtlMs = (leaseMs * (1 - afterFraction)) / 2;

@@ -14,7 +14,7 @@ import type { LockGroups } from './lock-groups.ts';
 const byGroup = ['target', 'group'] as const;
 const byLock = ['target', 'lock'] as const;
 
-/** An operator's release, from the local audit log. */
+/** An operator's release, from the local release log. */
 export interface ForcedRelease {
   readonly target: string;
   readonly lock: LockSnapshot['ref']['name'];
@@ -24,7 +24,7 @@ export interface WatchMetricsOptions {
   readonly groups: LockGroups;
   /** The number of busiest locks to export by name, per target. */
   readonly hottest: number;
-  /** Returns undefined if there is no audit log. */
+  /** Returns undefined if there is no release log. */
   readonly forcedReleases: () => Promise<readonly ForcedRelease[] | undefined>;
 }
 

@@ -82,7 +82,7 @@ function recordOf(hold: RecordedHold, flags: readonly string[]): FenceRecord {
         ? { kind: 'none' }
         : { kind: 'token', token: hold.fence, source: 'record' },
     owner: known(hold.owner),
-    grantedAt: unknown('a recording stores poll times, not grant times'),
+    grantedAt: unknown('the recording shows when the lock was polled, not when it was acquired'),
     seen: seenOf(hold),
     ended: endOf(hold),
     source: recordingSource,

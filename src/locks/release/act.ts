@@ -58,7 +58,7 @@ export async function recordIntent(
       await recordOutcome(log, { kind: 'outcome', lock, clusterId, intent, outcome: 'refused' });
     }
     return refusal(
-      `the audit log cannot be written: ${reasonOf(error)}`,
+      `the release log cannot be written: ${reasonOf(error)}`,
       'choose another file with --audit-log FILE, or fix the --audit-copy command',
     );
   }

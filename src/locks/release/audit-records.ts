@@ -1,5 +1,5 @@
 /**
- * Pairs each intent in the audit log with its outcome. The file is untrusted, so all text is
+ * Pairs each intent in the release log with its outcome. The file is untrusted, so all text is
  * escaped again.
  */
 import { z } from 'zod';

@@ -149,10 +149,12 @@ async function sampleAfter(
       'a bulk release does not observe each lock long enough to detect a missed renewal',
     ),
     observations: [{ atMs, ttlMs: ttlMsOf(now), incarnation: request.expect, epoch: undefined }],
-    renewals: renewed ? partial(1, 'the lease was read only twice') : known(0),
+    renewals: renewed
+      ? partial(1, 'the lease was read only twice, which is too few to detect a missed renewal')
+      : known(0),
     outcome: renewed ? 'renewed' : 'not-renewed',
     note: renewed
-      ? 'the lease was extended after the capture'
+      ? 'the holder renewed the lease after the capture was saved'
       : `no renewal in ${formatDuration(windowMs)}`,
   };
 }

@@ -144,7 +144,7 @@ async function inspect(
   if (expect === undefined || expect === now) return { detail, leftovers };
   throw changed(
     'changed-hands',
-    `"${ref.name}" changed: the expired entries differ, ${expect} → ${now}`,
+    `the expired entries of "${ref.name}" changed after they were inspected: ${expect} → ${now}`,
   );
 }
 

@@ -167,7 +167,7 @@ function lateRenewal(
   if (!outlivesDeadline(now, sentAtMs, deadlineMs)) return undefined;
   return refusal(
     'the lease was extended after the plan was made, so the holder may be alive',
-    'let it finish, or stop its process and plan again',
+    'let the holder finish, or stop its process and run the release again',
   );
 }
 

@@ -18,14 +18,14 @@ export function parseOverrides(given: readonly string[]): Overrides {
     const reason = text.slice(at + 1).trim();
     if (at === -1 || name === '' || reason === '') {
       throw bad(
-        `override "${text}" is not GUARD=REASON`,
+        `--override "${text}" is not in the form GUARD=REASON`,
         'write --override owner-connection="checked, the pod is gone"',
       );
     }
     if (!overridable.includes(name)) throw notOverridable(name);
     if (!isReason(reason)) {
       throw bad(
-        `"${text}" gives no reason`,
+        `--override "${text}" gives no reason`,
         `say what you checked: --override ${name}="pod list checked, it is gone"`,
       );
     }

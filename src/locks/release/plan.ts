@@ -34,7 +34,7 @@ export interface PlanRequest extends ReleaseRequest {
   readonly soonMs: number;
 }
 
-/** Queries on the audit log. Locks are identified by their names on the server. */
+/** Queries on the release log. Locks are identified by their names on the server. */
 export interface ReleaseMemory {
   /** Why the log cannot be written, or undefined. */
   readonly problem: string | undefined;

@@ -44,7 +44,7 @@ export async function verifyRelease(
   onPoll: OnPoll = () => undefined,
 ): Promise<Verification> {
   const endsAt = performance.now() + forMs;
-  let last = 'the lock was not read again';
+  let last = 'the lock was not read again after the release';
   for (;;) {
     const seen = await pollOnce(backend, before, holdOwner, signal);
     if (signal.aborted) return { outcome: 'unknown', note: `interrupted; last seen: ${last}` };
@@ -59,7 +59,7 @@ export async function verifyRelease(
 
 function freeNote(forMs: number): string {
   return forMs === 0
-    ? 'free right afterwards'
+    ? 'the lock was free immediately after the release'
     : `${formatDuration(forMs)}: free; the old owner did not come back`;
 }
 
@@ -127,7 +127,7 @@ function judgeHolders(
     return { outcome: 'held-by-us', note: `held by you, ${holdOwner}` };
   if (isBack(before, now, holder)) {
     const weak = before.notes.some((note) => note.code === 'weak-owner');
-    const doubt = weak ? '; its value is shared, so this may be another holder' : '';
+    const doubt = weak ? '; the owner value is not unique, so this may be another holder' : '';
     return { outcome: 'came-back', note: `${holder.owner} holds it again${doubt}` };
   }
   if (heldBefore(before, holder)) {
@@ -146,15 +146,15 @@ function judgeHolders(
 }
 
 const fenceWords = {
-  yes: 'with a higher fence',
-  no: 'but WITHOUT a higher fence: the resource cannot distinguish it from the old owner',
-  unknown: 'no fence to compare',
+  yes: 'with a higher fencing token',
+  no: 'but WITHOUT a higher fencing token: the resource cannot distinguish it from the old owner',
+  unknown: 'no fencing token to compare',
 } as const;
 
 /** The lock is free, or its convention does not identify the holder. */
 function unnamed(now: LockDetail): Verification | undefined {
   if (isAbsent(now, undefined)) return undefined;
-  return { outcome: 'unknown', note: 'a record exists, and its holder is unknown' };
+  return { outcome: 'unknown', note: 'the lock exists, but its holder is unknown' };
 }
 
 /** Whether the released owner holds the same record again. */

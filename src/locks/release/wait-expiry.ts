@@ -33,7 +33,11 @@ export async function waitForExpiry(
   const first = await inspectNamed(backend, ref, signal);
   if (first === undefined || isAbsent(first, ref.holder)) {
     const what = ref.holder === undefined ? 'the lock is free' : `${ref.holder} does not hold it`;
-    throw new LockChanged(`"${ref.name}": ${what}`, { code: 'lock-gone', definite: true });
+    throw new LockChanged(`"${ref.name}": ${what}`, {
+      code: 'lock-gone',
+      hint: 'nothing was deleted; check the lock with `fencepost show`',
+      definite: true,
+    });
   }
   requireExpected(request, first);
   const startedAt = performance.now();

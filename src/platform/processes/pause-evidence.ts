@@ -57,7 +57,7 @@ export function stoppedEvidence(subject: string, group: readonly ProcessFacts[])
   const stopped = group.filter(isStopped).length;
   return {
     source: openProcessReader().source,
-    fact: `${stopped} of ${group.length} ${group.length === 1 ? 'process' : 'processes'} in state T`,
+    fact: `${stopped} of ${group.length} ${group.length === 1 ? 'process' : 'processes'} stopped (process state T)`,
     proves: `${subject} is stopped`,
     holds: group.length > 0 && stopped === group.length,
   };

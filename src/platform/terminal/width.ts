@@ -94,13 +94,18 @@ function taken(parts: readonly string[], cells: number): string[] {
  * Wraps a line at spaces, with a hanging indent of `indent` cells. An overlong word gets its own
  * row, and color codes have no width. Does not wrap if `columns` is undefined.
  */
-export function hang(line: string, indent: number, columns: number | undefined): readonly string[] {
+export function hang(
+  line: string,
+  indent: number,
+  columns: number | undefined,
+  toWords: (line: string) => readonly string[] = (text) => text.split(' '),
+): readonly string[] {
   if (columns === undefined || paintedWidth(line) <= columns) return [line];
   // Reduce the indent if it leaves too little room for the text.
   const start = ' '.repeat(columns - indent < minHanging ? Math.min(indent, 4) : indent);
   const rows: string[] = [];
   let row: string | undefined;
-  for (const word of line.split(' ')) {
+  for (const word of toWords(line)) {
     const longer: string = row === undefined ? word : `${row} ${word}`;
     if (row === undefined || row.trim() === '' || paintedWidth(longer) <= columns) row = longer;
     else if (word !== '') {

@@ -31,7 +31,7 @@ export function renderAppTerminal(
     paint[finding.confirmed ? 'bad' : 'warn'](wrap(violationTitle(finding))),
     ...rowLines(finding).map((row) => wrap(`    ${row}`, 6)),
     ...(report.findings[at - 1]?.trial === finding.trial
-      ? ['  Same interleaving as above.']
+      ? ['  Same order of events as above.']
       : finding.interleaving.map((step, index) => wrap(`  ${index + 1}. ${step}`, 5))),
     expiryNote(finding),
     wrap(`Fix: ${finding.fix}`),

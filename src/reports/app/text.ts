@@ -28,7 +28,7 @@ export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'
 };
 
 export function headline({ name, lock, points }: AppReport): string {
-  if (lock.names.length === 0) return `${name}: the baseline did not complete`;
+  if (lock.names.length === 0) return `${name}: the initial run without faults did not complete`;
   const lease = lock.leaseMs === undefined ? 'no expiry' : `${formatDuration(lock.leaseMs)} lease`;
   return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease}), ${amount(points.length, 'pause point')}`;
 }
@@ -128,9 +128,9 @@ export function rowLines({ rows = [] }: Violation): readonly string[] {
 
 export function expiryNote({ expiry }: Finding): string {
   return {
-    natural: 'Confirmed with natural expiry.',
-    shortened: 'Seen only with a shortened lease, so it is inconclusive.',
-    none: 'Confirmed: it does not depend on a shortened lease.',
+    natural: 'Confirmed: the violation also occurs when the lease expires on its own.',
+    shortened: 'Inconclusive: the violation occurred only when fencepost ended the lease early.',
+    none: 'Confirmed: the violation does not depend on fencepost ending the lease early.',
   }[expiry];
 }
 
@@ -146,6 +146,8 @@ export function coverageLines({
   return [
     ...skippedFaults.map(({ fault, reason }) => `The fault ${fault} was skipped: ${reason}.`),
     ...notCovered,
-    ...background.map((request) => `${request} is background traffic.`),
+    ...background.map(
+      (request) => `${request} appears to be sent by a timer, so no fault was injected at it.`,
+    ),
   ];
 }

@@ -20,7 +20,7 @@ const pointWords: Readonly<Record<PointResult['state'], string>> = {
 const sourceWords: Readonly<Record<SourceState, string>> = {
   ok: 'ok',
   contradicted: 'failed',
-  'below-threshold': 'failed, below the threshold',
+  'below-threshold': 'failed, but below the --fail-on severity',
   unknown: 'unknown',
   missing: 'missing',
   stale: 'stale',
@@ -131,7 +131,7 @@ function clean(text: string): string {
 function countsText({ points }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
-  return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} unanswered`;
+  return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open`;
 }
 
 export function checklistJson(report: ChecklistReport): string {

@@ -12,7 +12,7 @@ export const undecidedReasons = {
     'no renewal was seen, but none is known to be overdue; `show` observes for longer',
   'age-unknown':
     'the lease was renewed, but the hold time is unknown; use `show` to find the client',
-  'open-session': 'held by a session whose progress is not visible',
+  'open-session': 'held by a session; the server cannot show whether its client is making progress',
   'too-many': 'too many locks to observe at once; use a narrower pattern',
   failed: 'the observation failed; `show` gives the reason',
 } as const;

@@ -68,7 +68,7 @@ function cellLines(cell: PlanView['cells'][number]): readonly string[] {
     ...cell.controls.map(({ mutate, how, reason }) =>
       how === 'prevented'
         ? `  control    ${mutate}: prevented by design, ${reason ?? ''}`
-        : `  control    ${mutate}: broken ${how}, must cause a violation`,
+        : `  control    ${mutate}: disables a protection in the ${how}; must cause a violation`,
     ),
     '',
   ];

@@ -59,7 +59,7 @@ export function cellName(cell: CellReport, report: RunReport): string {
 /** `survives` or `breaks, as expected` for a passed cell. Otherwise, the outcome. */
 export function survivalText(cell: CellReport): string {
   if (cell.outcome !== 'passed') return cell.outcome;
-  return hasViolation(cell) ? 'breaks, as expected' : 'survives';
+  return hasViolation(cell) ? 'violated, as expected' : 'survives';
 }
 
 function hasViolation({ main }: CellReport): boolean {

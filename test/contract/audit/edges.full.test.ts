@@ -132,7 +132,7 @@ describe('an application account', () => {
     raw.disconnect();
     const may = 'take: own may; renew: own may; release: own may';
     expect(await rights('own')).toMatchObject({ state: 'pass', found: may });
-    const partly = /^take: taker may; renew: taker will be refused at PEXPIRE own:lock/;
+    const partly = /^take: taker may; renew: taker lacks permission for PEXPIRE own:lock/;
     expect(await rights('taker')).toMatchObject({
       state: 'fail',
       found: expect.stringMatching(partly) as string,

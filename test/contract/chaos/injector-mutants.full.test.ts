@@ -27,7 +27,7 @@ describe('a pause injector', () => {
   test('that stops nothing is detected before the next step', async () => {
     const cell = await runWith(createPause(() => Promise.resolve(true)));
     expect(cell.outcome).toBe('inconclusive');
-    expect(cell.problems.join('\n')).toContain('0 of 1 process in state T');
+    expect(cell.problems.join('\n')).toContain('0 of 1 process stopped (process state T)');
     expect(cell.main?.steps.find(({ id }) => id === 'wait-absent')?.status).toBe('not-reached');
   });
 
@@ -75,7 +75,7 @@ describe('a pause injector', () => {
     const cell = await runWith(createPause((worker, name) => worker.signal(name)));
     // A run without controls still cannot pass.
     expect(cell.problems).toEqual([
-      'no control run failed as expected, so the run does not show that a violation would be detected',
+      'no control run (the scenario with one protection removed) failed as expected, so it is unknown whether a violation would be detected',
     ]);
   });
 });

@@ -91,7 +91,7 @@ describe('a run on a target', () => {
 
   test('that is unreachable warns that concurrent runs cannot be detected', async () => {
     const marker = await markTarget(catalog, parseTarget('redis://127.0.0.1:1'), 'r', journal);
-    expect(marker.doubt).toContain('another run on this target would not be noticed');
+    expect(marker.doubt).toContain('cannot detect other fencepost runs on this target');
     await marker.release();
   });
 });

@@ -51,6 +51,8 @@ describe('a waiver', () => {
 
   test('is reported if it is not needed', () => {
     const { idle } = outcome({}, facts());
-    expect(idle).toEqual(['the waiver of R04 (w.yaml:3) is not needed: the check is "pass"']);
+    expect(idle).toEqual([
+      'the waiver of R04 (w.yaml:3) is not needed and can be removed: the check result is "pass"',
+    ]);
   });
 });

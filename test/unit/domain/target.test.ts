@@ -48,7 +48,7 @@ describe('a target URL', () => {
 
   test('reports an invalid escape without revealing the password', () => {
     expect(refusal('redis://me:100%@host').message).toBe(
-      '"redis://me:***@host" has a broken %-escape',
+      '"redis://me:***@host" has an invalid %-escape',
     );
   });
 

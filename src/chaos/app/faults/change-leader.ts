@@ -55,8 +55,8 @@ async function inject(trial: Trial): Promise<Verdict> {
   if (b.gate.trace.exchanges.length === 0) {
     throw new Inconclusive(
       'no-takeover',
-      `B sent no request after the change of leader (${b.summary})`,
-      'Two instances must be able to run at once.',
+      `the second program instance (B) sent no request after the cluster's leader changed (${b.summary})`,
+      'Make sure that two instances of the program can run at the same time.',
     );
   }
   // An election closes connections to the lock service, so a request lost there is part of the fault.
@@ -88,7 +88,7 @@ async function permittedServers(context: TestContext): Promise<DeploymentServers
   if ((await permittedMs(chaos, target)) === 0) {
     throw new Inconclusive(
       'not-finished',
-      'the permission for server faults has ended',
+      'the permission to inject faults into these servers has expired or was revoked',
       'Renew the permission key on the target (docs/faults.md).',
     );
   }

@@ -13,7 +13,7 @@ export const losePrimary: AppFault = {
     if (![...systems.values()].some(({ replicatedKinds }) => replicatedKinds?.includes(lockSystem)))
       return `${lockSystem} has no primary with asynchronous replicas`;
     if (target !== undefined)
-      return "it requires --lab, because it would lose other clients' writes";
+      return "this fault requires --lab, because it would lose other clients' writes";
     return tooFewServers('lock.members is', file.lock.members);
   },
   minServers,
@@ -77,6 +77,6 @@ function notReached(trial: Trial, a: Instance): Verdict {
     return pointNotReached(trial, a);
   return {
     outcome: 'not-reached',
-    note: 'instance A did not continue, because no replica confirmed its write',
+    note: 'the program stopped before its work, because no replica confirmed its lock write',
   };
 }

@@ -42,7 +42,7 @@ async function inject(trial: Trial): Promise<Verdict> {
   if (missing !== undefined) {
     throw new Inconclusive(
       'pause-not-proven',
-      `A was not fully paused: ${missing.fact}`,
+      `program instance A kept running during the pause: ${missing.fact}`,
       'Run the program as a child process of app.command. For a container, check app.container.',
     );
   }

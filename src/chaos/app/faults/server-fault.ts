@@ -11,7 +11,7 @@ export const minServers = 3;
 
 export function tooFewServers(source: string, count = minServers): string | undefined {
   return count < minServers
-    ? `it requires ${minServers} servers, and ${source} ${count}`
+    ? `this fault requires ${minServers} servers, but ${source} ${count}`
     : undefined;
 }
 

@@ -166,7 +166,9 @@ const baseShape = z.strictObject({
       .min(1)
       .max(100)
       .default(1)
-      .describe('Critical sections that a service without a trigger completes.'),
+      .describe(
+        'How many times a service without a trigger must acquire and release the lock before it is stopped.',
+      ),
     timeout: waitShape
       .prefault('30s')
       .describe('The longest wait for the program to start and do its work.'),
@@ -179,7 +181,11 @@ const baseShape = z.strictObject({
           'redis, redis-sentinel, redis-cluster, redlock, etcd, zookeeper, postgres or mysql. Required with --lab.',
         ),
       members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
-      name: text.optional().describe('A name or glob. By default, it is found in the baseline.'),
+      name: text
+        .optional()
+        .describe(
+          'A lock name or glob. By default, fencepost detects the lock in a run without faults.',
+        ),
       convention: z
         .record(text, z.unknown())
         .optional()

@@ -67,7 +67,7 @@ function conventionProblems({ lock }: AppSpec, systems: AppSystems): readonly Pr
   const check = systems.get(lock.system ?? '')?.checkConvention;
   if (check === undefined) {
     const hint = `set lock.system to ${systemsFor(systems, 'sql').join(' or ')}`;
-    entry.report([], '"convention" applies only to a lease table', hint);
+    entry.report([], 'lock.convention applies only to locks in a SQL table', hint);
   } else check(lock.convention, entry);
   return problems;
 }
@@ -94,7 +94,7 @@ function* templateProblems(
   for (const name of variablesIn(value).filter((one) => !known.includes(one))) {
     if (!name.startsWith('env.')) {
       const names = [...known, /^[A-Z_\d]+$/.test(name) ? `env.${name}` : 'env.VARIABLE'];
-      yield { path, ...unknownWord(name, names, 'unknown template') };
+      yield { path, ...unknownWord(name, names, 'unknown template variable') };
     } else if (env[name.slice(4)] === undefined) {
       yield {
         path,
@@ -144,7 +144,7 @@ function* dependencyProblems(
     yield {
       path: [...path, 'respond'],
       atKey: true,
-      message: '"respond" applies only to an http dependency without a url',
+      message: '"respond" configures an HTTP stub, so it requires "type: http" and no url',
       hint: 'remove "respond"',
     };
   }
@@ -212,7 +212,7 @@ function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterab
     ) {
       yield {
         path,
-        message: `invariant "${name}" is checked only before the program starts`,
+        message: `invariant "${name}" would be checked only before the program starts, so it could not detect a bug`,
         hint: 'add "after" to "when"',
       };
     }

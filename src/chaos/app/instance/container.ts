@@ -105,7 +105,11 @@ export class Container {
   async resume(): Promise<void> {
     const failure = await this.#run('resume');
     if (failure !== undefined)
-      throw new Inconclusive('pause-not-proven', failure, 'Correct the command.');
+      throw new Inconclusive(
+        'pause-not-proven',
+        failure,
+        'Correct that command under app.container in the application file.',
+      );
   }
 
   /**

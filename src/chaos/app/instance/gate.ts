@@ -84,7 +84,7 @@ export class InstanceGate {
       },
       connected: (client) => this.#connections.add(client),
       undecodable: (reason) => {
-        const message = `cannot decode what ${this.#name} sends to "${channel}": ${reason}`;
+        const message = `cannot decode what program instance ${this.#name} sends to the dependency "${channel}": ${reason}`;
         this.#rules.onError(
           new Inconclusive(
             'undecodable-traffic',
@@ -169,7 +169,7 @@ export class InstanceGate {
       this.#rules.onError(
         new Inconclusive(
           'not-finished',
-          `${this.#name} sent more than ${maxRequests} requests`,
+          `program instance ${this.#name} exceeded the limit of ${maxRequests} requests`,
           'Give the program less data in "setup".',
         ),
       );

@@ -318,6 +318,7 @@ async function withinTimeout(reply: Promise<void>, { request }: Exchange): Promi
   await untilAborted(reply, AbortSignal.timeout(serviceTimeoutMs)).catch(() => {
     throw new TargetError(`the lock service did not answer ${request.text}`, {
       code: 'target-timeout',
+      hint: 'check that the lock service is running and reachable, then repeat the run',
     });
   });
 }

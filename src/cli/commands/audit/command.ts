@@ -39,14 +39,17 @@ export const registerAudit: RegisterCommand = (program, io, setExit) => {
     .option('--list', 'list the checks without running them')
     .option(
       '--profile <file>',
-      'read the purpose of each lock and the audit thresholds from this file (also: FENCEPOST_PROFILE)',
+      'read audit thresholds and what each lock protects from this file (also: FENCEPOST_PROFILE)',
     )
     .option(
       '--waivers <file>',
       'file of accepted findings, each with an owner and expiry date (also: FENCEPOST_WAIVERS)',
     )
     .addOption(
-      new Option('--fail-on <severity>', 'lowest severity that causes exit code 1')
+      new Option(
+        '--fail-on <severity>',
+        'exit with code 1 if a check of this severity or higher fails',
+      )
         .choices(severities)
         .default('med'),
     )

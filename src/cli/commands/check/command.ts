@@ -22,7 +22,11 @@ export const registerCheck: RegisterCommand = (program, io, setExit) => {
     .command('check')
     .description('Check recorded histories (JSON Lines, format v1) for invariant violations.')
     .argument('[files...]', 'history files or run folders; - reads from stdin')
-    .option('--invariant <name>', 'check this invariant (repeatable)', listValue)
+    .option(
+      '--invariant <name>',
+      'check only this invariant, such as mutual-exclusion (repeatable)',
+      listValue,
+    )
     .option('--lease <duration>', 'lease length to assume if the history has none', durationValue)
     .option('--merge', 'check all files as one history')
     .option('--no-merge', 'check each file as a separate run')

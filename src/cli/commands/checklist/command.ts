@@ -39,7 +39,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .addOption(
       new Option(
         '--print-command',
-        'print only the command that collects the missing evidence',
+        "print only the command to run to collect the checklist's missing evidence",
       ).conflicts(['output', 'verbose']),
     );
   addOutputOption(command, ['table', 'md', 'html', 'junit', 'json'])
@@ -54,8 +54,8 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .description('Write a commented checklist for your lock service.')
     .argument('[file]', 'file to write', defaultFile)
     .option('--service <name>', 'name of your service')
-    .option('--who <name>', 'person or team that signs the answers')
-    .option('--expires <day>', 'last date on which the --answer sign-offs are valid')
+    .option('--who <name>', 'person or team to record as the author of the --answer values')
+    .option('--expires <day>', 'last date on which the --answer values are valid')
     .option('--answer <text>', 'POINT=TEXT (repeatable)', listValue)
     .addOption(
       new Option('--for <kind>', 'kind of lock service, if no target is given').choices(

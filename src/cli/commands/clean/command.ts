@@ -25,21 +25,25 @@ export const registerClean: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('clean')
     .description('Remove the expired waiter and holder entries of a lock, and verify the result.')
-    .argument('<name>', 'the name as `ls` prints it; no patterns')
+    .argument('<name>', 'lock name as printed by `ls`; patterns are not allowed')
     .option('--execute', 'remove the expired entries instead of only printing the plan')
     .option(
       '--expect <token>',
-      'remove the entries only if they still match this token from `show`',
+      'remove the entries only if they have not changed since `show` printed this token',
     )
     .option('--confirm <name>', "the lock's name, to confirm without a terminal")
     .option(
       '--override <guard=reason>',
-      'override a failed safety check and log the reason',
+      'override a failed guard (safety check) and log the reason',
       listValue,
     )
     .option('--reason <text>', 'reason or ticket for the release log')
-    .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
-    .option('--convention <id>', 'use this convention instead of detecting one')
+    .option(
+      '--pattern <glob>',
+      'treat keys whose names match this glob as locks (repeatable)',
+      listValue,
+    )
+    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
     .option('--audit-log <file>', 'append a record of the removal to this release log')
     .option(
       '--audit-copy <command>',

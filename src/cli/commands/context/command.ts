@@ -142,7 +142,10 @@ function registerAdd(context: Command, io: Io): void {
     .argument('<new-name>', 'context name: letters, digits, ".", "_" and "-"')
     .argument('<target>', 'URL of the lock service, without a password');
   addAccountOptions(command)
-    .option('--production', 'require --expect, a reason and confirmation for every release')
+    .option(
+      '--production',
+      'mark the context as production: every release then requires --expect, a reason and confirmation',
+    )
     .option('--allow-chaos', 'allow fault injection on these servers')
     .addOption(
       new Option(
@@ -150,15 +153,19 @@ function registerAdd(context: Command, io: Io): void {
         'recognize only these lock formats, from `fencepost conventions` (comma-separated or repeatable)',
       ).argParser(wordsValue),
     )
-    .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
+    .option(
+      '--pattern <glob>',
+      'treat keys whose names match this glob as locks (repeatable)',
+      listValue,
+    )
     .option(
       '--fence-key <glob=key>',
-      'key that stores the minimum valid fencing token for matching locks (repeatable)',
+      'for locks that match the glob, the etcd key in which `release` raises the minimum valid fencing token (repeatable)',
       listValue,
     )
     .option(
       '--owner-link <name=url>',
-      'URL template that `show` prints for the holder (repeatable)',
+      'link that `show` prints for a lock holder, such as a log search; can contain {host}, {pid} and {owner} (repeatable)',
       listValue,
     )
     .option('--use', 'make this the default context')
@@ -173,7 +180,7 @@ function registerAdd(context: Command, io: Io): void {
 
 function addAccountOptions(command: Command): Command {
   return command
-    .option('--username <name>', 'account for inspection')
+    .option('--username <name>', 'user name for reading locks')
     .option(
       '--password-env <variable>',
       "read the account's password from this environment variable",
@@ -183,7 +190,7 @@ function addAccountOptions(command: Command): Command {
       '--password-command <command>',
       "read the account's password from this command's first output line",
     )
-    .option('--release-username <name>', 'account that only `release` uses')
+    .option('--release-username <name>', 'separate user name for releasing locks')
     .option(
       '--release-password-env <variable>',
       "read the release account's password from this environment variable",

@@ -23,7 +23,7 @@ export const registerConventions: RegisterCommand = (program, io) => {
       'List the supported conventions. A convention describes how a library stores its locks.',
     )
     .addOption(
-      new Option('--system <system>', 'list only the conventions of this lock service').choices(
+      new Option('--system <system>', 'list only the lock formats for this kind of server').choices(
         systems.filter(({ conventions }) => 'load' in conventions).map(({ id }) => id),
       ),
     )

@@ -36,7 +36,7 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
       'List the past and current holders of a lock and their fencing tokens, oldest first.',
     )
     .argument('<name>', 'lock name as printed by `ls`, or CONTEXT/NAME')
-    .option('--convention <id>', 'read the lock with this convention instead of detecting one')
+    .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
     .option('--events <file>', 'build a timeline of the lock from this file of application events')
     .option(
       '--resource <url>',

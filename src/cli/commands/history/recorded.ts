@@ -50,7 +50,7 @@ export async function recordedFrom(
 /** Describes the recorded period, its gaps and any unreadable lines. */
 export function recordedSentences({ coverage, recorders, damaged }: Recorded): readonly string[] {
   const { whole, gaps } = coverage;
-  if (whole === undefined) return ['the recording does not cover this lock'];
+  if (whole === undefined) return ['the recording does not include this lock'];
   const by = recorders === 1 ? '' : ` by ${recorders} recorders`;
   return [
     `recorded from ${whole.from} to ${whole.to}${by}`,

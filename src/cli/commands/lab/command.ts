@@ -120,14 +120,14 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
         .choices(recipes.flatMap(({ topologies }) => Object.keys(topologies)))
         .argParser((name) => name),
     )
-    .option(
-      '--members <n>',
-      'number of servers: 1 or 3 (redis: a primary and replicas); redlock: 3 or 5',
-    )
+    .option('--members <n>', 'number of servers: 1 or 3; for redlock, 3 or 5')
     .option('--binary <file>', 'server executable to run, such as valkey-server')
     .option('--tls', 'enable TLS with a temporary CA (Redis, ZooKeeper)')
     .addOption(
-      new Option('--option <name=value>', 'server setting; zookeeper also accepts 4lw=off')
+      new Option(
+        '--option <name=value>',
+        'pass a configuration setting to the server; for ZooKeeper, 4lw=off disables the four-letter commands',
+      )
         .default([], 'none')
         .argParser((value: string, before: readonly string[]) => [...before, value]),
     );
@@ -135,7 +135,8 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
     const recipe = recipeByTopology(recipes, system);
     const spec = parseLabSpec(recipe, system, options.members, options.option, options.tls);
     const [{ name }] = recipe.programs;
-    if (options.binary === '') throw badBinary(name, '--binary is empty');
+    if (options.binary === '')
+      throw badBinary(name, '--binary requires the path of a server executable');
     await tidy(io);
     const started = await startLab(recipe, spec, {
       owner: 'nobody',
@@ -155,7 +156,7 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
 function registerDown(lab: Command, io: Io): void {
   lab
     .command('down')
-    .description('Stop a lab and delete its data.')
+    .description('Stop the temporary servers of a lab and delete their data.')
     .addHelpText('after', examples.down)
     .argument('[id]', 'lab ID; optional if only one lab is running')
     .option('--all', 'stop every lab that `lab up` started')
@@ -178,7 +179,7 @@ function registerDown(lab: Command, io: Io): void {
 function registerStatus(lab: Command, io: Io): void {
   const command = lab
     .command('status')
-    .description('List the labs of this user.')
+    .description('List the temporary servers (labs) that this user started.')
     .addHelpText('after', examples.status);
   addOutputOption(command, ['table', 'json']).action(async (options: OutputOption) => {
     await tidy(io);

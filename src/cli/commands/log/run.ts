@@ -66,11 +66,14 @@ export async function verifyLog(
   io: Io,
 ): Promise<ExitCode> {
   if (name !== undefined) {
-    throw new UsageError(`"${name}" cannot be verified alone: the hash chain covers all releases`, {
-      code: 'verify-all',
-      hint: 'omit the name: fencepost log --verify',
-      definite: true,
-    });
+    throw new UsageError(
+      `--verify checks the whole release log, so it cannot be limited to "${name}"`,
+      {
+        code: 'verify-all',
+        hint: 'omit the name: fencepost log --verify',
+        definite: true,
+      },
+    );
   }
   const { file, chain } = await readLog(options, io);
   const verdict =

@@ -112,5 +112,5 @@ export class Totals {
 
 /** Describes the gap that a failed target leaves in a listing. */
 export function missed(target: string): string {
-  return `reading ${target} failed, so some or all of its locks are missing`;
+  return `reading ${target} failed, so this listing may lack some or all of its locks`;
 }

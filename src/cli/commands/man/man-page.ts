@@ -27,7 +27,7 @@ const environment: readonly (readonly [string, string])[] = [
   ],
   ['FENCEPOST_PROCESS_TAG', 'Set by test for your program, to identify its child processes.'],
   ['FENCEPOST_DEBUG', 'Set to 1 to print the stack trace of an internal error.'],
-  ['NO_COLOR, FORCE_COLOR', 'Disable colour, or enable it even if stdout is not a terminal.'],
+  ['NO_COLOR, FORCE_COLOR', 'Disable color, or enable it even if stdout is not a terminal.'],
   ['COLUMNS', 'Terminal width, if it cannot be detected.'],
 ];
 

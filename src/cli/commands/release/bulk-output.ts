@@ -93,7 +93,8 @@ export async function showBulkPlan(plan: BulkPlan, view: BulkView, io: Io): Prom
 
 function nextStep({ ready }: BulkPlan, count: number, { request }: BulkView): string {
   if (ready.length === 0) return 'Nothing to release.';
-  if (request.execute) return 'Each lock is released only if it still has the captured grant.';
+  if (request.execute)
+    return 'Each lock is released only if it has not changed hands since the capture was saved.';
   return `Nothing was changed. To release the ready locks, add --execute${request.interactive ? '' : ` --confirm ${count}`}.`;
 }
 

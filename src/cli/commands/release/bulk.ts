@@ -76,7 +76,7 @@ function checkConfirmOption(
     confirm === undefined ? execute !== true || io.inIsTerminal : confirm === String(count);
   if (!valid)
     throw notConfirmed(
-      '--confirm must give the number of captured locks',
+      '--confirm must be the number of locks in the --from file',
       `use --confirm ${count}`,
     );
 }

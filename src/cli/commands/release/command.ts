@@ -28,8 +28,10 @@ const singleLockOptions = ['expect', 'holder', 'hold', 'fenceFloor', 'waitExpiry
 export const registerRelease: RegisterCommand = (program, io, setExit) => {
   const command = program
     .command('release')
-    .description('Release exactly the grant that you inspected, and verify the result.')
-    .argument('[name]', 'the name as `ls` prints it, or CONTEXT/NAME; no patterns');
+    .description(
+      'Force the release of a lock if its holder has not changed, and verify the result.',
+    )
+    .argument('[name]', 'lock name as printed by `ls`, or CONTEXT/NAME; patterns are not allowed');
   addReleaseOptions(command);
   addOutputOption(command, ['text', 'json']);
   addConventionsOption(command);
@@ -56,7 +58,7 @@ function addReleaseOptions(command: Command): void {
     .option('--execute', 'release the lock instead of only printing the plan')
     .option(
       '--override <guard=reason>',
-      'override a failed safety check and log the reason',
+      'override a failed guard (safety check) and log the reason',
       listValue,
     )
     .option('--reason <text>', 'reason or ticket for the release log')
@@ -65,12 +67,19 @@ function addReleaseOptions(command: Command): void {
         singleLockOptions,
       ),
     )
-    .option('--expect <token>', 'release only if the lock still matches this token from `show`')
+    .option(
+      '--expect <token>',
+      'release only if the lock has not changed hands since `show` printed this token',
+    )
     .option(
       '--confirm <name>',
       "confirm without a prompt: give the lock's name or, with --from, the number of locks",
     )
-    .option('--pattern <glob>', 'treat matching names as locks (repeatable)', listValue)
+    .option(
+      '--pattern <glob>',
+      'treat keys whose names match this glob as locks (repeatable)',
+      listValue,
+    )
     .option('--convention <id>', 'lock format, from `fencepost conventions` (default: detect)')
     .option('--holder <owner>', 'the holder to release, if there are several')
     .option(
@@ -90,14 +99,17 @@ function addReleaseOptions(command: Command): void {
       'after the release, hold the lock for this long to block waiters',
       durationValue,
     )
-    .option('--end-session', "end the holder's SQL session or etcd lease (not atomic)")
+    .option(
+      '--end-session',
+      "end the holder's SQL session or etcd lease, which also releases its other locks",
+    )
     .option(
       '--fence-floor <key>',
-      'with the release, atomically raise the number in this etcd key above the released fencing token',
+      "etcd key that stores the minimum valid fencing token; the release atomically raises it above the holder's token",
     )
     .option(
       '--notify <command>',
-      'first send this command the new minimum fencing token (JSON on stdin); release only if it exits with 0',
+      'before releasing, run this command with the new minimum fencing token as JSON on stdin; cancel the release if it fails',
       commandValue,
     )
     .option('--audit-log <file>', 'append a record of the release to this log file')

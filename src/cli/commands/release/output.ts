@@ -88,7 +88,7 @@ export function serverWord(plan: Pick<ReleasePlan, 'probe' | 'display' | 'reques
 function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOptions): ShownGuard {
   if (guard.name !== 'expires-soon' || guard.state !== 'refused') return guard;
   const command = releaseCommand(plan.detail, options, ['--wait-expiry']);
-  return { ...guard, remedy: 'wait for it instead:', command };
+  return { ...guard, remedy: 'to wait for the expiry instead:', command };
 }
 
 /** Repeats the given reasons, with a `…` placeholder for each one that a refused plan lacks. */
@@ -220,7 +220,7 @@ function outcomeLines(
 
 function notifiedLines({ notified, result }: ReleaseReport): readonly string[] {
   if (notified?.told !== true) return [];
-  const floor = `the resource accepted floor ${notified.floor.toString()}`;
+  const floor = `the resource accepted ${notified.floor.toString()} as its minimum fencing token`;
   const kept = result.outcome === 'released' ? '' : '; no action is required';
   return [line('notify', `${floor}${kept}`)];
 }

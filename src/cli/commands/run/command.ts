@@ -30,7 +30,10 @@ Missing evidence makes a run inconclusive (exit code 3). The seed determines
 the plan, but not the timing of processes.`;
 
 function shardOption(): Option {
-  return new Option('--shard <shard>', 'run part I/N of the scenarios; `report` merges the parts')
+  return new Option(
+    '--shard <shard>',
+    'split the scenarios into N parts and run part I; `report` merges the results',
+  )
     .argParser(shardValue)
     .conflicts(['plan', 'list']);
 }
@@ -65,7 +68,7 @@ function addRunOptions(command: Command): void {
     .option('--lab', 'start temporary servers for the run')
     .option(
       '--matrix <list>',
-      'run the scenarios on each of: redis, redlock, etcd, zookeeper, protocol ids, or all',
+      'comma-separated lock systems to run each scenario on: redis, redlock, etcd, zookeeper, a lock protocol such as redis-set-nx, or all',
     )
     .option('--plan <file>', 'repeat the run described by a plan.json file')
     .option('--list', 'list the scenarios and their requirements (default: the built-in ones)')
@@ -86,7 +89,7 @@ function addRunOptions(command: Command): void {
     .option('--deadline <duration>', 'stop and clean up after this time (exit 3)', durationValue)
     .option(
       '--resource <url>',
-      'PostgreSQL database to use as the protected resource (also: FENCEPOST_RESOURCE; default: embedded)',
+      "PostgreSQL database that the scenario's workers write to under the lock (also: FENCEPOST_RESOURCE; default: an embedded database)",
     )
     .option(
       '--allow <fault>',
@@ -100,11 +103,14 @@ function addRunOptions(command: Command): void {
     )
     .option(
       '--no-controls',
-      'skip the control runs, which prove that violations are detected; the run then cannot pass',
+      'skip the control runs, which remove one protection to confirm that a violation is detected; the result is then at best inconclusive',
     )
     .option(
       '--dry-run',
-      'print the plan and undo steps, and validate the target and any custom worker',
+      'print the plan and its undo steps without injecting faults; also validates the target and any custom worker',
     )
-    .option('--worker-schema', 'print the JSON Schema of worker messages and exit');
+    .option(
+      '--worker-schema',
+      'print the JSON Schema of the messages that a custom worker exchanges with fencepost, and exit',
+    );
 }

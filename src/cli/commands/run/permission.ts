@@ -126,11 +126,14 @@ export async function requirePermission(
   const standing = findings.filter(({ state }) => state === 'refused' || state === 'unknown');
   if (standing.length > 0 || until === undefined) {
     const names = standing.map(({ guard }) => guard).join(', ');
-    throw new GuardRefused(`${displayTarget(target)} was not changed: refused by ${names}`, {
-      code: 'chaos-refused',
-      hint: 'meet the requirements listed above, or use --lab',
-      definite: true,
-    });
+    throw new GuardRefused(
+      `no fault was injected into ${displayTarget(target)}: refused by ${names}`,
+      {
+        code: 'chaos-refused',
+        hint: 'meet the requirements listed above, or use --lab',
+        definite: true,
+      },
+    );
   }
   return { faults, findings, untilMs: until.getTime() };
 }
@@ -155,7 +158,7 @@ export function overridesOf(given: readonly string[]): ReadonlyMap<string, strin
       if (at > 0 && reason !== '' && liveGuards.some((known) => known === guard)) {
         return [guard, reason];
       }
-      throw new UsageError(`override "${text}" is not GUARD=REASON`, {
+      throw new UsageError(`--override "${text}" is not in the form GUARD=REASON`, {
         code: 'bad-override',
         hint: `guards that can be overridden: ${liveGuards.join(', ')}`,
         definite: true,

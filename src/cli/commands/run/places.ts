@@ -44,10 +44,13 @@ export function saveReport(
   ran: RunReport,
 ): { readonly report: RunReport; readonly lost: readonly string[] } {
   let report = ran;
-  const lost = whyLost(`the run cannot be shown again: ${join(folder, 'run.json')}`, () => {
-    report = sealRun(folder, ran);
-    writeRunFile(folder, 'run.json', runJson(report));
-  });
+  const lost = whyLost(
+    `the run was not saved, so \`fencepost report\` cannot show it: ${join(folder, 'run.json')}`,
+    () => {
+      report = sealRun(folder, ran);
+      writeRunFile(folder, 'run.json', runJson(report));
+    },
+  );
   return { report, lost };
 }
 

@@ -47,7 +47,10 @@ function faultsValue(text: string, before: readonly string[] | undefined): reado
 }
 
 function shardOption(): Option {
-  return new Option('--shard <shard>', 'run part I/N of the trials; `report` merges the parts')
+  return new Option(
+    '--shard <shard>',
+    'split the trials into N parts and run part I; `report` merges the results',
+  )
     .argParser(shardValue)
     .conflicts(['only', 'list']);
 }
@@ -86,7 +89,7 @@ function addTestOptions(command: Command): void {
       'run the program without faults and list the fault trials that a test would run',
     )
     .addOption(
-      new Option('--only <trial>', 'run one trial, or several separated by commas')
+      new Option('--only <trial>', 'run only these trials (comma-separated IDs from --list)')
         .argParser(trialValue)
         .conflicts('list'),
     )
@@ -94,7 +97,7 @@ function addTestOptions(command: Command): void {
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
     .option(
       '--allow-writes <name>',
-      'let the test write to this existing server (a dependency in the application file, or "lock")',
+      'allow the test to write to your own server: a dependency name from the application file, or "lock" for the lock database',
       wordsValue,
     )
     .addOption(
@@ -114,13 +117,13 @@ function addTestOptions(command: Command): void {
     )
     .option(
       '--max-points <n>',
-      'inject each fault at no more than this many program requests',
+      "maximum number of the program's requests at which to inject each fault",
       countValue,
       40,
     )
     .option(
       '--max-pairs <n>',
-      'maximum trials per fault that delay a request from each of two application instances',
+      'maximum number of extra trials per fault in which the second program instance is also paused at a request',
       countValue,
       100,
     )

@@ -86,7 +86,7 @@ async function refuseProduction(chosen: ChosenTarget, options: TestOptions, io: 
     if (context?.production !== true) continue;
     throw usage(
       'chaos-not-allowed',
-      `context "${context.name}" (${displayTarget(chosen.target)}) is production`,
+      `cannot test against context "${context.name}" (${displayTarget(chosen.target)}): it is marked as production`,
       'A test can corrupt data. Use --lab or a staging server.',
     );
   }

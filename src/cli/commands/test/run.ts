@@ -147,7 +147,7 @@ function planOf(
     ],
     invariants: [...file.invariants.map(invariantName), ...builtInInvariants],
     steps: [
-      `Run the ${file.app.mode} without faults to find its pause points.`,
+      `Run the ${file.app.mode} without faults to find the requests at which it can be paused.`,
       `Test up to ${maxPoints} points and ${maxPairs} pairs per fault, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
     ],
     cleanup: [

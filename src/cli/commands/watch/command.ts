@@ -102,7 +102,7 @@ function addKeepingOptions(command: Command): void {
     )
     .option(
       '--resource <url>',
-      'also export the number of stale writes rejected by this PostgreSQL database',
+      'also export the number of stale writes that this PostgreSQL database logged as rejected in its lock_attempts table',
     )
     .addOption(
       new Option(

@@ -79,7 +79,11 @@ export class FileEntry {
     }
     if (file.key.captures.includes(wholeKey)) {
       const hint = 'rename the placeholder, for example to <name>';
-      this.report(['key'], `the placeholder <${wholeKey}> is reserved for the whole key`, hint);
+      this.report(
+        ['key'],
+        `the placeholder <${wholeKey}> is reserved: it always means the whole key`,
+        hint,
+      );
     }
     if (!hasFields && file.owner?.field !== undefined) {
       this.report(

@@ -9,14 +9,22 @@ export function sameLeftovers({ identity }: Leftovers, { request }: GuardInput):
   const name = 'same-leftovers';
   return request.expect === undefined
     ? namedBefore(name, { what: 'the expired entries', token: identity.expect }, request)
-    : { name, level: 'hard', state: 'ok', text: 'the expired entries are unchanged' };
+    : {
+        name,
+        level: 'hard',
+        state: 'ok',
+        text: 'the expired entries have not changed since they were inspected',
+      };
 }
 
 /** Only entries that have expired by the server's clock are removed. */
 export function timesPassed({ removes }: Leftovers): Guard {
   const base = { name: 'times-passed', level: 'hard', state: 'ok' } as const;
   return removes.length === 0
-    ? { ...base, text: 'nothing is removed; blocked waiters are notified' }
+    ? {
+        ...base,
+        text: 'there are no expired entries to remove; clean only notifies the blocked waiters',
+      }
     : { ...base, text: `all ${removes.length} entries have expired by the server's clock` };
 }
 

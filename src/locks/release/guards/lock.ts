@@ -23,7 +23,7 @@ export function formatRecognised({
       name,
       level: 'soft',
       state: 'refused',
-      text: `may be application data: only a low-confidence match for ${recognition.title}${others === '' ? '' : ` (could also be ${others})`}`,
+      text: `this record may be application data, not a lock: it is only a low-confidence match for ${recognition.title}${others === '' ? '' : ` (could also be ${others})`}`,
       remedy: `a release deletes this record; only if your application uses it as a lock, add --convention ${recognition.convention}`,
     };
   }
@@ -86,7 +86,7 @@ export function blastRadius({ preview }: GuardInput): Guard {
     : {
         ...base,
         state: 'refused',
-        text: `also removes ${falls.value.length === 1 ? 'another record' : `${falls.value.length} other records`}: ${falls.value.slice(0, 3).join(', ')}`,
+        text: `the release also removes ${falls.value.length === 1 ? 'another record' : `${falls.value.length} other records`}: ${falls.value.slice(0, 3).join(', ')}`,
         remedy: 'confirm that those records are no longer needed',
       };
 }
@@ -116,8 +116,8 @@ export function singleHold({ detail }: GuardInput): Guard {
 }
 
 function onceWords(others: number): string {
-  if (others === 0) return 'held once, by one holder';
-  return `this holder acquired it once; ${others} other${others === 1 ? ' stays' : 's stay'}`;
+  if (others === 0) return 'the lock has one holder, which acquired it once';
+  return `this holder acquired the lock once; ${others} other${others === 1 ? ' stays' : 's stay'}`;
 }
 
 export function nextInLine({ preview, detail, request, holdPossible }: GuardInput): Guard {
@@ -134,6 +134,6 @@ export function nextInLine({ preview, detail, request, holdPossible }: GuardInpu
   return {
     ...base,
     state: 'warn',
-    text: `${who} acquires it next (${count} waiting)${holdPossible ? '; --hold 10m blocks the waiters' : ''}`,
+    text: `${who} acquires the lock next (${count} waiting)${holdPossible ? '; --hold 10m blocks the waiters' : ''}`,
   };
 }

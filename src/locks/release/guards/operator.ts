@@ -1,4 +1,4 @@
-/** Guards for operator input and the audit log. */
+/** Guards for operator input and the release log. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import type { LockDetail } from '../../../domain/lock/lock.ts';
@@ -22,7 +22,7 @@ export function fenceRaised({ detail, preview, request }: GuardInput): Guard {
     return {
       ...base,
       state: 'ok',
-      text: `${record} goes from ${from.toString()} to ${to.toString()}; the resource must reject smaller tokens`,
+      text: `${record} is raised from ${from.toString()} to ${to.toString()}; the resource must reject smaller tokens`,
     };
   }
   return { ...base, state: 'warn', text: nothingRaised(detail, request) };
@@ -76,7 +76,7 @@ function floorWritten(key: Text, { ref }: LockDetail, preview: ReleasePreview): 
       ...base,
       state: 'refused',
       text: `${key}, the key for the minimum fencing token, is under the lock’s own path, so clients would treat it as a waiter`,
-      remedy: 'choose a key that belongs to the resource',
+      remedy: "choose a key outside the lock's path",
     };
   }
   const floor = preview.fenceFloor;
@@ -146,7 +146,7 @@ export function notAgain({ lastReleaseAgoMs }: GuardInput): Guard {
     ? {
         ...base,
         state: 'refused',
-        text: `this lock was released ${formatDuration(lastReleaseAgoMs)} ago`,
+        text: `this lock was already released with fencepost ${formatDuration(lastReleaseAgoMs)} ago`,
         remedy: 'find out why it is stuck again before you release it again',
       }
     : { ...base, state: 'ok', text: 'no release of this lock was logged in the last 10 minutes' };
@@ -195,8 +195,8 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
       : {
           ...base,
           state: 'refused',
-          text: `--confirm names "${request.confirm}", the lock is "${name}"`,
-          remedy: 'give the exact name',
+          text: `--confirm is "${request.confirm}", but the lock name is "${name}"`,
+          remedy: 'pass the exact lock name to --confirm',
         };
   }
   if (request.interactive)
@@ -217,11 +217,11 @@ export function nameConfirmed({ request, detail }: GuardInput): Guard {
 export function auditWritable({ auditProblem }: GuardInput): Guard {
   const base = { name: 'audit-record', level: 'hard' } as const;
   return auditProblem === undefined
-    ? { ...base, state: 'ok', text: 'the audit log can be written' }
+    ? { ...base, state: 'ok', text: 'the release log can be written' }
     : {
         ...base,
         state: 'refused',
-        text: `the audit log cannot be written: ${auditProblem}`,
+        text: `the release log cannot be written: ${auditProblem}`,
         remedy: 'choose another file with --audit-log FILE',
       };
 }

@@ -20,7 +20,7 @@ export function expiresSoon(input: LeaseInput): Guard {
     return {
       ...base,
       state: 'refused',
-      text: `expires in ${formatDuration(soon)} unless it is renewed`,
+      text: `the lock expires in ${formatDuration(soon)} unless it is renewed`,
       remedy: 'add --wait-expiry to wait for the lease to expire',
     };
   }

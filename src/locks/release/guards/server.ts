@@ -14,7 +14,7 @@ export function rightCluster({ probe, detail }: GuardInput): Guard {
       name: 'right-cluster',
       level: 'soft',
       state: 'unknown',
-      text: `${endpoint}: its identity is unknown, ${id.reason}`,
+      text: `cannot identify the server ${endpoint}: ${id.reason}`,
       remedy: id.remedy ?? 'confirm that this is the intended server',
     };
   }
@@ -42,7 +42,7 @@ export function writableSide({ probe, detail }: GuardInput): Guard {
         name: 'writable-side',
         level: 'soft',
         state: 'unknown',
-        text: `role unknown: ${role.reason}`,
+        text: `cannot determine whether this server is the primary: ${role.reason}`,
         remedy: role.remedy ?? 'make sure that this is the primary',
       }
     : { ...base, state: 'ok', text: `${role.value}: accepts writes` };
@@ -55,7 +55,7 @@ export function clusterHealthy({ probe }: GuardInput): Guard {
     return {
       ...base,
       state: 'unknown',
-      text: `health unknown: ${health.reason}`,
+      text: `cannot determine whether the cluster is healthy: ${health.reason}`,
       ...remedyOf(health),
     };
   }

@@ -6,7 +6,7 @@ import type { EtcdCheck } from './facts.ts';
 
 export const openCluster: EtcdCheck = {
   id: 'E11',
-  title: 'open access',
+  title: 'unauthenticated or unencrypted access',
   severity: 'high',
   reads: ['this connection', 'an unauthenticated read'],
   why: 'any client that can reach the port or read its traffic can delete any lock',

@@ -121,7 +121,7 @@ export const supportedVersions: EtcdCheck = {
         return sound ? undefined : distinct.join(' and ');
       },
       sound: ([version = '']) => version,
-      wanted: `one version, ${versionWord(min)} or later`,
+      wanted: `all members on the same version, ${versionWord(min)} or later`,
     });
   },
 };
@@ -150,7 +150,7 @@ export const leaseLists: EtcdCheck = {
       fault: () =>
         odd.length === 0
           ? undefined
-          : `${odd.length} not on every member, ${odd[0] ?? ''} among them`,
+          : `${odd.length} missing on some members, such as ${odd[0] ?? ''}`,
       sound: ([first = '']) => first,
       wanted: 'the same leases on every member',
     });

@@ -93,7 +93,10 @@ function statusOf(answer: MemberAnswer | undefined): Known<EtcdStatus> {
   if (answer?.error !== undefined) return unknown(answer.error.message, answer.error.hint);
   const status = answer?.status;
   if (status === undefined) {
-    return unknown('this account cannot read member status', 'requires the root role');
+    return unknown(
+      'this account cannot read member status',
+      'this query requires the etcd root role',
+    );
   }
   return known({
     version: status.version,

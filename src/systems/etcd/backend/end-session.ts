@@ -48,7 +48,7 @@ export async function endSession(
   const watching = await watchAfter(connection, of);
   if (watching === undefined) {
     const text =
-      'the lease was not revoked, because this account cannot see which other keys that would delete';
+      'the lease was not revoked, because this account cannot list the other keys that revoking it would delete';
     return { ...released, session: { ended: known(false), text } };
   }
   const { watch, gap } = watching;

@@ -46,7 +46,7 @@ function misplaced({ name, key }: StoredGrant, record: Text): NoFloor | undefine
   if (!own && queue === undefined) return undefined;
   return no(
     `${record}, the key for the minimum fencing token, is under the lock ${own ? name : (queue ?? '')}, so clients would treat it as a waiter`,
-    'choose a key that belongs to the resource',
+    "choose a key outside the lock's path",
   );
 }
 
@@ -67,13 +67,13 @@ export async function planFloor(
   if (now !== undefined && (now.lease !== 0n || !/^\d{1,19}$/.test(now.value))) {
     return no(
       now.lease === 0n
-        ? `${record} cannot be a fence floor: its value "${now.value.slice(0, 40)}" is not a number`
-        : `${record} cannot be a fence floor: it is attached to a lease`,
+        ? `the key ${record} cannot store the minimum fencing token: its value "${now.value.slice(0, 40)}" is not a number`
+        : `the key ${record} cannot store the minimum fencing token: it is attached to a lease, so it would expire`,
       'choose another key, or delete this one',
     );
   }
   if (now !== undefined && BigInt(now.value) >= atLeast) {
-    const words = `floor ${record} is ${now.value} already`;
+    const words = `the minimum fencing token in ${record} is already ${now.value}`;
     return { record, compare: [], success: [], raisedTo: undefined, words };
   }
   const key = Buffer.from(textToBytes(record));
@@ -83,7 +83,7 @@ export async function planFloor(
     compare: [{ key, target: 'Mod', result: 'Equal', mod_revision: seen }],
     success: [{ request_put: { key, value: Buffer.from(String(atLeast)) } }],
     raisedTo: atLeast,
-    words: `floor ${record} is ${atLeast}`,
+    words: `the minimum fencing token in ${record} is ${atLeast}`,
   };
 }
 

@@ -198,9 +198,12 @@ function contenderNote(key: Text): LockNote {
 function wrongLayout(name: Text, convention: EtcdConvention): UsageError {
   const [single, queue] = ['a single key', `a queue of keys under ${name}/`];
   const [is, wants] = convention.layout === 'key' ? [queue, single] : [single, queue];
-  return new UsageError(`"${name}" is ${is}; the convention ${convention.id} is ${wants}`, {
-    code: 'wrong-type',
-    hint: 'run the command without --convention to see what the record is',
-    definite: true,
-  });
+  return new UsageError(
+    `"${name}" is ${is}, but the convention ${convention.id} expects ${wants}`,
+    {
+      code: 'wrong-type',
+      hint: 'run the command without --convention to see what the record is',
+      definite: true,
+    },
+  );
 }

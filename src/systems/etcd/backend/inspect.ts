@@ -79,7 +79,7 @@ async function olderKeyNotes(
   return reply.kvs.map(({ key }) => ({
     code: 'older-key-under-prefix',
     severity: 'warn',
-    text: `${bytesToText(key)} is under this lock's prefix and is older than the holder's key: Go's mutex also waits until that older key is deleted`,
+    text: `the key ${bytesToText(key)} is under this lock's prefix and is older than the holder's key; clients of etcd's Go mutex wait until it is deleted too`,
   }));
 }
 

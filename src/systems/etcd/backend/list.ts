@@ -75,9 +75,7 @@ async function* listReadable(
   if (parts.length === 0) return false;
   if (query.readableOnly === true) tally.ranges = parts.map(toPattern);
   if (!wanted.every((one) => covers(readable, one))) {
-    tally.outOfReach = [
-      `this account may not read keys outside ${parts.map(toPattern).join(', ')}`,
-    ];
+    tally.outOfReach = [`this account cannot read keys outside ${parts.map(toPattern).join(', ')}`];
   }
   // In a queue that is only partly readable, a waiter could be taken for the holder.
   const isWhole = (record: EtcdRecord): boolean =>
@@ -168,7 +166,7 @@ async function* consistentPages(
     } catch (error) {
       if (!(error instanceof FencepostError) || error.code !== 'compacted') throw error;
       tally.holes.push(
-        'the cluster compacted its history meanwhile: the rest was read at a later revision',
+        'etcd compacted its history during the listing, so the remaining keys were read at a later revision',
       );
     }
   }

@@ -33,8 +33,8 @@ export async function preflightRelease(
   if (denied.length === 0) return { result: 'ok' };
   return {
     result: 'denied',
-    reason: `this account may not write ${denied.join(', ')}`,
-    remedy: `needs a role with readwrite permission on ${denied.length === 1 ? 'that key' : 'these keys'}`,
+    reason: `this account cannot write ${denied.join(', ')}`,
+    remedy: `grant the account a role with readwrite permission on ${denied.length === 1 ? 'that key' : 'these keys'}`,
   };
 }
 

@@ -58,7 +58,7 @@ export function previewRelease(
       ? {}
       : { fenceFloor: previewFloor(grant, how.fenceFloor) }),
     atomicity:
-      'one transaction compares both revisions and the lease, and only then acts; it is sent once',
+      'one transaction releases the key only if its revisions and lease are unchanged; it is never retried',
     ...(grant === undefined || how.endSession !== true
       ? {}
       : { afterwards: revocation(seen, grant) }),
@@ -111,8 +111,8 @@ function warnings(
   if (grant === undefined) return [];
   if (how.hold === undefined) return how.endSession === true ? [] : [untoldWarning(seen, grant)];
   return [
-    `the fence stays ${grant.createRevision} under the hold: the key keeps its create revision`,
-    'the key keeps its name, so an unlock by the old holder would end your hold',
+    `the fencing token stays ${grant.createRevision} during --hold, because the key keeps its create revision`,
+    "--hold reuses the old holder's key, so an unlock by the old holder would end your hold",
     grant.lease === 0n
       ? unnotifiedWithoutLease
       : 'the holder is not notified: its lease remains valid, and it may keep working',

@@ -116,7 +116,9 @@ function healthOf(
     ...alarms.value.map((one) => `alarm ${one}`),
     ...answers.flatMap((answer) => {
       if (answer.error !== undefined) return [`${answer.member} does not answer`];
-      return seesLeader(answer) ? [] : [`${answer.member} sees no leader`];
+      return seesLeader(answer)
+        ? []
+        : [`member ${answer.member} reports that the cluster has no leader`];
     }),
   ];
   if (troubles.length === 0) return known({ can: true });

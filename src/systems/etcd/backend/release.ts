@@ -138,13 +138,13 @@ function toRequest({ grant, floor }: Step, success: Success): ITxnRequest {
 
 /** Explains a failed comparison: the key or the floor has changed. */
 function notApplied({ grant, floor }: Step, { header, responses }: ITxnResponse): ReleaseResult {
-  const words = `transaction compared and deleted nothing at revision ${header.revision}`;
+  const words = `the transaction found the key changed, and deleted nothing at revision ${header.revision}`;
   const [now] = responses[0]?.response_range.kvs ?? [];
   const changed = compare(grant, now && toKey(now), words);
   if (changed !== undefined) return changed;
   if (floor?.raisedTo === undefined)
     return unknownOutcome("the server's reply is inconsistent", words);
-  const moved = `the floor ${floor.record} was written by another client during the release`;
+  const moved = `another client changed the minimum fencing token in ${floor.record} during the release`;
   return { ...refused(moved, 'run the command again'), reply: words };
 }
 
@@ -157,7 +157,7 @@ async function replace(
   const { grant, timeoutMs } = step;
   const lease = await grantLease(connection, hold.ttlMs, timeoutMs);
   if (lease instanceof FencepostError) {
-    return refused(`no lease for the hold: ${lease.message}`, lease.hint);
+    return refused(`cannot create a lease for --hold: ${lease.message}`, lease.hint);
   }
   const value = Buffer.from(textToBytes(hold.owner));
   const put: Success = [{ request_put: { key: keyBytes(grant), value, lease: String(lease) } }];
@@ -272,9 +272,10 @@ async function afterError(
 }
 
 function lostReason(grant: StoredGrant, now: EtcdKey | undefined): string {
-  if (now === undefined) return 'the key is gone, but this release may not be the cause';
+  if (now === undefined)
+    return 'the key is gone, but it is unknown whether this release deleted it';
   return isGrant(grant, now)
-    ? 'the key still exists, but the request may still arrive: check again shortly'
+    ? 'the key still exists, but the release request may still reach the server: check again shortly'
     : `the lock has a new grant (${describe(now)}); this release may or may not have ended the old one`;
 }
 

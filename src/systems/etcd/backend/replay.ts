@@ -55,7 +55,7 @@ export class Replay {
     for (const key of keys) this.#keys.set(key.key, key);
     const now = this.#first();
     if (before !== undefined && (now === undefined || !isSameHold(before, now))) {
-      const reason = `the hold ended before revision ${revision}, and that part of the history was compacted`;
+      const reason = `this holder lost or released the lock before revision ${revision}, and etcd has compacted that part of its history`;
       this.#past.push(this.#toHold(before, { how: 'unknown', reason }));
     }
     this.#holder = now;

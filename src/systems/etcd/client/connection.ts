@@ -313,7 +313,9 @@ function unusable(display: string, answers: readonly MemberAnswer[]): FencepostE
     );
   }
   const each = answers.map(({ member, error }) =>
-    error === undefined ? `${member} sees no leader` : `${member} does not answer`,
+    error === undefined
+      ? `member ${member} reports that the cluster has no leader`
+      : `${member} does not answer`,
   );
   return new TargetError(`${display} has no leader: ${each.join(', ')}`, {
     code: 'no-leader',
@@ -323,8 +325,9 @@ function unusable(display: string, answers: readonly MemberAnswer[]): FencepostE
 }
 
 function noLeader(display: string, member: string): TargetError {
-  return new TargetError(`${member} of ${display} sees no leader`, {
+  return new TargetError(`member ${member} of ${display} reports that the cluster has no leader`, {
     code: 'no-leader',
+    hint: 'restore a majority of the members; check them with: etcdctl endpoint status --cluster',
     definite: true,
   });
 }

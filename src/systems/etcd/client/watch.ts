@@ -93,6 +93,7 @@ class OpenWatch implements Watch {
       this.#fail(
         new TargetError(`${connection.display} closed the etcd watch stream`, {
           code: 'target-lost',
+          hint: 'check that the etcd member is running, then try again',
         }),
       );
     });
@@ -155,7 +156,7 @@ function refusedWatch(reason: string): FencepostError {
   const text = stringToText(reason);
   return new TargetError(
     text === '' || text.includes('permission denied')
-      ? 'this account may not watch the whole range'
+      ? 'this account lacks permission to watch the whole key range'
       : `the watch was cancelled: ${text}`,
     {
       code: text === '' || text.includes('permission denied') ? 'permission-denied' : 'target-lost',

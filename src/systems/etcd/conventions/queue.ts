@@ -175,7 +175,7 @@ function leaseNotes(key: EtcdKey): readonly LockNote[] {
     {
       code: 'other-lease',
       severity: 'warn',
-      text: `${key.key} was overwritten: it uses lease ${leaseHex(key.lease)}, not the lease in its name`,
+      text: `the lock key ${key.key} was overwritten: it uses lease ${leaseHex(key.lease)}, not the lease in its name`,
     },
   ];
 }

@@ -146,6 +146,7 @@ export async function observeTtlMs(
   if (reply.outcome === 'ok') return reply.ttlMs;
   throw new TargetError(`lease ${hex(lease)} could not be read: ${reply.detail ?? reply.code}`, {
     code: 'observation-failed',
+    hint: 'check that the lock service is running and reachable, then repeat the run',
     definite: true,
   });
 }

@@ -204,7 +204,11 @@ class EtcdObserver implements LockObserver {
     if (compacted === undefined) return log.holds();
     throw new TargetError(
       `the cluster compacted its history up to revision ${compacted} during the run`,
-      { code: 'observation-failed', definite: true },
+      {
+        code: 'observation-failed',
+        hint: 'increase --auto-compaction-retention on etcd, then repeat the run',
+        definite: true,
+      },
     );
   }
 }

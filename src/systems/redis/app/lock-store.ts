@@ -116,7 +116,10 @@ export class RedisLockStore implements LockStore {
     const reply = await server.send(...command);
     if (reply.outcome === 'ok') return reply.value;
     const message = `${command[0]} failed on ${displayTarget(this.#target)}: ${reply.detail ?? reply.code}`;
-    throw new TargetError(message, { code: 'observation-failed' });
+    throw new TargetError(message, {
+      code: 'observation-failed',
+      hint: 'check that the lock service is running and reachable, then repeat the run',
+    });
   }
 
   /** The SETNX and GETSET recipe sets no TTL. It stores the deadline, in seconds or milliseconds. */

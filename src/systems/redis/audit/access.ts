@@ -8,7 +8,7 @@ const loopback = /^-?(?:127(?:\.\d+){3}|::1|localhost)$/;
 
 export const openAccess: RedisCheck = {
   id: 'R16',
-  title: 'open access',
+  title: 'unauthenticated or unencrypted access',
   severity: 'high',
   reads: ['ACL GETUSER default', 'CONFIG GET bind, protected-mode', 'this connection'],
   why: 'any client that can reach the port or read its traffic can delete any lock',

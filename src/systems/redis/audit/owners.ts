@@ -53,7 +53,7 @@ export const leftovers: RedisCheck = {
   severity: 'med',
   reads: [sampleReads],
   why: 'new clients wait behind dead queue entries, so the lock is never granted',
-  fix: 'run `fencepost show NAME` to see the remaining entries and when they can be removed',
+  fix: 'run `fencepost show NAME` to see the remaining entries, and `fencepost clean NAME` to remove them',
   judge: ({ locks }) =>
     judgeLocks(locks, 'no queue without a lock', ({ state }) =>
       state === 'orphan-waiters' ? 'waiters, but no lock' : undefined,

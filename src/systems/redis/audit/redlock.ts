@@ -173,7 +173,7 @@ export const clocksTogether: RedlockCheck = {
   title: 'server clocks',
   severity: 'high',
   reads: ['TIME of every server, 20 times within a second'],
-  why: 'the fastest clock shortens the lease, and clocks that differ are likely to be stepped',
+  why: 'the server with the fastest clock expires the lock first, and correcting a large offset makes a clock jump',
   fix: 'use one time source for all servers, and slew the clocks instead of stepping them',
   judge: ({ server: { nodes } }, { leaseMs }) => {
     const clocks = nodes.map(({ endpoint, facts }): Reading => {

@@ -58,7 +58,8 @@ export async function gatherEvidence(
 function idleEvidence(idle: IdleTime): OwnerEvidence {
   const finding = mapKnown(
     idle,
-    (ms) => `untouched for ${formatDuration(ms)}; this does not show whether the holder is alive`,
+    (ms) =>
+      `the key has not been accessed for ${formatDuration(ms)}; this does not show whether the holder is alive`,
   );
   return { name: 'idle-time', source: 'OBJECT IDLETIME', points: 'none', finding };
 }

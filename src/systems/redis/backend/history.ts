@@ -48,7 +48,7 @@ function* presentHolders(context: InspectContext, found: Found): Generator<Fence
       owner: known(holder.owner),
       grantedAt: unknown('the record has no acquisition time'),
       ended: { how: 'holding' },
-      source: 'present record',
+      source: 'current record',
     };
   }
 }
@@ -115,7 +115,7 @@ class StreamReading {
     if (this.#first === undefined) {
       return unknown(
         'the lock has no history stream',
-        'the lock was created without one, or the stream was deleted',
+        'the lock was created without history, or its Redis stream was deleted',
       );
     }
     const since = this.#first.at ?? `entry ${this.#first.id}`;

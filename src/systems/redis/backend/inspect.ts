@@ -219,7 +219,7 @@ function force(record: RedisRecord, convention: RedisConvention): Recognised {
   if (!convention.types.includes(record.type)) {
     const wanted = convention.types.filter((type) => type !== 'none').join(' or ');
     throw new UsageError(
-      `"${record.key}" holds a ${record.type}, and a ${convention.title} is a ${wanted}: that library's lock attempts fail with WRONGTYPE`,
+      `the key "${record.key}" is a ${record.type}, but a ${convention.title} must be a ${wanted}: that library's lock attempts fail with WRONGTYPE`,
       {
         code: 'wrong-type',
         hint: 'the key is used for other data; run the command without --convention to see it',

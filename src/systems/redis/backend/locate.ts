@@ -53,7 +53,9 @@ export async function locateSerialized(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const key = await firstPresent(reader, serializedForms(name), signal);
-  return key === undefined ? undefined : `the key is serialized: use the name ${shellQuote(key)}`;
+  return key === undefined
+    ? undefined
+    : `the key name is stored in a serialized form: use the name ${shellQuote(key)}`;
 }
 
 async function firstPresent(

@@ -93,7 +93,9 @@ async function capabilities(
     ['PUBSUB', 'NUMSUB'],
   ];
   const [script, clients, subscribers] = await connection.sendAll(commands, how);
-  const write = writable.can ? allowed(script, 'scripts were refused', '+eval') : writable;
+  const write = writable.can
+    ? allowed(script, 'the server does not allow this account to run Lua scripts', '+eval')
+    : writable;
   const other = writable.can && !write.can ? await scriptlessMethods(connection, how) : undefined;
   const hold = other?.transaction === true ? writable : write;
   return {

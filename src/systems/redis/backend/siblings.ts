@@ -91,7 +91,7 @@ async function readKeys(
       if (one.type === 'none') continue;
       const full = await readInFull(sender, one, how);
       if (full.type !== 'none') found.set(one.key, full);
-      if (isPartial(full)) unread.set(one.key, 'only some of its entries were read');
+      if (isPartial(full)) unread.set(one.key, 'only some entries of this key were read');
     }
   }
   return { found, unread };

@@ -148,7 +148,7 @@ function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[
   const failing = Number(info.get('cluster_slots_fail') ?? 0);
   const doubtful = Number(info.get('cluster_slots_pfail') ?? 0);
   return failing + doubtful > 0
-    ? { can: false, reason: `the nodes of ${failing + doubtful} slots do not answer` }
+    ? { can: false, reason: `the nodes that serve ${failing + doubtful} slots do not respond` }
     : { can: true };
 }
 

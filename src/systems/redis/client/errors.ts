@@ -61,7 +61,7 @@ const replies: readonly Rule[] = [
     make: (text, at) => [
       PermissionError,
       'permission-denied',
-      `the account ${quoted(at.username ?? 'default')} may not ${refusedAction(text)} on ${at.display}`,
+      `the account ${quoted(at.username ?? 'default')} cannot ${refusedAction(text)} on ${at.display}`,
       permissionRemedy(text, at.doing),
     ],
   },
@@ -121,7 +121,7 @@ const replies: readonly Rule[] = [
     make: (text, at) => [
       TargetError,
       'unknown-command',
-      `${at.display} answered ${quoted(text)}`,
+      `${at.display} returned an error: ${quoted(text)}`,
       'for a Sentinel, use redis+sentinel://HOST:PORT/PRIMARY_NAME; otherwise, a proxy or an old version may lack the command',
     ],
   },
@@ -200,8 +200,9 @@ export function toFencepostError(error: unknown, at: ErrorContext): FencepostErr
     return new Kind(message, { code, hint, definite: rule.definite, cause: bare(error) });
   }
   if (error.name === 'ReplyError') {
-    return new TargetError(`${at.display} answered ${quoted(error.message)}`, {
+    return new TargetError(`${at.display} returned an error: ${quoted(error.message)}`, {
       code: 'server-error',
+      hint: 'see the Redis server log for the cause',
       cause: bare(error),
       definite: at.doing !== 'write',
     });
@@ -271,7 +272,7 @@ export function requestTimeout(timeoutMs: number, at: ErrorContext): TargetError
 
 /** The error for a key that the ACL hides from this account. The key may not exist. */
 export function unreadable(key: Text): PermissionError {
-  return new PermissionError(`this account may not read the key "${key}"`, {
+  return new PermissionError(`this account cannot read the key "${key}"`, {
     code: 'permission-denied',
     hint: 'needs +@read and a key pattern that covers it (ACL SETUSER … ~pattern)',
     definite: true,

@@ -138,7 +138,12 @@ export class ServerConnection implements TargetConnection {
     const cause = rootCause(session);
     const message = `cannot connect to ${this.#source.display}: ${cause.message}`;
     return session instanceof PermissionError
-      ? new PermissionError(message, { code: 'target-refused', cause, definite: true })
+      ? new PermissionError(message, {
+          code: 'target-refused',
+          hint: 'check the user name and password of the target',
+          cause,
+          definite: true,
+        })
       : new TargetError(message, {
           code: 'target-unreachable',
           cause,

@@ -53,7 +53,7 @@ function connectionFor(options: ClientOptions): ServerConnection | SentinelRoute
     `${displayTarget(target)} is not a Redis target with one primary for each lock`,
     {
       code: 'protocol-target',
-      hint: 'this protocol runs on redis://, redis+sentinel:// and redis+cluster:// targets',
+      hint: 'this lock protocol requires a redis://, redis+sentinel:// or redis+cluster:// target',
       definite: true,
     },
   );

@@ -67,7 +67,7 @@ function checkHash(entry: FileEntry, { owner, grant }: Fields): void {
   } else if (grant?.includes(owner.field) === false) {
     entry.report(
       ['grant'],
-      `"grant" does not include the owner field "${owner.field}"`,
+      `the "grant" list, which names the hash fields that a release compares, does not include the owner field "${owner.field}"`,
       'add the owner field to the "grant" list',
     );
   }
@@ -96,7 +96,11 @@ function parseWake(
   const words = new Map(entriesOf(value));
   if (words.has('publish') === words.has('push')) {
     const hint = 'write a separate "wake" entry for each action';
-    entry.report(path, 'a "wake" entry requires exactly one of "publish" and "push"', hint);
+    entry.report(
+      path,
+      'each "wake" entry (how a release notifies waiters) requires either "publish" or "push", but not both',
+      hint,
+    );
     return undefined;
   }
   return words.has('publish')
@@ -143,7 +147,7 @@ function checkHelperKey(
   if (template.source === file.key.source || template.source === `<${wholeKey}>`) {
     entry.report(
       path,
-      'this auxiliary key is the same as the lock key',
+      'this key pattern is the same as that of the lock key',
       'use a different key pattern',
     );
   } else if (missing.length > 0 && !named.includes(wholeKey)) {

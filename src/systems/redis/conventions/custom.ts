@@ -216,6 +216,6 @@ function holdOf({ type, owner, id }: CustomRedis): RedisRelease['hold'] {
     ? { as: 'string' }
     : {
         as: 'nothing',
-        reason: `--hold must write a new owner value, and the convention ${id} defines only how to read one`,
+        reason: `--hold is not supported for the custom convention ${id}, because fencepost cannot create an owner value in its format`,
       };
 }

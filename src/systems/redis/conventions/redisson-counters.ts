@@ -67,7 +67,7 @@ export const redissonLatch: RedisConvention = {
         notes: orphanNotes(
           record,
           channel,
-          `the latch is open; to notify them, run PUBLISH ${channel} 0`,
+          `the latch is open; to notify the waiters, run PUBLISH ${channel} 0`,
         ),
         weakOwner: false,
       };

@@ -33,7 +33,9 @@ export const redissonFasterMultiLock: RedisConvention = {
     fenceKey: undefined,
     publish: [{ channel: channelOf(key), message: '0', sharded: true }],
     push: [],
-    warnings: ['the release frees every value that this holder has locked in the multilock'],
+    warnings: [
+      'the release frees every item that this holder has locked in the Redisson multilock',
+    ],
     hold: { as: 'nothing', reason: '--hold cannot take over a multilock atomically' },
   }),
 };

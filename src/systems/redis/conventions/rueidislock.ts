@@ -165,6 +165,6 @@ function minorityNote({ copies, majority }: Votes): Decoded['notes'][number] {
   return {
     code: 'no-majority',
     severity: 'warn',
-    text: `no owner has a majority: the most common value is in ${copies.length} keys, and ${majority} are required`,
+    text: `no owner holds a majority of this lock's keys: the leading owner has ${copies.length}, and ${majority} are required`,
   };
 }

@@ -97,11 +97,11 @@ async function beginCrash(
       };
       const back = await untilTrue(follows, withinMs, signal);
       const after = await factsOf(primary.connection);
-      const anew = after.runId !== undefined && after.runId !== before.runId;
+      const restarted = after.runId !== undefined && after.runId !== before.runId;
       return {
         target: primary.name,
         evidence: [
-          goneEvidence(primary, refusal, anew, context),
+          goneEvidence(primary, refusal, restarted, context),
           placeEvidence(promoted, state, context),
           backEvidence(primary, promoted, back ? undefined : placeOf(after), context),
         ],
@@ -122,7 +122,7 @@ async function requireKeptData(
   { target, signal }: FaultContext,
 ): Promise<void> {
   if (!(await untilTrue(() => isOnDisk(primary), inStepWithinMs, signal, 250))) {
-    const risk = 'it could restart without its data';
+    const risk = 'the server could restart without its data';
     throw notApplied(`${primary.name} has no complete append-only file: ${risk}`);
   }
   if (target.kind === 'redis' && (await isWatched(primary.connection))) {
@@ -197,16 +197,16 @@ function notApplied(message: string): FaultNotApplied {
 function goneEvidence(
   { name }: DataServer,
   refusal: string | undefined,
-  anew: boolean,
+  restarted: boolean,
   { nowNs }: FaultContext,
 ): Evidence {
-  const since = `its run id is ${anew ? 'new' : 'unchanged or unknown'}`;
+  const since = `its run id is ${restarted ? 'new' : 'unchanged or unknown'}`;
   return {
     source: name,
     atNs: nowNs(),
     fact: `${refusal ?? `${name} still accepted connections`}; ${since}`,
     proves: 'the primary died',
-    holds: refusal !== undefined && anew,
+    holds: refusal !== undefined && restarted,
   };
 }
 
@@ -219,7 +219,8 @@ function placeEvidence(
   return {
     source: 'observer',
     atNs: nowNs(),
-    fact: state === undefined ? `${name} could not be queried` : `${name} leads and ${held}`,
+    fact:
+      state === undefined ? `${name} could not be queried` : `${name} is the primary and ${held}`,
     proves: 'a replica was promoted',
     holds: state !== undefined,
   };

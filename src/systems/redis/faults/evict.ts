@@ -47,8 +47,8 @@ export function createEvict(broken: Partial<MemoryTaker> = {}, withinMs = evicte
     silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => "other clients' locks would also be evicted",
-    undo: 'restore maxmemory and its policy; after a crash: stop the server',
+    live: () => "on a live server, this fault would also evict other clients' locks",
+    undo: 'restore maxmemory and its policy; if fencepost crashes, stop the server',
     begin: (context) => beginEvict(context, { ...byConfig, ...broken }, withinMs),
   };
 }

@@ -53,8 +53,8 @@ export function createFillMemory(
     silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => "other clients' writes would also be rejected",
-    undo: 'restore maxmemory and its policy; after a crash: stop the server',
+    live: () => "on a live server, this fault would also reject other clients' writes",
+    undo: 'restore maxmemory and its policy; if fencepost crashes, stop the server',
     begin: (context) => beginFill(context, { ...byConfig, ...broken }, withinMs),
   };
 }

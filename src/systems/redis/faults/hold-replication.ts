@@ -35,7 +35,7 @@ export function createHoldReplication(broken: Partial<Holder> = {}): ServerFault
     needsServers: 3,
     unavailable: (place, options) => withoutReplicas(place) ?? cannotChoose(place, options),
     live: () => 'this fault requires --lab, which has proxies between the servers',
-    undo: 'restore direct replication; after a crash: stop the servers',
+    undo: 'restore direct replication; if fencepost crashes, stop the servers',
     begin: (context) => beginHold(context, { ...holder, ...broken }),
   };
 }

@@ -13,7 +13,8 @@ export const keepDataFault: Fault = {
   silences: false,
   needsServers: 1,
   unavailable: withoutDecidingRedis,
-  live: () => "it is used by restart-older, which would lose other clients' writes",
+  live: () =>
+    "this step prepares restart-older, which would lose other clients' writes on a live server",
   undo: 'nothing to undo: the copy is deleted with the server',
   begin: beginKeep,
 };

@@ -32,7 +32,9 @@ export function createKillConnections(kill: ConnectionKiller = byCommand): Fault
     silences: false,
     needsProxies: true,
     unavailable: ({ protocol }: FaultPlace) =>
-      protocol.family === 'redis' ? undefined : 'only Redis closes connections on request',
+      protocol.family === 'redis'
+        ? undefined
+        : "this fault requires Redis, which can close a client's connections on request",
     live: () => [],
     undo: 'nothing to undo: the worker connects again',
     begin: (context) => beginKill(context, kill),

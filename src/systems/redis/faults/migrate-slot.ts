@@ -32,8 +32,8 @@ export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
     silences: false,
     needsServers: 3,
     unavailable,
-    live: () => "other clients' keys would also move",
-    undo: 'complete the migration; after a crash: stop the servers',
+    live: () => "on a live server, this fault would also move other clients' keys",
+    undo: 'complete the migration; if fencepost crashes, stop the servers',
     begin: (context) => beginMigration(context, set),
   };
 }
@@ -41,7 +41,7 @@ export function createMigrateSlot(set: SlotSetter = byCommand): Fault {
 export const migrateSlot: Fault = createMigrateSlot();
 
 function unavailable({ kind }: FaultPlace): string | undefined {
-  return kind === 'redis-cluster' ? undefined : 'only a Cluster has slots';
+  return kind === 'redis-cluster' ? undefined : 'this fault requires Redis Cluster';
 }
 
 interface Migration {

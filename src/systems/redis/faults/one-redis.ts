@@ -76,7 +76,9 @@ export async function openOneRedis(context: FaultContext): Promise<OneRedis> {
   connection.close();
   if (held === undefined) {
     const { id } = context.worker;
-    throw notApplied(`${id} does not hold the lock on ${one.name}: there is nothing to lose`);
+    throw notApplied(
+      `the fault would have no effect: worker ${id} does not hold the lock on ${one.name}`,
+    );
   }
   return { ...one, held };
 }

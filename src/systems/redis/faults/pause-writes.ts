@@ -35,7 +35,7 @@ export function createPauseWrites(pause: WritePauser = byCommand): Fault {
     options: z.strictObject({
       server: z.int().min(1).max(99).optional(),
       for: waitShape
-        .refine((span) => span >= 500 && span <= 30_000, 'from 500ms to 30s')
+        .refine((span) => span >= 500 && span <= 30_000, 'use a duration from 500ms to 30s')
         .transform((span) => `${span}ms`),
     }),
     kind: 'instant',

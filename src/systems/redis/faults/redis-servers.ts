@@ -64,7 +64,7 @@ export function cannotChoose(
   { replica }: ServerFaultContext['options'],
 ): string | undefined {
   if (replica === undefined || kind !== 'redis-cluster') return undefined;
-  return 'in a Cluster each primary has one replica: there is none to choose';
+  return 'a replica cannot be selected, because each primary of this Cluster has only one';
 }
 
 /**

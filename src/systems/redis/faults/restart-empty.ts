@@ -31,7 +31,7 @@ export function createRestartEmpty(restart: Restarter = byKilling): Fault {
     options: z.strictObject({
       server: z.int().min(1).max(99).optional(),
       down: waitShape
-        .refine((span) => span <= 60_000, 'at most 60s')
+        .refine((span) => span <= 60_000, 'use a duration of at most 60s')
         .transform((span) => `${span}ms`)
         .optional(),
     }),
@@ -39,8 +39,8 @@ export function createRestartEmpty(restart: Restarter = byKilling): Fault {
     silences: false,
     needsServers: 1,
     unavailable: withoutOneRedis,
-    live: () => "other clients' data would also be lost",
-    undo: 'nothing to undo: the server is running again; after a crash: stop it',
+    live: () => "on a live server, this fault would also delete other clients' data",
+    undo: 'nothing to undo: the server is running again; if fencepost crashes, stop it',
     begin: (context) => beginRestart(context, restart),
   };
 }

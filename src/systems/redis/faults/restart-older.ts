@@ -33,8 +33,8 @@ export function createRestartOlder(age: Ager = byFiles): Fault {
     silences: false,
     needsServers: 1,
     unavailable: withoutDecidingRedis,
-    live: () => "other clients' writes would also be lost",
-    undo: 'nothing to undo: the server is running again; after a crash: stop it',
+    live: () => "on a live server, this fault would also lose other clients' writes",
+    undo: 'nothing to undo: the server is running again; if fencepost crashes, stop it',
     begin: (context) => beginRestart(context, age),
   };
 }
@@ -58,11 +58,14 @@ async function beginRestart(context: FaultContext, age: Ager): Promise<ActiveFau
   const before = await tellsOf(first, held.key, lock);
   first.close();
   if (data === undefined || !isKept(data)) {
-    throw new FaultNotApplied(`no data of ${name} was saved`, {
-      code: 'fault-not-applied',
-      hint: 'add a `keep-data` step before this one',
-      definite: true,
-    });
+    throw new FaultNotApplied(
+      `cannot restart ${name} with older data: no copy of its data was saved`,
+      {
+        code: 'fault-not-applied',
+        hint: 'add a `keep-data` step before this one',
+        definite: true,
+      },
+    );
   }
   const route = routes.find((known) => known === options['from']) ?? 'snapshot';
   await context.willDo(`${name} restarted with older data`, { type: 'ends-with-run' });

@@ -92,6 +92,7 @@ export async function read(
     `fencepost's monitoring connection could not read ${what}: ${reply.detail ?? reply.code}`,
     {
       code: 'observation-failed',
+      hint: 'check that the lock service is running and reachable, then repeat the run',
       definite: true,
     },
   );

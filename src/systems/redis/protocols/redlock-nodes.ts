@@ -50,7 +50,7 @@ export async function openRedlockNodes(options: ClientOptions): Promise<RedlockN
   if (target.kind !== 'redlock') {
     throw new UsageError(`${displayTarget(target)} is not a set of independent Redis servers`, {
       code: 'protocol-target',
-      hint: 'this protocol runs on redlock:// targets',
+      hint: 'this lock protocol requires a redlock:// target',
       definite: true,
     });
   }
@@ -74,6 +74,11 @@ export async function openRedlockNodes(options: ClientOptions): Promise<RedlockN
   if (failures.length === 1) throw failure;
   throw new TargetError(
     `${failures.length} of ${nodes.connections.length} servers of ${displayTarget(target)} cannot be reached: ${failure.message}`,
-    { code: 'target-unreachable', cause: failure, definite: true },
+    {
+      code: 'target-unreachable',
+      hint: 'start those servers, or correct their addresses in the target',
+      cause: failure,
+      definite: true,
+    },
   );
 }

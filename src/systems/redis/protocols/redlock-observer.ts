@@ -149,7 +149,11 @@ function partialText(holders: ReadonlyMap<OwnerToken, readonly number[]>, server
 function unreadable(what: string, readable: number, servers: number): TargetError {
   return new TargetError(
     `fencepost's monitoring connection could not read ${what}: ${readable} of ${servers} servers answer`,
-    { code: 'observation-failed', definite: true },
+    {
+      code: 'observation-failed',
+      hint: 'check that the lock service is running and reachable, then repeat the run',
+      definite: true,
+    },
   );
 }
 

@@ -74,7 +74,7 @@ export const redlockPlain: LockProtocol = {
 export const redlockFenced: LockProtocol = {
   ...common,
   id: 'redlock-fenced',
-  title: 'Redlock with a fence counter on the first server, raised under the majority',
+  title: 'Redlock with a fencing counter on the first server',
   fenced: true,
   fenceSource: 'counter on the first server, raised once a majority has granted',
   mutations: {

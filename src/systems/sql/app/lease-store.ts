@@ -104,7 +104,7 @@ export class LeaseStore implements LockStore, LeaseTables {
   whyNoLock(statements: readonly string[]): string | undefined {
     const [call] = sessionLockCall.exec(statements.join(';')) ?? [];
     if (call !== undefined)
-      return `It calls ${call}. A session lock has no lease to end, so it cannot be the lock of a test. Use a lease table.`;
+      return `The program calls ${call}. A session lock has no lease that can expire, so it cannot be tested. Test a lock in a lease table instead.`;
     if (this.#usable.length > 0) return undefined;
     const { tables, gaps } = this.#catalogue;
     return [
@@ -130,10 +130,13 @@ export class LeaseStore implements LockStore, LeaseTables {
     for (const table of this.#usable) {
       const rows = await readRows(reader, table, isUnexpired(table), maxHeldRows + 1);
       if (rows.length > maxHeldRows) {
-        throw new TargetError(`table ${table.name} has more than ${maxHeldRows} held rows`, {
-          code: 'target-refused',
-          hint: 'Use --lab, and give the program less data in "setup".',
-        });
+        throw new TargetError(
+          `the lock table ${table.name} has more than ${maxHeldRows} held locks`,
+          {
+            code: 'target-refused',
+            hint: 'Use --lab, and give the program less data in "setup".',
+          },
+        );
       }
       held.push(...rows.map((row) => [table, row] as const));
     }

@@ -32,7 +32,7 @@ export const pooledLocks: Check<SqlFacts> = {
     );
     const route = server.pooled
       ? unknown(
-          'this URL leads through a pooler, whose mode cannot be read',
+          'this URL connects through a connection pooler, and fencepost cannot read its pooling mode',
           'check that it uses session pooling, or that no client takes session locks through it',
         )
       : known('this URL is a direct connection');

@@ -24,7 +24,7 @@ function judgeTables(
 ): Judgement {
   const relevant = (valueOf(tables) ?? []).filter(({ table }) => applies(table));
   if (relevant.length === 0 && tables.kind === 'known')
-    return notApplicable('no table has the columns that this check reads');
+    return notApplicable('no lock table has the columns that this check requires');
   const names = relevant.map(({ table }) => table.name).join(', ');
   const findings = relevant.flatMap(inspect);
   const [problem, ...others] = findings.flatMap((finding) => valueOf(finding) ?? []);

@@ -58,7 +58,7 @@ function chooseOne(
       hint:
         ids.length > 1
           ? `add --convention ${ids.join(' or --convention ')}`
-          : "use the columns of the table's primary key as its name",
+          : 'in the conventions file, use the primary key columns as the lock name',
       definite: true,
     });
   }

@@ -55,7 +55,7 @@ function basePreview(
     next:
       waiters.kind === 'exact'
         ? known(waiters.list[0] ?? 'nobody')
-        : unknown('the waiters are not visible'),
+        : unknown('the clients that wait for this lock cannot be listed'),
     atomicity: 'nothing would be sent',
     warnings: [
       ...(table?.description.warnings ?? []),
@@ -68,7 +68,7 @@ function basePreview(
             reason: 'several sessions hold this lock',
             remedy: 'select one with --holder ID',
           }
-        : { can: false, reason: sessionless?.text ?? 'there is no grant to release' },
+        : { can: false, reason: sessionless?.text ?? 'the lock has no holder to release' },
   };
 }
 
@@ -86,7 +86,7 @@ function sessionPreview(
     ],
     endsSession: true,
     atomicity:
-      'no. The session can release the lock, or acquire it again, between the check and its end',
+      'no. The session can release or reacquire the lock after the check and before it is terminated',
     alsoFalls:
       (lease.kind === 'session' ? lease.shared : undefined) ??
       unknown('the other locks of the session were not read'),
@@ -135,7 +135,11 @@ function rowPreview(
 function rowAbility(table: LeaseTable, { endSession }: PreviewOptions): Ability {
   const { expiry, held, owner } = table.columns;
   if (endSession === true)
-    return { can: false, reason: 'a row has no session to end', remedy: 'remove --end-session' };
+    return {
+      can: false,
+      reason: '--end-session does not apply: a lock in a table row has no session',
+      remedy: 'remove --end-session',
+    };
   if (expiry !== undefined && !hasKnownZone(table, expiry)) {
     return {
       can: false,

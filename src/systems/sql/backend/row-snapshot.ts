@@ -24,9 +24,9 @@ const clockToleranceMs = 5000;
 export const zoneRemedy =
   'describe the table in a conventions file, with time-zone: utc or time-zone: database';
 
-const noPlace = unknown('the row does not record a connection');
-const noLength = unknown('the row does not store the length of the lease');
-const noGrantTime = unknown('the row does not store when it was acquired');
+const noPlace = unknown("the lock's row does not identify the holder's connection");
+const noLength = unknown("the lock's row does not store the length of the lease");
+const noGrantTime = unknown("the lock's row does not store when it was acquired");
 const noWaiters = {
   kind: 'unknown',
   reason: 'waiters poll the table and leave no record',
@@ -80,7 +80,7 @@ function hasEnded(table: LeaseTable, { renewalMs = Infinity }: LeaseRow): boolea
 
 function holdersOf({ owner }: LeaseRow): Known<readonly Holder[]> {
   return owner === null
-    ? unknown('the row does not name its owner')
+    ? unknown("the lock's row does not store its owner")
     : known([{ owner: stringToText(owner), place: noPlace, holds: 1 }]);
 }
 
@@ -120,10 +120,12 @@ function heldFor(table: LeaseTable, { acquired, acquiredMs = NaN }: LeaseRow): K
   if (column === undefined || !Number.isFinite(acquiredMs)) return noGrantTime;
   if (hasKnownZone(table, column)) {
     return acquiredMs > clockToleranceMs
-      ? unknown('the time of the grant is in the future')
+      ? unknown('the stored acquisition time is in the future')
       : known(Math.max(0, -acquiredMs));
   }
-  const reason = stringToText(`it was acquired at ${acquired ?? ''}, in an unknown time zone`);
+  const reason = stringToText(
+    `the lock was acquired at ${acquired ?? ''}, in an unknown time zone`,
+  );
   const minMs = -acquiredMs - maxZoneLagMs;
   return minMs > 0 ? partial(minMs, reason, zoneRemedy) : unknown(reason, zoneRemedy);
 }
@@ -137,7 +139,7 @@ function endedNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
     table.description.release === 'expire'
   )
     return [];
-  const text = `the lease of ${stringToText(row.owner)} ended ${ago(row.renewalMs ?? 0)} by the database's clock, and has no new holder`;
+  const text = `the lease of ${stringToText(row.owner)} ended ${ago(row.renewalMs ?? 0)} by the database's clock, and no other client has acquired the lock`;
   return [{ code: 'lease-ended', severity: 'warn', text }];
 }
 
@@ -154,7 +156,7 @@ function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly Lo
   if (!identifiesGrant(table)) {
     const text =
       (owner ?? renewalColumn(table)) === undefined
-        ? 'the row has no owner or time, so a release cannot be bound to one grant'
+        ? "the lock's row stores no owner or time, so a release cannot check that the holder is unchanged"
         : 'the row has no fencing token or acquire time, so a new acquisition by the same owner looks like a renewal';
     notes.push({ code: 'weak-owner', severity: 'warn', text });
   }
@@ -162,7 +164,7 @@ function heldNotes(table: LeaseTable, { acquiredMs = 0 }: LeaseRow): readonly Lo
     notes.push({
       code: 'clock-skew',
       severity: 'warn',
-      text: "the time of the grant is in the future: the owner's clock or time zone differs from the database's",
+      text: "the stored acquisition time is in the future: the owner's clock or time zone differs from the database's",
     });
   }
   return notes;

@@ -41,7 +41,7 @@ export async function sampleRow(
     isReplica: context.database.readOnly,
     minWindowMs: 0,
     minIntervalMs: 250,
-    neededMs: () => unknown('the renewal schedule is set in the application'),
+    neededMs: () => unknown('only the application knows how often it renews this lock'),
     read,
     pause: (ms) => sleep(ms, context.signal),
   };

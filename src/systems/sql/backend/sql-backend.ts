@@ -45,10 +45,10 @@ import { findTables, type Catalogue, type LeaseTable } from './tables.ts';
 const catalogueTtlMs = 30_000;
 
 const noHistory = {
-  reason: 'the database stores only the current grant',
+  reason: 'the database stores only the current holder, not past ones',
   remedy: 'record changes with `fencepost watch --record FILE`',
 };
-const noGrant = { reason: 'there is no grant to release' };
+const noGrant = { reason: 'the lock has no holder to release' };
 
 export class SqlBackend implements Backend {
   readonly kind: string;
@@ -154,7 +154,7 @@ export class SqlBackend implements Backend {
     const lock = await this.inspect(ref, signal);
     if (lock === undefined) return;
     const owners = valueOf(lock.holders)?.map(({ owner }) => known(owner)) ?? [
-      unknown('the row does not name its owner'),
+      unknown("the lock's row does not store its owner"),
     ];
     for (const owner of owners) {
       yield {

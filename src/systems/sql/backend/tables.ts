@@ -61,7 +61,7 @@ export async function findTables(
     if (isCustom && named.length === 0)
       gaps.push({
         reason: stringToText(
-          `table ${description.table.join(' or ')} was not found with the columns of "${id}"`,
+          `table ${description.table.join(' or ')} does not exist, or lacks the columns that the convention "${id}" requires`,
         ),
         remedy:
           'correct the convention (name a table, not a view), or leave it out for this database',

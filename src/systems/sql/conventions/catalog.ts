@@ -71,14 +71,14 @@ export function sqlCatalog(system: string): ConventionCatalog {
       if (release === 'expire' && (columns.expiry === undefined || columns.held !== undefined)) {
         entry.report(
           ['release'],
-          '"expire" requires an expiry column and no held column',
+          '"release: expire" requires columns.expiry, and cannot be used with columns.held',
           'use release: clear',
         );
       }
       if (release === 'delete' && columns.fence !== undefined) {
         entry.report(
           ['release'],
-          'deleting the row would reset its fencing token',
+          '"release: delete" would reset the row\'s fencing token',
           'use release: clear',
         );
       }

@@ -62,6 +62,7 @@ export async function read(
   if (reply.outcome === 'ok') return reply.rows;
   throw new TargetError(`the lease table could not be read: ${reply.detail ?? reply.code}`, {
     code: 'observation-failed',
+    hint: 'check that the database is running and reachable, then repeat the run',
     definite: true,
   });
 }

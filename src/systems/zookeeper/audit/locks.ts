@@ -11,7 +11,7 @@ export const ephemeralLocks: ZooKeeperCheck = {
   title: 'ephemeral lock nodes',
   severity: 'high',
   reads: [sampleReads],
-  why: 'a persistent contender stays when its client dies: the lock is never freed',
+  why: 'a persistent lock node remains when its client dies, so the lock is never freed',
   fix: 'create ephemeral lock nodes (kazoo: keep ephemeral=True); remove a stuck node with `fencepost release PATH`',
   judge: ({ locks }) =>
     judgeLocks(locks, 'an ephemeral node for every holder', ({ state }) =>

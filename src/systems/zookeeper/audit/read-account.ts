@@ -40,7 +40,7 @@ export async function mayWrite(
   );
   return unreported
     ? unknown(
-        'cannot tell whether an ACL applies to this account: the ACL identifies clients by their address or another scheme',
+        "cannot determine whether a znode's ACL applies to this account, because the ACL does not identify clients by user name",
         'run getAcl in zkCli on the parent znodes of the locks',
       )
     : known(false);

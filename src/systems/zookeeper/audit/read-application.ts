@@ -37,7 +37,7 @@ export function applicationRights(
   if (unreported === undefined) return { ...parents, value: rights };
   return partial(
     rights,
-    `the ACL of ${unreported.path} identifies clients by their address or another scheme`,
+    `the ACL of ${unreported.path} does not identify clients by user name`,
     `check whether it includes ${user}: run \`getAcl ${unreported.path}\` in zkCli`,
   );
 }

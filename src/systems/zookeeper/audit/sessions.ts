@@ -118,7 +118,7 @@ export const latency: ZooKeeperCheck = {
       failIf(
         ms > maxMs,
         `at most ${ms} ms`,
-        `a request took ${formatDuration(ms)} since the start of the member, or srst`,
+        `the slowest request since the member started, or since \`srst\`, took ${formatDuration(ms)}`,
       ),
     );
     const queue = server.members.map(({ member, outstanding }) =>

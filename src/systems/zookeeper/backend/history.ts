@@ -19,14 +19,16 @@ export function presentContenders(inspect: () => Promise<InspectedLock | undefin
   return {
     records: records(),
     completeness: (): Known<string> =>
-      unknown(`ZooKeeper stores no past holders: only current contenders are known${past}`),
+      unknown(
+        `ZooKeeper stores no past holders: only the current holder and waiters are known${past}`,
+      ),
   };
 }
 
 /** Creations and deletions of children are counted together in the parent's cversion. */
 function pastWords({ facts }: LockDetail): string {
   const changes = facts['parentCversion'];
-  return changes === undefined ? '' : `; changes of its parent's children: ${changes}`;
+  return changes === undefined ? '' : `; child nodes created or deleted so far: ${changes}`;
 }
 
 function* contendersOf({ lock, record }: InspectedLock): Generator<FenceRecord> {
@@ -37,7 +39,7 @@ function* contendersOf({ lock, record }: InspectedLock): Generator<FenceRecord> 
       ...(holder.record === undefined ? {} : { record: holder.record }),
       grantedAt: unknown('ZooKeeper does not record when a waiter became the holder'),
       ended: { how: 'holding' },
-      source: 'present contenders',
+      source: 'current queue',
     };
   }
   if (lock.waiters.kind !== 'exact') return;
@@ -48,7 +50,7 @@ function* contendersOf({ lock, record }: InspectedLock): Generator<FenceRecord> 
       ...(waiter.record === undefined ? {} : { record: waiter.record }),
       grantedAt: unknown('still waiting'),
       ended: { how: 'waiting' },
-      source: 'present contenders',
+      source: 'current queue',
     };
   }
 }

@@ -71,7 +71,7 @@ export async function* listLocks(
         tally.hidden += 1;
         tally.outOfReach ??= [];
         if (tally.outOfReach.length < maxNamedPaths)
-          tally.outOfReach.push(`this account may not list ${stringToText(path)}`);
+          tally.outOfReach.push(`this account cannot list ${stringToText(path)}`);
       },
       admit: context.admit,
     },

@@ -177,7 +177,7 @@ async function wroteOtherNode(
 ): Promise<ReleaseResult> {
   const restored = await restore(act, stat, data, theirs);
   return changed(
-    `${namesBefore(act)} → another node, czxid ${stat.czxid}: version raised to ${stat.version}; ${restored}`,
+    `${namesBefore(act)} was replaced by a new node (czxid ${stat.czxid}), whose data version was raised to ${stat.version}; ${restored}`,
     `the conditional write found czxid ${stat.czxid}: nothing was deleted`,
   );
 }
@@ -209,7 +209,7 @@ async function afterWrite(act: Act, error: unknown): Promise<ReleaseResult> {
   if (!(error instanceof FencepostError)) throw error;
   if (error.definite) return afterAnswer(act, error, '', 'write the node');
   const doubt =
-    'no answer to the conditional write, and no delete was sent; its version may be raised';
+    'the write that precedes the delete got no reply, so the node was not deleted; its data version may have increased';
   const now = await rereadGrantState(act);
   if (typeof now === 'string') return lost(`${doubt}; it could not be read again: ${now}`, error);
   if (now.kind !== 'same') return resultOfState(now, `${error.message}; ${doubt}`);
@@ -230,9 +230,9 @@ async function afterRemove(act: Act, error: unknown, before: string): Promise<Re
 function lostReason(now: GrantState): string {
   switch (now.kind) {
     case 'same':
-      return 'the node still exists, but the request may still arrive: check again shortly';
+      return 'the node still exists, but the release request may still reach the server: check again shortly';
     case 'gone':
-      return 'the node is gone, but this release may not be the cause';
+      return 'the node is gone, but it is unknown whether this release deleted it';
     case 'changed':
       return `the lock has a new grant (${now.now}); this release may or may not have ended the old one`;
     case 'refused':
@@ -262,7 +262,7 @@ async function afterAnswer(
 }
 
 function noRight(right: string, raised: string): Refusal {
-  return refusal(`this account may not ${right}${raised}`, {
+  return refusal(`this account cannot ${right}${raised}`, {
     remedy: 'connect with an account that the node’s ACL allows',
   });
 }

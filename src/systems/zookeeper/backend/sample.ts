@@ -58,7 +58,7 @@ function endOfGrant(now: GrantState): readonly [RenewalSample['outcome'], string
     case 'same':
       return undefined;
     case 'gone':
-      return ['gone', 'its node is gone'];
+      return ['gone', "the holder's node no longer exists"];
     case 'changed':
       return ['changed-hands', now.now];
     case 'refused':
@@ -96,10 +96,14 @@ function uncounted(
   now: Heard,
   packets: number,
 ): readonly [RenewalSample['outcome'], string] | undefined {
-  if (packets < 0) return ['discarded', 'the server’s packet counters were reset'];
+  if (packets < 0)
+    return [
+      'discarded',
+      "the server reset its packet counters, so the session's activity cannot be measured",
+    ];
   if (now.kind === 'connected') return undefined;
   const outcome = first.kind === 'connected' ? 'discarded' : 'not-applicable';
-  return [outcome, `its session cannot be observed: ${now.reason}`];
+  return [outcome, `the holder's session cannot be observed: ${now.reason}`];
 }
 
 function counted(
@@ -118,7 +122,7 @@ function counted(
 }
 
 function note(packets: number, elapsedMs: number): string {
-  return `its session sent ${packets} packet${packets === 1 ? '' : 's'} in ${formatDuration(elapsedMs)}: the client is alive, but its work may be stuck`;
+  return `the holder's session sent ${packets} packet${packets === 1 ? '' : 's'} in ${formatDuration(elapsedMs)}: the client is alive, but its work may be stuck`;
 }
 
 /** Clients ping at a third of the timeout: two thirds of silence is a missed ping. */

@@ -257,7 +257,7 @@ function sharedSessionNotes(record: ZooKeeperRecord): readonly LockNote[] {
       notes.set(child.ephemeralOwner, {
         code: 'same-session',
         severity: 'warn',
-        text: `${other} and ${child.name} belong to one session, ${sessionText(child.ephemeralOwner)}`,
+        text: `the nodes ${other} and ${child.name} belong to the same session, ${sessionText(child.ephemeralOwner)}`,
       });
     }
     seen.set(child.ephemeralOwner, child.name);

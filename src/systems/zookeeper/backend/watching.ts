@@ -64,7 +64,9 @@ function contendersOf({ record, convention }: WatchedQueue): {
 }
 
 /** A semaphore waiter that is first at the gate, or has no gate, watches all permits. */
-const childrenWatched = unknown('this waiter uses a child watch, which ZooKeeper does not list');
+const childrenWatched = unknown(
+  "cannot check this waiter's watch, because ZooKeeper does not list child watches",
+);
 
 const nothingWatched = known('nothing' as const);
 

@@ -26,7 +26,7 @@ export interface ZooKeeperBackend extends Backend {
 const cleaning: Backend['cleaning'] = {
   can: false,
   reason:
-    "ZooKeeper removes a waiter's node when its session ends; Hadoop's ActiveBreadCrumb node must remain, so that the next holder can fence the old one",
+    "ZooKeeper leaves no expired entries, because it removes a waiter's node when its session ends; do not delete Hadoop's ActiveBreadCrumb node, which the next holder needs",
   remedy: 'to release a persistent node, start with `fencepost show`',
 };
 

@@ -26,7 +26,7 @@ export async function readConnections(
     return (await mayHaveSecondPort(target, index, timeoutMs))
       ? partial(
           connections,
-          'cons lists the clients of one port only, and the server may have both a TLS and a plaintext port',
+          "the `cons` command lists the clients of only one port, so clients on the server's other port (TLS or plaintext) may be missing",
           'add admin=PORT to the target',
         )
       : known(connections);

@@ -57,7 +57,7 @@ export const kazooSemaphore: ZooKeeperConvention = {
       contender: permit,
       gateContender: (child) => queue.contender(child),
       capacity: /^\d+$/.test(record.node.data)
-        ? `the znode data sets the total to ${record.node.data}`
+        ? `the semaphore has ${record.node.data} permits in total`
         : 'the znode does not store the total number of permits',
     }),
 };

@@ -86,7 +86,7 @@ function waitersAt(
         list: [
           {
             ...head,
-            note: `still waiting, but has already created the permit znode ${early.node.name}`,
+            note: `this client is still waiting, although it has already created the permit znode ${early.node.name}`,
           },
           ...rest,
         ],

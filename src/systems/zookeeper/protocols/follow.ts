@@ -88,8 +88,10 @@ export class LockFollower {
 
   /** Describes any gaps in `holds`, for use in evidence. */
   get completeness(): string {
-    const missed = `${this.#missed} contenders came and went between two polls`;
-    return this.#layout === 'queue' ? missed : 'grants between two polls cannot be observed';
+    const missed = `${this.#missed} clients joined and left the lock's queue between two polls`;
+    return this.#layout === 'queue'
+      ? missed
+      : 'a lock that is acquired and released between two polls cannot be observed';
   }
 
   /**
@@ -257,8 +259,8 @@ export class LockFollower {
       ? {
           order,
           cause: 'expired',
-          witness: `written by its owner, deleted later${at}; ${end.seen}`,
+          witness: `marked as released by its owner, deleted later${at}; ${end.seen}`,
         }
-      : { order, cause: 'released', witness: `written by its owner, then deleted${at}` };
+      : { order, cause: 'released', witness: `marked as released by its owner, then deleted${at}` };
   }
 }

@@ -16,7 +16,7 @@ import type { NodeStat } from '../client/node-stat.ts';
 export type GrantReply = Reply<{ grant: Grant }>;
 
 export const busy = { outcome: 'fail', code: 'busy' } as const;
-const noSession = 'no session of this client acquired the lock for this owner';
+const noSession = 'this client has no session in which that owner acquired the lock';
 
 export abstract class ZooKeeperLockClient implements LockClient {
   protected readonly context: ProtocolContext;

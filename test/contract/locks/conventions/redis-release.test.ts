@@ -247,7 +247,7 @@ describe('other libraries', () => {
       candidates: ['python-redis-lock'],
     });
     expect(backend.preview(lock, {}).warnings.join()).toContain(
-      '--convention python-redis-lock to notify its waiters',
+      '--convention python-redis-lock so that its waiters are notified',
     );
   });
 

@@ -102,7 +102,11 @@ test('a Curator semaphore is read with its waiter, which acquires the released p
     record: `${name}/leases/${record}`,
   });
   expect(lock.waiters).toMatchObject({
-    list: [{ note: `still waiting, but has already created the permit znode ${next}` }],
+    list: [
+      {
+        note: `this client is still waiting, although it has already created the permit znode ${next}`,
+      },
+    ],
   });
   expect(done).toMatchObject({ outcome: 'taken-over-by', result: { outcome: 'released' } });
 });

@@ -150,7 +150,7 @@ describe('with users', () => {
     expect(await rights('own')).toMatchObject({ state: 'pass', found: may });
     expect(await rights('blind')).toMatchObject({
       state: 'fail',
-      found: expect.stringContaining('take: blind will be refused at get /own/a/') as string,
+      found: expect.stringContaining('take: blind lacks permission for get /own/a/') as string,
     });
     expect(await rights('root')).toMatchObject({
       state: 'fail',

@@ -115,7 +115,9 @@ describe('without a quorum', () => {
     const noLeader = {
       code: 'no-leader',
       exitCode: 4,
-      message: expect.stringMatching(/has no leader: .*sees no leader/) as unknown,
+      message: expect.stringMatching(
+        /has no leader: .*reports that the cluster has no leader/,
+      ) as unknown,
     };
     await expect(collect(backend.list(everyLock, forever).locks)).rejects.toMatchObject(noLeader);
     const release = backend.release(seen, { timeoutMs: 3_000 }, forever);

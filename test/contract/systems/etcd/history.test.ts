@@ -165,7 +165,7 @@ describe('a compaction during the read', () => {
     expect(rows).toHaveLength(1_200);
     expect(new Set(rows.map((row) => row.ref.name)).size).toBe(1_200);
     expect(listing.tally.holes).toEqual([
-      'the cluster compacted its history meanwhile: the rest was read at a later revision',
+      'etcd compacted its history during the listing, so the remaining keys were read at a later revision',
     ]);
   });
 });

@@ -270,7 +270,9 @@ describe('a fence floor', () => {
     const result = await release(await look(), { fenceFloor: floor });
     expect(result).toMatchObject({
       outcome: 'refused',
-      reason: expect.stringContaining('written by another client during the release') as unknown,
+      reason: expect.stringContaining(
+        'another client changed the minimum fencing token',
+      ) as unknown,
     });
     expect(await valueAt(raw, a.key)).toBe('a');
     expect(await valueAt(raw, floor)).toBe('7');
@@ -290,7 +292,11 @@ describe('a fence floor', () => {
     const seen = await look();
     for (const [value, lease, reason] of [
       ['{"price":3}', '0', 'is not a number'],
-      ['5', await grantLease(raw, 300), 'cannot be a fence floor: it is attached to a lease'],
+      [
+        '5',
+        await grantLease(raw, 300),
+        'cannot store the minimum fencing token: it is attached to a lease, so it would expire',
+      ],
     ] as const) {
       await setFloor(value, lease);
       expect(await release(seen, { fenceFloor: floor })).toMatchObject({

@@ -91,7 +91,8 @@ describe("the adapter's release", () => {
       const result = await backend.release(seen, { timeoutMs: 1500 }, forever);
       expect(result).toMatchObject({
         outcome: 'unknown',
-        reason: 'the reply was lost; the key is gone, but this release may not be the cause',
+        reason:
+          'the reply was lost; the key is gone, but it is unknown whether this release deleted it',
       });
       expect(relay.count('Txn')).toBe(1);
       expect(await valueAt(raw, key)).toBeUndefined();
@@ -121,7 +122,9 @@ describe("the adapter's release", () => {
     relay.proxy.arm({ what: 'request', action: 'release', nth: 1 });
     expect(await backend.release(seen, { timeoutMs: 1500 }, forever)).toMatchObject({
       outcome: 'unknown',
-      reason: expect.stringContaining('still exists, but the request may still arrive') as unknown,
+      reason: expect.stringContaining(
+        'still exists, but the release request may still reach the server',
+      ) as unknown,
     });
     expect(relay.count('Txn')).toBe(1);
     expect(await valueAt(raw, key)).toBe('a');

@@ -110,7 +110,7 @@ describe('access errors', () => {
   test('a denied read names the missing permission', async () => {
     expect(await failure(as('blind'))).toMatchObject({
       code: 'permission-denied',
-      message: expect.stringMatching(/"blind" may not run scan/i) as unknown,
+      message: expect.stringMatching(/"blind" cannot run scan/i) as unknown,
       hint: `needs +scan\npermissions for inspection: ${inspectorRights}`,
       exitCode: 4,
     });

@@ -250,7 +250,7 @@ describe('a key that holds other data', () => {
     await expect(look('sku:12', 'redisson')).rejects.toMatchObject({
       code: 'wrong-type',
       exitCode: 2,
-      message: expect.stringMatching(/"sku:12" holds a string.*WRONGTYPE/) as unknown,
+      message: expect.stringMatching(/"sku:12" is a string.*WRONGTYPE/) as unknown,
     });
   });
 

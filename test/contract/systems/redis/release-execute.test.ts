@@ -1,4 +1,4 @@
-/** Failures during a release: interruption, a lost reply, a missing audit log. */
+/** Failures during a release: interruption, a lost reply, a missing release log. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

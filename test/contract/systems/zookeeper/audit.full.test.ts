@@ -128,7 +128,7 @@ describe('a misconfigured server', () => {
     expect(await rights('stranger')).toMatchObject({
       state: 'fail',
       found: expect.stringContaining(
-        'release: stranger will be refused at delete in /locks/a (its ACL gives stranger r)',
+        'release: stranger lacks permission for delete in /locks/a (its ACL gives stranger r)',
       ) as string,
     });
     await raw.makePath('/open/b');

@@ -66,7 +66,7 @@ describe('readers and a writer, with four-letter words off and admin=off', () =>
   test('a note names two contenders that share a session', async () => {
     const notes = (await look()).notes.filter(({ code }) => code === 'same-session');
     expect(notes).toHaveLength(1);
-    expect(notes[0]?.text).toMatch(/33cc.*22bb.*one session/);
+    expect(notes[0]?.text).toMatch(/33cc.*22bb.*same session/);
     expect(notes[0]?.text).toContain(hex(second));
   });
 

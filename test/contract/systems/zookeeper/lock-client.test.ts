@@ -209,7 +209,7 @@ describe('the ZooKeeper queue', () => {
     await Promise.all([other.create(path, Buffer.from(name), 'persistent'), other.remove(path, 0)]);
     const end = await observer.end(lock, name);
     expect(end).toMatchObject({ cause: 'unknown' });
-    expect(end.witness).toContain('1 contenders came and went between two polls');
+    expect(end.witness).toContain("1 clients joined and left the lock's queue between two polls");
     await a.client.release(lock, grant);
   });
 });

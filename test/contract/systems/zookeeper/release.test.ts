@@ -201,7 +201,9 @@ describe('lost messages', () => {
     relay.next('delete', unique, () => Promise.resolve('reply-lost'));
     const result = await release(seen, 1_000);
     expect(result).toMatchObject({ outcome: 'unknown' });
-    expect(result.outcome === 'unknown' && result.reason).toContain('may not be the cause');
+    expect(result.outcome === 'unknown' && result.reason).toContain(
+      'unknown whether this release deleted it',
+    );
     expect(await owner.read(unique)).toBeUndefined();
     expect(relay.count('delete')).toBe(1);
   });
@@ -223,7 +225,7 @@ describe('lost messages', () => {
     relay.next('multi', '/solo-lock', () => Promise.resolve('reply-lost'));
     const result = await release(seen, 1_000);
     expect(result).toMatchObject({ outcome: 'refused' });
-    expect(result.outcome === 'refused' && result.reason).toContain('no delete was sent');
+    expect(result.outcome === 'refused' && result.reason).toContain('node was not deleted');
     expect(await owner.read('/solo-lock')).toMatchObject({ data: 'w1', version: 16 });
     expect([relay.count('setData'), relay.count('delete')]).toEqual([0, 0]);
   });
@@ -239,7 +241,7 @@ describe('refused releases', () => {
     await take('/locks/w/lock-0000000000', 'w1', app);
     const result = await release(await look('/locks/w'));
     expect(result).toMatchObject({ outcome: 'refused' });
-    expect(result.outcome === 'refused' && result.reason).toContain('may not write the node');
+    expect(result.outcome === 'refused' && result.reason).toContain('cannot write the node');
     expect([relay.count('setData'), relay.count('delete')]).toEqual([1, 0]);
     // The parent has an open ACL, so a plain versioned delete would have succeeded.
     await owner.remove('/locks/w/lock-0000000000', 0);

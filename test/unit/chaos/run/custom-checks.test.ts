@@ -83,7 +83,7 @@ describe('a custom invariant', () => {
   test('must hold before the run to establish a steady state', async () => {
     const wrong = customChecks('sql: { name: x, query: some, rows: 0 }');
     expect(await wrong.steadyState()).toEqual([
-      'no steady state: x: the query returned 2 rows, not 0',
+      'a check failed before any fault was injected: x: the query returned 2 rows, not 0',
     ]);
     expect(await customChecks('sql: { name: x, query: some, rows: 2 }').steadyState()).toEqual([]);
   });
@@ -104,7 +104,7 @@ describe('a custom invariant', () => {
   test.each([
     ['sql: { name: x, query: some }', 'rows'],
     ['sql: { name: x, query: some, rows: 1, value: 2 }', 'specify either rows'],
-    ['sql: { name: progress, query: some, rows: 1 }', '" is a built-in invariant'],
+    ['sql: { name: progress, query: some, rows: 1 }', 'is a built-in invariant'],
     ['http: { name: x, url: "ftp://h/" }', 'must be a URL'],
     ['comand: { name: x, run: [sh] }', 'unknown invariant'],
   ])('%s is rejected', (invariant, word) => {

@@ -119,7 +119,7 @@ describe('the plan file', () => {
       columns: [redis, { name: 'etcd', kind: 'etcd', protocol: 'etcd-single-key' }],
     });
     // The hash covers the whole plan, including the wording of steps and undos.
-    expect(plan.hash).toBe('0d9b60111e451cd2f8a652a9242afb9e844d115c18d6a6387c359ffbb2d12acd');
+    expect(plan.hash).toBe('9379937eb3347c0adac65a1c7a7fd9523ff5aea7a2fcce99a96f76150ebad95e');
   });
 
   test('reproduces the original plan and is rejected if edited', async () => {
@@ -142,7 +142,7 @@ describe('the plan file', () => {
       await expect(read(written.replace('close-order: o-42', 'close-order: o-43'))).rejects.toThrow(
         'does not match',
       );
-      await expect(read('{}')).rejects.toThrow('is not the plan of a run');
+      await expect(read('{}')).rejects.toThrow('is not a fencepost run plan');
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -150,17 +150,17 @@ describe('scenario validation', () => {
     {
       what: 'an operation of a paused worker',
       text: small.replace('- B: acquire', '- A: release'),
-      says: 's.yaml:12:5: A is affected by "pause" since step A-pause',
+      says: 's.yaml:12:5: worker A cannot act: the fault "pause" from step A-pause',
     },
     {
       what: 'a resume of a worker that is not paused',
       text: small.replace('- B: acquire', '- resume: B'),
-      says: 's.yaml:12:5: B is not paused',
+      says: 's.yaml:12:5: cannot resume worker B: it is not paused',
     },
     {
       what: 'go without a park',
       text: small.replace('- B: acquire', '- B: go'),
-      says: 's.yaml:12:5: B is not parked',
+      says: 's.yaml:12:5: worker B is not waiting at a `park` point',
     },
     {
       what: 'an end of a fault that no step began',
@@ -170,7 +170,7 @@ describe('scenario validation', () => {
     {
       what: 'a control that expects no violation',
       text: `${small}controls:\n  - mutate: resource-accepts-any\n    expect: { fence-strictly-grows: held }\n`,
-      says: 's.yaml:17:13: control "resource-accepts-any" removes a protection, so its `expect` must list an invariant as violated',
+      says: 's.yaml:17:13: the control run "resource-accepts-any" repeats the scenario without one protection, so its `expect` must list an invariant as violated',
     },
     {
       what: 'an expectation of an invariant that is not checked',

@@ -41,7 +41,7 @@ describe('a scenario on the column without a lock', () => {
     ['opposite-order', 'expects a worker to be blocked'],
     ['reply-lost', 'expects a worker to be blocked'],
     ['too-late-to-begin', 'it tests a long wait'],
-    ['retry-herd', 'this protocol never refuses an acquire'],
+    ['retry-herd', 'this fault requires a lock that can refuse an acquire'],
     ['wait-confirmed-elsewhere', 'no primary with replicas'],
     ['redis-py-paused-holder', 'does not support sql'],
   ])('is rejected if it requires a lock: %s', async (name, why) => {

@@ -187,7 +187,7 @@ describe('errors in a conventions file', () => {
     [`${head}"l:<x><y>" }`, '3:50: two placeholders are adjacent;', undefined],
     [
       `${head}"l:<key>" }`,
-      '3:50: the placeholder <key> is reserved for the whole key',
+      '3:50: the placeholder <key> is reserved: it always means the whole key',
       'rename the placeholder',
     ],
     [`${head}"l", tipe: x }`, '3:55: unknown key "tipe"', 'did you mean "type"?'],
@@ -200,7 +200,7 @@ describe('errors in a conventions file', () => {
     ],
     [
       `${head}"l:<x>", fence: "l:<x>" }`,
-      'this auxiliary key is the same as the lock key',
+      'this key pattern is the same as that of the lock key',
       'a different key',
     ],
     [
@@ -210,7 +210,7 @@ describe('errors in a conventions file', () => {
     ],
     [
       `${head}"l", wake: [{ message: m }] }`,
-      '"wake" entry requires exactly one of "publish" and "push"',
+      '"wake" entry (how a release notifies waiters) requires either "publish" or "push", but not both',
       'for each',
     ],
     [`${head}"l", wake: [{ push: p, message: m }] }`, 'unknown key "message"', 'known: push'],
@@ -230,7 +230,11 @@ describe('errors in a conventions file', () => {
       'a convention name may contain only lower-case',
       undefined,
     ],
-    ['  - { name: plain, system: etcd, type: key, key: l }', 'is a built-in', 'another name'],
+    [
+      '  - { name: plain, system: etcd, type: key, key: l }',
+      'is already used by a built-in',
+      'another name',
+    ],
     [
       '  - { name: z, system: zookeeper, type: node, key: l }',
       'is not an absolute znode path',

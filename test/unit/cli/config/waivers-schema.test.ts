@@ -33,7 +33,10 @@ describe('a waiver file', () => {
   });
 
   test.each([
-    [{ id: 'R04', expires: '2027-06-01' }, /w\.yaml:7:14: "2027-06-01" is 182 days from now/],
+    [
+      { id: 'R04', expires: '2027-06-01' },
+      /w\.yaml:7:14: the expiry date "2027-06-01" is 182 days from now/,
+    ],
     [{ id: 'R04', expires: '2027-02-30' }, /"2027-02-30" is not a date/],
     [{ id: 'R404' }, /w\.yaml:3:9: unknown check "R404"/],
     [{ id: 'R04', reason: '' }, /w\.yaml:5:13: "reason" must have at least 3 characters/],

@@ -74,7 +74,9 @@ describe('no-stale-write-accepted', () => {
     const history = handedOver().write('A', [900, 910], 1n, 'refused');
     expect(resultOf(history, 'no-stale-write-accepted')).toMatchObject({
       verdict: 'not-exercised',
-      note: expect.stringContaining('1 refusal as stale that no newer write explains') as string,
+      note: expect.stringContaining(
+        '1 refusal as stale, although no newer write was recorded',
+      ) as string,
     });
   });
 
@@ -333,7 +335,7 @@ describe('work after a known loss', () => {
     expect(resultOf(history, 'no-work-after-known-loss')).toMatchObject({
       verdict: 'not-exercised',
       note: expect.stringContaining(
-        'A (fence 1) outlived its lease by 300 ms: 105 ms without a lease, then 195 ms concurrently with B (fence 2)',
+        'A (fence 1) kept working for 300 ms after its lease expired: 105 ms without a lease, then 195 ms concurrently with B (fence 2)',
       ) as string,
     });
   });

@@ -18,7 +18,7 @@ describe('takeover', () => {
     expect(resultOf(takenOver(1020), 'takeover', leasePlus(500))).toMatchObject({
       verdict: 'held',
       exercised: 1,
-      note: "1 takeover, the longest 920 ms (905 ms to the lease's end, 15 ms to the grant, 15 ms more to the first effect)",
+      note: '1 takeover, the longest 920 ms (905 ms until the lease ended, 15 ms until the next grant, 15 ms more until the first write)',
     });
   });
 
@@ -42,7 +42,7 @@ describe('takeover', () => {
     expect(resultOf(unasked, 'takeover', leasePlus(500)).verdict).toBe('not-exercised');
     expect(resultOf(takenOver(1020), 'takeover')).toMatchObject({
       verdict: 'not-exercised',
-      note: expect.stringContaining('no bound given') as string,
+      note: expect.stringContaining('no time limit is set') as string,
     });
   });
 
@@ -69,7 +69,7 @@ describe('progress', () => {
     const history = after(2000).granted('B', [2100, 2110], 2n);
     expect(resultOf(history, 'progress', leasePlus(0))).toMatchObject({
       verdict: 'held',
-      note: "first success 110 ms after the last fault's end",
+      note: 'the first operation succeeded 110 ms after the last fault ended',
     });
   });
 

@@ -52,7 +52,7 @@ describe('policy onServiceDown', () => {
     const history = cutOff().write('A', [2000, 2010], 1n, 'accepted');
     const result = judged(history, 'onServiceDown', 'degrade');
     expect(result).toMatchObject({ verdict: 'held', exercised: 1 });
-    expect(result.note).toContain('degraded for 1000 ms');
+    expect(result.note).toContain('the workers continued for 1000 ms');
     expect(judged(cutOff(), 'onServiceDown', 'degrade').verdict).toBe('not-exercised');
   });
 });

@@ -33,7 +33,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
   test('reports how long X outlived its lease without starting work', () => {
     expect(of('no-work-after-known-loss')).toMatchObject({
       verdict: 'not-exercised',
-      note: 'no work was begun or committed outside a lease; X outlived its lease by 2000 ms: 50 ms without a lease, then 1950 ms concurrently with Y',
+      note: 'no work was begun or committed outside a lease; X kept working for 2000 ms after its lease expired: 50 ms without a lease, then 1950 ms concurrently with Y',
     });
   });
 
@@ -49,7 +49,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
 
   test('notes that events were numbered by time', () => {
     expect(parsed.notes).toEqual([
-      "events carry no seq: numbered by their time on the header's clock",
+      'the events have no "seq" field, so they were ordered by their time on the header\'s clock',
     ]);
   });
 });

@@ -49,7 +49,7 @@ describe('histories without a violation', () => {
     expect(results.filter(({ verdict }) => verdict === 'violated')).toEqual([]);
     const write = results.find(({ invariant }) => invariant === 'no-stale-write-accepted');
     expect(write?.verdict).toBe('not-exercised');
-    expect(write?.note).toContain('1 refusal as stale that no newer write explains');
+    expect(write?.note).toContain('1 refusal as stale, although no newer write was recorded');
   });
 
   test('a lost reply to a release that may have hit the next owner is inconclusive', () => {
@@ -57,7 +57,7 @@ describe('histories without a violation', () => {
     expect(results.filter(({ verdict }) => verdict === 'violated')).toEqual([]);
     expect(results.find(({ invariant }) => invariant === 'no-foreign-release')).toMatchObject({
       verdict: 'inconclusive',
-      note: "the record was not read after A's release while B (fence 2) held the lock",
+      note: "the lock was not read from the server after A's release while B (fence 2) held the lock",
     });
   });
 });

@@ -19,7 +19,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 const outcome = (lock: string, word = 'released') =>
   ({ kind: 'outcome', lock, clusterId: 'c1', outcome: word }) as const;
 
-describe('the audit log', () => {
+describe('the release log', () => {
   test('chains lines by hash and numbers them per day', async () => {
     const log = await AuditLog.open(file);
     const places = [

@@ -255,7 +255,7 @@ describe('informational guards', () => {
     ['stuck-work', 'ok', /reason given: it hangs/, { request: { reason: 'it hangs' } }],
     ['next-in-line', 'ok', /no known waiters/, { preview: { next: known('nobody') } }],
     ['next-in-line', 'unknown', /no queue here/, { preview: { next: unknown('no queue here') } }],
-    ['next-in-line', 'warn', /^pod-2 acquires it next/, { preview: { next: known(next) } }],
+    ['next-in-line', 'warn', /^pod-2 acquires the lock next/, { preview: { next: known(next) } }],
     ['next-in-line', 'ok', /--hold keeps the waiters blocked/, { request: { holdMs: 60_000 } }],
     ['owner-asked', 'warn', /the holder is not notified/, { request: { endSession: false } }],
     ['owner-asked', 'ok', /session has ended/, { request: { endSession: true } }],

@@ -24,7 +24,7 @@ describe('overrides', () => {
   test.each(['owner-connection', 'owner-connection=', '=why', 'owner-connection=  '])(
     '`%s` lacks its name or its reason',
     (text) => {
-      expect(() => parseOverrides([text])).toThrow('is not GUARD=REASON');
+      expect(() => parseOverrides([text])).toThrow('is not in the form GUARD=REASON');
     },
   );
 

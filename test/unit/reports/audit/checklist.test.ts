@@ -52,7 +52,7 @@ describe('a checklist', () => {
       '            unique index; lock: none',
       'OPEN 12  Tested?',
       '          missing: scenario x: no run; next: run it',
-      '1 answered · 1 failed · 1 unanswered',
+      '1 answered · 1 failed · 1 open',
     ]);
   });
 

@@ -90,7 +90,7 @@ describe('survivalTable', () => {
     const rows = survivalTable(report)?.rows.map(({ cells }) => cells.map(({ text }) => text));
     expect(rows).toEqual([
       ['survives', 'inconclusive'],
-      ['breaks, as expected', 'n/a'],
+      ['violated, as expected', 'n/a'],
     ]);
     expect(survivalTable(report)?.rows[1]?.cells[1]?.tone).toBe('warn');
     expect(notApplicableLines(report)).toEqual(['b on etcd: no replicas']);

@@ -182,7 +182,7 @@ function summarize(
   const remedies: string[] = [];
   if (denied.length > 0) {
     const subjects = [...new Set(denied.flatMap(({ needed: [, subject] }) => subject ?? []))];
-    reasons.push(`this account may not run ${commandNames(denied).join(', ')} on ${endpoint}`);
+    reasons.push(`this account cannot run ${commandNames(denied).join(', ')} on ${endpoint}`);
     remedies.push(
       `needs ${permissions(denied)}${subjects.length === 0 ? '' : ` and access to ${subjects.join(', ')}`}`,
     );

@@ -156,7 +156,7 @@ export function noFloor({ fenceKey }: RedisRelease): FloorPreview & { readonly c
     reason:
       fenceKey === undefined
         ? 'this convention has no fencing tokens, so a minimum fencing token cannot be set'
-        : `the release already increments the lock's counter, ${fenceKey}, atomically`,
+        : `the release already increments the lock's fencing counter, ${fenceKey}, atomically`,
     remedy: 'remove --fence-floor',
   };
 }
@@ -172,7 +172,9 @@ function rivalWarnings(
     const { publish, push } = rival.release(record, rival.decode(record));
     return publish.length + push.length === 0
       ? []
-      : [`if it is a ${rival.title} instead, add --convention ${id} to notify its waiters`];
+      : [
+          `if this lock is actually a ${rival.title}, add --convention ${id} so that its waiters are notified`,
+        ];
   });
 }
 

@@ -165,7 +165,7 @@ export async function roleProblem(
   const runId = facts.runId.kind === 'known' ? facts.runId.value : undefined;
   if (stored.runId !== undefined && runId !== undefined && stored.runId !== runId) {
     return refused(
-      'the server was restarted or replaced since the snapshot',
+      'the server was restarted or replaced after the lock was inspected',
       'run the command again',
     );
   }
@@ -274,7 +274,7 @@ async function afterError(
   if (!(error instanceof FencepostError)) throw error;
   if (context.ahead !== undefined && redirection(error) !== undefined) {
     return refused(
-      'the slot has moved to another node; nothing was deleted',
+      "the lock's hash slot has moved to another cluster node; nothing was deleted",
       'run the command again',
     );
   }
@@ -294,7 +294,7 @@ async function afterError(
         woken: unknown(
           'the lock was released, but the reply with the number of notified waiters was lost',
         ),
-        reply: `${error.message}; the lock's history has the forced release`,
+        reply: `${error.message}; the lock's history confirms the forced release`,
         fenceRaisedTo: undefined,
       };
     }
@@ -308,10 +308,10 @@ async function afterError(
 function lostReason(stored: StoredRecord, now: RedisRecord): string {
   const same = compare(stored, now);
   if (same === undefined) {
-    return 'the record still exists, but the request may still arrive: check again shortly';
+    return 'the record still exists, but the release request may still reach the server: check again shortly';
   }
   return same.outcome === 'already-gone'
-    ? 'the record is gone, but this release may not be the cause'
+    ? 'the record is gone, but it is unknown whether this release deleted it'
     : `the lock has a new grant (${describe(stored, now)}); this release may or may not have ended the old one`;
 }
 

@@ -73,7 +73,11 @@ export class Transaction {
       if (failure === undefined) return prepared.finish();
       throw new TargetError(
         `a command of the transaction failed: ${stringToText(failure.message)}`,
-        { code: 'server-error', definite: false },
+        {
+          code: 'server-error',
+          hint: 'other commands may have taken effect; check the lock with `fencepost show`',
+          definite: false,
+        },
       );
     }
     throw new TargetError(

@@ -40,9 +40,9 @@ for _, entry in ipairs(entries) do
   end
   local score = redis.pcall('ZSCORE', entry.times, entry.member)
   if refused(score) then return {'refused', score.err, 0} end
-  if not score then return {'changed', entry.member, 'is no longer there'} end
-  if tonumber(score) ~= entry.due then return {'changed', entry.member, 'has another time than before'} end
-  if entry.due > now then return {'changed', entry.member, 'has still time by the clock of the server'} end
+  if not score then return {'changed', entry.member, 'was already removed'} end
+  if tonumber(score) ~= entry.due then return {'changed', entry.member, 'has a new expiry time'} end
+  if entry.due > now then return {'changed', entry.member, 'has not expired on the server'} end
   if entry.place == 'head' then
     local at = heads[entry.list] or 0
     heads[entry.list] = at + 1
@@ -54,7 +54,7 @@ for _, entry in ipairs(entries) do
 end
 
 local function may(...)
-  -- From Redis 7. Before, the first refused command tells, and how much went before it.
+  -- Requires Redis 7. Older servers report a denial only when the command runs.
   return not redis.acl_check_cmd or redis.acl_check_cmd(...)
 end
 for _, entry in ipairs(entries) do
@@ -76,7 +76,7 @@ for _, entry in ipairs(entries) do
   end
   removed = removed + 1
 end
--- On a Cluster a slot on its way to another node answers no question about a key that is gone.
+-- A migrating Cluster slot rejects commands on a key that does not exist.
 local tell = redis.pcall('EXISTS', KEYS[1]) ~= 1
 if counter ~= '' and removed > 0 then
   local value = redis.pcall('INCRBY', KEYS[tonumber(counter)], removed)
@@ -90,7 +90,7 @@ end
 if channel == '' or not tell then return {'cleaned', removed, 0, ''} end
 local told = redis.pcall('PUBLISH', channel, message)
 if refused(told) then return {'cleaned', removed, -1, told.err} end
--- From Redis 7: a second kind of channel, on which a library listens where it can.
+-- Libraries subscribe to a sharded channel if the server has them (Redis 7).
 local more = redis.pcall('SPUBLISH', channel, message)
 return {'cleaned', removed, told + (type(more) == 'number' and more or 0), ''}
 `;

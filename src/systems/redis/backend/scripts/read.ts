@@ -34,7 +34,7 @@ local call, pcall = redis.call, redis.pcall
 local codes = {none = 0, string = 1, hash = 2, list = 3, set = 4, zset = 5, stream = 6}
 local out, n, hidden = {}, 0, 0
 local heads, bodies, strings = {}, {}, 0
--- Not every server that speaks Redis has it, and naming what is not there is an error.
+-- Some Redis-compatible servers lack it, and reading an undefined name is an error.
 local struct = rawget(_G, 'struct')
 local function sample(key, fields)
   local bytes = pcall('MEMORY', 'USAGE', key)
@@ -56,7 +56,7 @@ local function content(kind, key, members)
     if type(bytes) == 'number' and bytes > ${contentLimits.hashBytes} then return sample(key, fields) end
     return call('HGETALL', key)
   elseif kind == 'zset' or kind == 'set' then
-    -- Without members one of them is read all the same: it tells whether they are holders.
+    -- At least one member is always read, to determine whether the members are holders.
     local list, most = nil, members and ${contentLimits.members} or 1
     local total = call(kind == 'zset' and 'ZCARD' or 'SCARD', key)
     if kind == 'zset' then list = call('ZRANGE', key, 0, most - 1, 'WITHSCORES')
@@ -76,7 +76,7 @@ end
 local function add(key, members)
   local kind = pcall('TYPE', key)
   if kind.err then
-    -- On its way between two nodes of a cluster: named, for the reader to look where it is.
+    -- The key is migrating. Return its name, so that the caller can read it on the other node.
     if string.find(kind.err, 'non local', 1, true) then
       out[n + 1], out[n + 2], out[n + 3], out[n + 4] = key, 0, -2, 0
       n = n + 4

@@ -121,8 +121,8 @@ local function spell(items)
   return out
 end
 
--- What replaces the record is written over it: on a Cluster, a slot on its way to another node takes
--- no key that is not there, and answers no question about one.
+-- A replacement overwrites the record in place, because a migrating Cluster slot
+-- rejects commands on a key that does not exist.
 local before = asHash and redis.call('HKEYS', lock) or {}
 local taken = redis.pcall(unpack(take))
 if asHash and type(taken) == 'number' then taken = redis.pcall('HSET', lock, unpack(spell(fields))) end
@@ -149,7 +149,7 @@ if asHash then
   for _, field in ipairs(before) do if not stays[field] then try('HDEL', lock, field) end end
   try('PEXPIRE', lock, ttl)
 end
--- The longest time left of all holds that a hash counts; nil when that cannot be told.
+-- The longest remaining TTL of the holds in a hash, or nil if it is unknown.
 local function longestHold(hash, names)
   local before, after = string.match(names, '^(.*)%*(.*)$')
   local longest = 0
@@ -191,7 +191,7 @@ local function publish(channel, message, sharded)
   local count = try('PUBLISH', channel, message)
   if count then woken = woken + count; heard = true end
   if sharded then
-    -- From Redis 7: a second kind of channel, on which a library listens where it can.
+    -- Libraries subscribe to a sharded channel if the server has them (Redis 7).
     local more = redis.pcall('SPUBLISH', channel, message)
     if type(more) == 'number' then woken = woken + more end
   end

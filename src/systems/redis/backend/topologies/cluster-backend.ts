@@ -328,7 +328,7 @@ class NodeReader extends RecordReader {
 /** Adds a note if the lock has already migrated to another node. */
 function withMove(seen: LockDetail, node: string | undefined): LockDetail {
   if (node === undefined) return seen;
-  const text = `its slot is migrating to ${node}, and the lock has already moved`;
+  const text = `the lock's hash slot is migrating to ${node}, and the lock is already on that node`;
   return { ...seen, notes: [...seen.notes, { code: 'slot-moving', severity: 'info', text }] };
 }
 

@@ -67,7 +67,7 @@ export function previewRedlock(
       record: stringToText(`${condition?.record ?? seen.ref.name} on ${endpoint}`),
       condition: condition?.condition ?? '',
     })),
-    atomicity: `one atomic step on each of ${nodes} servers, side by side: no step covers them all, and it is released when ${majorityOf(nodes)} lack it`,
+    atomicity: `on each of the ${nodes} servers, but not across them; the lock is released once it is absent from ${majorityOf(nodes)}`,
     possible: plan.possible.can && refused !== undefined ? refused : plan.possible,
   };
 }
@@ -105,8 +105,8 @@ export function joinOutcomes(
   }
   const problem =
     lacking >= majority
-      ? 'some copies may remain'
-      : `${lacking} of ${nodes} servers are known to lack it, and it takes ${majority}`;
+      ? 'the lock key may remain on some servers'
+      : `the lock is confirmed absent on only ${lacking} of ${nodes} servers; a release requires ${majority}`;
   return { ...base, outcome: 'unknown', reason: `${problem}: ${reply}` };
 }
 
@@ -121,7 +121,7 @@ export function untouched(
   return {
     endpoint,
     result: refused(
-      'the owner has a copy here that the plan did not include',
+      'this server has a copy of the lock that was not in the release plan',
       'run the command again',
     ),
   };
@@ -157,7 +157,7 @@ function lacks({ result: { outcome }, sameOwner = false }: NodeOutcome): boolean
 function lineOf({ endpoint, result }: NodeOutcome): string {
   switch (result.outcome) {
     case 'lacks':
-      return `${endpoint}: had none`;
+      return `${endpoint}: did not have the lock`;
     case 'refused':
     case 'unknown':
       return `${endpoint}: ${result.outcome}, ${result.reason}`;

@@ -39,7 +39,7 @@ export function unprovenServers(servers: readonly AnsweringServer[]): string | u
   const silent = servers.filter(({ runId }) => runId === undefined);
   if (silent.length === 0 || servers.length < 2) return undefined;
   const names = silent.map(({ endpoint }) => endpoint).join(', ');
-  return `no run id from ${names}: two of the addresses may be one server that counts twice`;
+  return `${names} did not report a run ID, so fencepost cannot check that each address is a different server`;
 }
 
 /** Adds the warning of `unprovenServers` to a lock. */

@@ -160,7 +160,7 @@ export function copiesOf(
       record: recordOf(view),
       clockOffsetMs:
         clock === undefined || clock instanceof FencepostError
-          ? unknown(clock?.message ?? 'it was not queried')
+          ? unknown(clock?.message ?? 'the server was not queried')
           : clock,
     };
   });
@@ -253,7 +253,7 @@ export function heldRecords(views: readonly NodeView[]): readonly FenceRecord[] 
     owner: known(holder.owner),
     grantedAt: unknown('the record has no acquisition time'),
     ended: { how: 'holding' },
-    source: 'present record',
+    source: 'current record',
   }));
 }
 

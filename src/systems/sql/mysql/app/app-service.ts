@@ -118,7 +118,11 @@ async function withSession<T>(
     })
     .catch((cause: unknown) => {
       const message = `cannot connect to MySQL at ${displayEndpoint(endpoint)}: ${reasonOf(cause)}`;
-      throw new TargetError(message, { code: 'target-unreachable', cause });
+      throw new TargetError(message, {
+        code: 'target-unreachable',
+        hint: 'check the URL and the password, and that the server is running',
+        cause,
+      });
     });
   // The statement in flight reports the same error.
   connection.on('error', () => undefined);

@@ -127,7 +127,7 @@ function knownKeys(database: Database): ReadonlyMap<string, string> {
 function listingGap(instrumentGap: Gap, database: Database): Gap {
   const plugin = isMariaDb(database) ? "run INSTALL SONAME 'metadata_lock_info', or " : '';
   return {
-    reason: `GET_LOCK locks are unknown: ${instrumentGap.reason}`,
+    reason: `GET_LOCK locks cannot be listed: ${instrumentGap.reason}`,
     remedy: `${plugin}${instrumentGap.remedy}; \`fencepost show NAME\` works without it`,
   };
 }

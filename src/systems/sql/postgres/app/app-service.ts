@@ -125,6 +125,7 @@ async function withTargetErrors<T>(
     throw !state.connected
       ? new TargetError(`cannot connect to PostgreSQL at ${server}: ${reason}`, {
           code: 'target-unreachable',
+          hint: 'check the URL and the password, and that the server is running',
           cause,
         })
       : new TargetError(reason, { code: 'sql-failed', cause });

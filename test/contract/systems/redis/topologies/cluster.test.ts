@@ -203,7 +203,7 @@ describe('a cluster', () => {
     expect(await backend.release(seen, { timeoutMs: 5_000 }, forever)).toMatchObject({
       outcome: 'refused',
       reason: expect.stringMatching(
-        /replaced|has become a replica|the slot has moved to another node;/,
+        /replaced|has become a replica|the lock's hash slot has moved to another cluster node;/,
       ) as string,
     });
     expect(await raw.isThere(grant)).toBe(true);

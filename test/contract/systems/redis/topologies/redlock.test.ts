@@ -183,7 +183,7 @@ describe('one server under two names', () => {
     const blind = await openTarget(url('blind:pw@'));
     try {
       const missing = expect.stringMatching(
-        /^no run id from .*localhost.*may be one server/,
+        /^.*localhost.* did not report a run ID, so fencepost cannot check that each address is a different server/,
       ) as string;
       expect(await blind.probe(forever)).toMatchObject({
         clusterId: { kind: 'unknown', reason: missing, remedy: 'needs +info' },
@@ -220,7 +220,7 @@ describe('with servers down', () => {
     await lab.lab.kill('redis-3');
     expect(await backend.release(seen, how, forever)).toMatchObject({
       outcome: 'unknown',
-      reason: expect.stringContaining('2 of 5 servers are known to lack it') as string,
+      reason: expect.stringContaining('2 of 5 servers; a release requires 3') as string,
     });
     await expect(
       backend.inspect({ name: stringToText('last:lock') }, forever),

@@ -150,7 +150,7 @@ describe('when the primary is killed', () => {
     const result = await backend.release(seen, { timeoutMs: 5_000 }, forever);
     expect(result).toMatchObject({
       outcome: 'refused',
-      reason: 'the server was restarted or replaced since the snapshot',
+      reason: 'the server was restarted or replaced after the lock was inspected',
     });
     await backend.close();
   });

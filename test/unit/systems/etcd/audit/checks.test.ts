@@ -91,7 +91,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     'E10',
     'a lease that one member never had',
     etcdFacts({ members: [member(1), { ...member(2), leases: known([[], []]) }, member(3)] }),
-    '1 not on every member, 1f among them',
+    '1 missing on some members, such as 1f',
   ],
   ['E11', 'clear text', etcdFacts({ encrypted: false }), 'clear text'],
   [

@@ -82,7 +82,8 @@ describe('a replay', () => {
     one.apply([del(second, 10)]);
     expect(told(one)).toEqual(['a 5 unknown', 'b 8 deleted']);
     expect(one.result().past[0]?.ended).toMatchObject({
-      reason: 'the hold ended before revision 9, and that part of the history was compacted',
+      reason:
+        'this holder lost or released the lock before revision 9, and etcd has compacted that part of its history',
     });
   });
 

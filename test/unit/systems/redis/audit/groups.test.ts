@@ -160,7 +160,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
   ],
   [
     'K02',
-    'a replica among them',
+    'a replica',
     redlock([node(1), node(2, { info: { role: 'slave' } }), node(3)]),
     'is a replica',
   ],
@@ -218,6 +218,14 @@ describe('every group check', () => {
       found: expect.stringContaining(found) as string,
     });
     expect(judgement.evidence).not.toHaveLength(0);
+  });
+
+  test('K04 is unknown if a server reports no valid uptime', () => {
+    const unreported = node(2, {
+      info: { uptime_in_seconds: 'n/a' },
+      settings: { appendfsync: 'no' },
+    });
+    expect(judge('K04', redlock([node(1), unreported, node(3)])).state).toBe('unknown');
   });
 
   test('has a failing test case', () => {

@@ -49,7 +49,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
   ],
   [
     'Z03',
-    'a persistent contender',
+    'a persistent lock node',
     zooKeeperFacts({}, lockSample([{ ...lock('/locks/a', undefined) }])),
     'held by a persistent node',
   ],
@@ -81,7 +81,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     'Z06',
     'a request that took too long',
     withMember({ numbers: { max_latency: 7000 } }),
-    'a request took 7s',
+    'the slowest request since the member started, or since `srst`, took 7s',
   ],
   ['Z06', 'outstanding requests', withMember({ outstanding: known(40) }), '40 requests wait'],
   [

@@ -89,7 +89,7 @@ describe('Curator', () => {
       list: [
         {
           owner: '10.0.0.2',
-          note: `still waiting, but has already created the permit znode ${guid('2')}lease-0000000001`,
+          note: `this client is still waiting, although it has already created the permit znode ${guid('2')}lease-0000000001`,
         },
       ],
     });
@@ -140,7 +140,7 @@ describe('kazoo', () => {
     const decoded = kazooSemaphore.decode({ ...record('/k/sem', permits, { data: '2' }), gate });
     expect(decoded.mode).toBe('semaphore');
     expect(decoded.waiters).toMatchObject({ list: [{ owner: 'node-3' }] });
-    expect(decoded.notes[0]?.text).toBe('2 permits taken; the znode data sets the total to 2');
+    expect(decoded.notes[0]?.text).toBe('2 permits taken; the semaphore has 2 permits in total');
     expect(kazooSemaphore.gate?.semaphoreAt(gate.path)).toBe('/k/sem');
     expect(kazooSemaphore.needsData?.(record('/k/sem', permits))).toBe(true);
     expect(kazooSemaphore.matches(record('/k/sem', permits))).toBeUndefined();
