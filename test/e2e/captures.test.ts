@@ -36,7 +36,7 @@ describe('a capture', () => {
     expect(await readFile(before, 'utf8')).not.toContain('hunter2');
     const again = await fencepost(['ls', '--target', redis.target, '--save', before]);
     expect(again).toMatchObject({ code: 2, stdout: '' });
-    expect(again.stderr).toContain('" already exists');
+    expect(again.stderr).toContain(`"${before}" already exists`);
   });
 
   test('is read offline in each format, with its source and age', async () => {

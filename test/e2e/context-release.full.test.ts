@@ -260,8 +260,12 @@ describe('a release in production', () => {
   });
 
   test('does not apply the safeguards to other contexts', async () => {
-    const { stderr, code } = await release('lock:job', '--context', 'other');
-    expect(code).toBe(6);
-    expect(stderr).toContain('no such lock');
+    await redisDo(other, ['SET', 'lock:staging', token]);
+    const { stdout, code } = await release('lock:staging', '--context', 'other');
+    expect(code).toBe(5);
+    // Every context requires --expect without a terminal. Only production also requires a reason.
+    expect(stdout).toContain('REFUSED by same-grant.');
+    expect(stdout).toContain('Would delete lock:staging');
+    expect(stdout).not.toContain('PRODUCTION');
   });
 });

@@ -118,7 +118,7 @@ describe('a context', () => {
     for (const more of [[], ['-o', 'name'], ['nothing:*']]) {
       const { stdout, stderr, code } = await on('nowhere,fails', 'ls', ...more);
       expect([stdout, code]).toEqual(['', 4]);
-      expect(stderr).toMatch(/^no target could be read, so it is unknown /m);
+      expect(stderr).toMatch(/^no target could be read, so it is unknown whether any locks exist/m);
       expect(stderr).not.toContain('no locks found');
     }
     const twice = ['ls', '--save', capture, '--target', 'redis://127.0.0.1:1'];
@@ -219,7 +219,7 @@ describe('the context command', () => {
     const { stderr, code } = await context('add', 'mine', 'redis://me:hunter2@10.0.0.4');
     expect(code).toBe(2);
     expect(stderr).toContain(
-      '"redis://me:***@10.0.0.4" contains a password, which cannot be stored in the',
+      '"redis://me:***@10.0.0.4" contains a password, which cannot be stored in the config file',
     );
     expect(stderr).toContain('--password-env VARIABLE, --password-file FILE');
     expect(stderr).not.toContain('hunter2');

@@ -15,7 +15,7 @@ test.each([
   ['SIGKILL', 'write:1', 'before anything is done'],
   ['SIGKILL', 'write:7', 'while its workers start'],
   ['SIGKILL', 'step:3', 'with a worker stopped'],
-  ['SIGSTOP', 'write:11', "about to pause a worker's"],
+  ['SIGSTOP', 'write:11', 'about to pause a worker'],
   ['SIGSTOP', 'step:6', 'with two owners under way'],
 ] as const)('%s of a run at %s, %s, leaves nothing after heal', async (signal, moment, _) => {
   await expectHealed(server, 'paused-holder-resumes', moment, signal);

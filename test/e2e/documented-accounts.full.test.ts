@@ -45,7 +45,7 @@ describe('the accounts of docs/targets-and-accounts.md', () => {
     for (const name of ['lock:plain', 'order:1']) {
       const shown = await fencepost(['show', name, '--observe', '1s', ...target]);
       expect(shown.code).toBe(0);
-      expect(shown.stdout).not.toMatch(/may not|NOPERM|needs \+/);
+      expect(shown.stdout).not.toMatch(/lacks permission|not allowed|NOPERM|(?:needs|grant) \+/);
       expect((await fencepost(['history', name, ...target])).code).toBe(0);
     }
     expect(await refusals()).toEqual(['*0']);

@@ -115,15 +115,17 @@ describe('fencepost run in a CI job', () => {
   });
 
   test('rejects a filter without matches and a directory without scenarios', async () => {
-    const none = await run(scenarios, '--filter', 'split-*');
+    const out = join(folder, 'rejected');
+    const rejected = (...args: string[]) => fencepost(['run', ...args, '--lab', '--out', out], env);
+    const none = await rejected(scenarios, '--filter', 'split-*');
     expect([none.code, none.stdout]).toEqual([2, '']);
     expect(none.stderr).toContain('no scenario\'s name matches --filter "split-*"');
     expect(none.stderr).toContain('available scenarios: paused-holder-resumes');
     const empty = join(folder, 'empty');
     mkdirSync(empty);
-    const nothing = await run(empty);
+    const nothing = await rejected(empty);
     expect([nothing.code, nothing.stdout]).toEqual([2, '']);
     expect(nothing.stderr).toContain(`there is no scenario in the folder "${empty}"`);
-    expect(existsSync(join(folder, 'runs', 'none'))).toBe(false);
+    expect(existsSync(out)).toBe(false);
   });
 });

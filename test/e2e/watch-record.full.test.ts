@@ -103,6 +103,7 @@ describe('a recorder', () => {
       .split('\n')
       .map((line) => JSON.parse(line) as { at: string; kind: string });
     const seen = looks.find(({ kind }) => kind === 'seen');
+    expect(seen?.at).toBeTypeOf('string');
     expect(looks.find(({ kind }) => kind === 'fence-fell')?.at).toBe(seen?.at);
 
     const { stdout, stderr, code } = await fencepost(['history', lock, '--recording', file]);
@@ -131,8 +132,10 @@ describe('a recorder', () => {
         .shown()
         .split('\n')
         .find((one) => one.includes(`"kind":"${kind}"`) && one.includes('"owner":"F"'));
-      return line === undefined ? undefined : (JSON.parse(line) as { at: unknown }).at;
+      if (line === undefined) throw new Error(`no ${kind} event for owner F`);
+      return (JSON.parse(line) as { at: unknown }).at;
     };
+    expect(of('fence-fell')).toBeTypeOf('string');
     expect(of('fence-fell')).toBe(of('handed-over'));
     expect(scraped).toMatch(
       /^fencepost_fence_anomalies_total\{.*group="orders:\*",kind="fell"\} 1$/m,

@@ -93,7 +93,7 @@ describe('ls, show and history', () => {
       new RegExp(`1 +worker-b +${nodeOf(b)} +session +127\\.0\\.0\\.1:\\d+ +${nodeOf(a)}$`, 'm'),
     );
     expect(stdout).toContain(
-      'Next: the holder appears to be alive: wait for it or stop it, because a release would let two clients',
+      'Next: the holder appears to be alive: wait for it or stop it, because a release would let two clients work concurrently',
     );
   });
 
@@ -185,7 +185,7 @@ describe('release', () => {
       'ZooKeeper does not support --hold, because an ephemeral node cannot be transferred',
     ],
     [['--end-session'], 'without the session password'],
-    [['--fence-floor', '/floor'], 'on ZooKeeper, the minimum fencing token'],
+    [['--fence-floor', '/floor'], 'the minimum fencing token cannot be raised atomically'],
   ])('%j is refused and cannot be overridden', async (option, reason) => {
     const [a] = await queue();
     const all = [...overrides, '--override=session-may-hold-newer-grant=test', ...option];

@@ -96,7 +96,9 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         for (const name of names) {
           const shown = await run('inspector', 'show', name, '--observe', '1s');
           expect(shown.code, shown.stderr).toBe(0);
-          expect(shown.stdout).not.toMatch(/may not|NOPERM|needs \+|warning/);
+          expect(shown.stdout).not.toMatch(
+            /lacks permission|not allowed|NOPERM|(?:needs|grant) \+|warning/,
+          );
         }
         expect(await refusals()).toEqual([]);
         const planned = await run('inspector', 'release', 'order:1', '--observe', 'off');

@@ -22,6 +22,6 @@ test.each([
   const { checks } = JSON.parse(stdout) as { checks: { id: string; state: string }[] };
   expect(checks.find(({ id }) => id === 'E12')).toMatchObject({ state: 'pass' });
   expect(JSON.stringify(checks.filter(({ state }) => state === 'unknown'))).not.toMatch(
-    /role root|this account cannot read member status/,
+    /root role|this account cannot read member status/,
   );
 });

@@ -25,7 +25,7 @@ test('rejects a wait that would overflow a timer', () => {
   expect(parseWait(`${longestTimerMs}ms`)).toBe(longestTimerMs);
   for (const text of ['25d', `${longestTimerMs + 1}ms`, `${'9'.repeat(400)}d`]) {
     expect(() => parseWait(text)).toThrow(UsageError);
-    expect(() => parseWait(text)).toThrow(/too long/);
+    expect(() => parseWait(text)).toThrow(`duration "${text}" is too long`);
   }
   expect(() => parseSpan('lease + 25d')).toThrow('"25d" is too long');
 });

@@ -158,9 +158,11 @@ test('refuses to crash a primary that would lose data, or to disrupt one that Se
     await onDisk('yes');
     await sentinel.state('any');
     await expect(crashPrimary.begin(stage.context)).rejects.toThrow(
-      'a Sentinel may be monitoring ',
+      /a Sentinel may be monitoring .+: use a redis\+sentinel:\/\/ target/,
     );
-    await expect(pauseWrites.begin(stage.context)).rejects.toThrow("other clients' writes ");
+    await expect(pauseWrites.begin(stage.context)).rejects.toThrow(
+      "Sentinel would start a failover, and other clients' writes would be lost",
+    );
     expect(journal.pending.size).toBe(0);
     expect(await upOf(own())).toEqual([true, true, true]);
   } finally {

@@ -103,7 +103,7 @@ function describeCrash(lab: LabHandle, protocol: LockProtocol): void {
       expect(active.evidence).toHaveLength(2);
       expect(await observer.state(lock)).toMatchObject({ kind: 'held', owner: stage.actor.owner });
       expect([...(await active.end()), ...(await active.end())]).toEqual([]);
-      await expect(crash.begin(stage.context)).rejects.toThrow('exited before');
+      await expect(crash.begin(stage.context)).rejects.toThrow('exited before it could be killed');
     });
   });
 }

@@ -91,21 +91,21 @@ function notWatchedInVain(target: () => string, name: string, take: () => Promis
 
 /** Expected guard states for a healthy lock on every backend. */
 const everywhere = {
-  'right-cluster': 'hard ok', // G1
-  'writable-side': 'hard ok', // G2
-  'cluster-healthy': 'soft ok', // G3
-  'format-recognised': 'hard ok', // G4
-  'same-grant': 'hard ok', // G5
-  'no-renewal': 'soft unknown', // G8: not watched here
-  'stuck-work': 'info ok', // G10: a reason is given
-  'blast-radius': 'soft ok', // G11
-  'single-hold': 'soft ok', // G12
-  'owner-asked': 'info warn', // G15
-  'not-again': 'soft ok', // G16
-  'not-many': 'soft ok', // G16
-  'name-confirmed': 'hard ok', // G18
-  clock: 'info ok', // G19
-  'audit-record': 'hard ok', // G20
+  'right-cluster': 'hard ok',
+  'writable-side': 'hard ok',
+  'cluster-healthy': 'soft ok',
+  'format-recognised': 'hard ok',
+  'same-grant': 'hard ok',
+  'no-renewal': 'soft unknown', // not watched here
+  'stuck-work': 'info ok', // a reason is given
+  'blast-radius': 'soft ok',
+  'single-hold': 'soft ok',
+  'owner-asked': 'info warn',
+  'not-again': 'soft ok',
+  'not-many': 'soft ok',
+  'name-confirmed': 'hard ok',
+  clock: 'info ok',
+  'audit-record': 'hard ok',
 };
 
 type Row = readonly [
@@ -160,11 +160,11 @@ describe('on Redis', () => {
     expect(await guardsOf(lab.target, name, {})).toEqual({
       ...everywhere,
       'account-may-release': 'hard ok',
-      'owner-distinct': 'soft ok', // G6
-      'expires-soon': 'soft ok', // G7
-      'owner-connection': 'soft unknown', // G9: a random token names nobody
-      'next-in-line': 'info unknown', // G13: such a record keeps no waiters
-      fence: 'soft warn', // G14: it has none
+      'owner-distinct': 'soft ok',
+      'expires-soon': 'soft ok',
+      'owner-connection': 'soft unknown', // a random token identifies no client
+      'next-in-line': 'info unknown', // this convention stores no waiters
+      fence: 'soft warn', // the lock has no fencing token
     });
   });
 
@@ -206,11 +206,11 @@ describe('on etcd', () => {
     expect(await guardsOf(lab.target, name, {})).toEqual({
       ...everywhere,
       'account-may-release': 'hard ok',
-      'owner-distinct': 'soft ok', // G6
-      'expires-soon': 'soft ok', // G7
-      'owner-connection': 'soft unknown', // G9: etcd does not tell whose lease it is
-      'next-in-line': 'info ok', // G13
-      fence: 'soft warn', // G14: the revision grows by itself, and nobody is told
+      'owner-distinct': 'soft ok',
+      'expires-soon': 'soft ok',
+      'owner-connection': 'soft unknown', // etcd does not report a lease's client
+      'next-in-line': 'info ok',
+      fence: 'soft warn', // the revision increases, but the resource is not notified
     });
   });
 
@@ -269,11 +269,11 @@ describe('on ZooKeeper', () => {
     expect(await guardsOf(lab.target, name, {})).toEqual({
       ...everywhere,
       'account-may-release': 'hard ok',
-      'owner-distinct': 'soft ok', // G6
-      'expires-soon': 'soft ok', // G7: a session has no end of its own
-      'owner-connection': 'soft refused', // G9: its session is connected
-      'next-in-line': 'info ok', // G13
-      fence: 'soft warn', // G14: czxid grows by itself, and nobody is told
+      'owner-distinct': 'soft ok',
+      'expires-soon': 'soft ok', // a session has no fixed expiry
+      'owner-connection': 'soft refused', // its session is connected
+      'next-in-line': 'info ok',
+      fence: 'soft warn', // czxid increases, but the resource is not notified
     });
   });
 

@@ -141,7 +141,8 @@ describe('without a quorum', () => {
       });
       expect(relay.count('Txn')).toBe(1);
       await restartAll();
-      // Either outcome is valid. Once the quorum is restored, a read shows which occurred.
+      // Both values are legal. If this member was the leader, it logged the transaction, and the
+      // next election decides whether Raft commits or discards that entry.
       expect([undefined, 'a']).toContain(await valueAt(raw, held.key));
     } finally {
       await through.close();

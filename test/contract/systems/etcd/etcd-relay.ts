@@ -1,6 +1,8 @@
 /** An etcd relay that counts requests by method and can run an action while one is in flight. */
 import { startHttp2Relay } from '../../../../src/proxy/http2-relay.ts';
 import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
+import { Tap } from '../../../../src/proxy/tap.ts';
+import type { RequestGate, WireCodec } from '../../../../src/proxy/wire.ts';
 import { etcdWire } from '../../../../src/systems/etcd/protocols/client.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 
@@ -10,7 +12,7 @@ export interface CountingRelay {
   readonly url: string;
   /** Returns the number of calls to a gRPC method, such as `Txn`. */
   count(method: string): number;
-  /** Runs `act` while the next request of this method is delayed. */
+  /** Holds the next request of this method until `act` has finished. */
   before(method: string, act: () => Promise<unknown>): void;
   /** Like `before`, but for every request of this method until `stop`. */
   beforeEach(method: string, act: () => Promise<unknown>): void;
@@ -19,8 +21,18 @@ export interface CountingRelay {
   close(): Promise<void>;
 }
 
-/** How long an intercepted request is delayed. */
-const heldMs = 250;
+/** Treats each gRPC message as one request, whose text is the method name. */
+function methodCodec(path: string): WireCodec {
+  return {
+    serial: false,
+    fromClient: (bytes) => [{ bytes, request: { text: methodOf(path), effect: 'control' } }],
+    fromServer: (bytes) => [{ bytes, completed: [] }],
+  };
+}
+
+function methodOf(path = ''): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}
 
 export async function countingRelay(url: string): Promise<CountingRelay> {
   const target = parseTarget(url);
@@ -28,26 +40,26 @@ export async function countingRelay(url: string): Promise<CountingRelay> {
   const waiting: { readonly method: string; readonly act: () => Promise<unknown> }[] = [];
   const standing: typeof waiting = [];
   const failures: unknown[] = [];
-  const act = (what: () => Promise<unknown>): void => {
-    proxy.delay('to-server', heldMs);
-    what()
-      .catch((error: unknown) => failures.push(error))
-      .finally(() => {
-        proxy.delay('to-server', 0);
-      });
+  const gate: RequestGate = {
+    async admit({ text: method }) {
+      const at = waiting.findIndex((one) => one.method === method);
+      const once = at === -1 ? [] : waiting.splice(at, 1);
+      for (const { act } of [...once, ...standing.filter((one) => one.method === method)]) {
+        await act().catch((error: unknown) => failures.push(error));
+      }
+      return () => Promise.resolve(undefined);
+    },
+    undecodable: (reason) => failures.push(reason),
   };
   const proxy = await startHttp2Relay({
     name: 'test to etcd',
     upstream: target.endpoints[0],
     tls: undefined,
     originNs: 0n,
+    tap: (output, path) => new Tap(methodCodec(path), gate, output),
     requestAction(request) {
-      const method = request.path?.split('/').at(-1) ?? '';
+      const method = methodOf(request.path);
       counts.set(method, (counts.get(method) ?? 0) + 1);
-      const at = waiting.findIndex((one) => one.method === method);
-      const next = waiting.splice(at, at === -1 ? 0 : 1)[0];
-      if (next !== undefined) act(next.act);
-      for (const one of standing) if (one.method === method) act(one.act);
       return etcdWire.requestAction(request);
     },
   });
@@ -69,8 +81,7 @@ export async function countingRelay(url: string): Promise<CountingRelay> {
     },
     async close() {
       await proxy.close();
-      if (failures.length > 0)
-        throw new AggregateError(failures, 'what was done in between failed');
+      if (failures.length > 0) throw new AggregateError(failures, 'an action of the relay failed');
     },
   };
 }

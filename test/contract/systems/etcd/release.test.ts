@@ -250,7 +250,7 @@ describe('a fence floor', () => {
     await enter(raw, name, 'a', 300);
     const result = await release(await look(), { fenceFloor: floor });
     expect(result).toMatchObject({ outcome: 'released', fenceRaisedTo: undefined });
-    expect(result.reply).toContain(`floor ${floor} is 999999999999 already`);
+    expect(result.reply).toContain(`token in ${floor} is already 999999999999`);
     expect(await valueAt(raw, floor)).toBe('999999999999');
   });
 

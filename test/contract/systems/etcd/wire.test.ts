@@ -40,7 +40,13 @@ const kinds = ['swallowed', 'lost with its connection'] as const;
 /** Drops the reply to the next matching transaction after the server has executed it. */
 function lose(kind: (typeof kinds)[number], action: 'acquire' | 'release'): void {
   if (kind === 'swallowed') relay.proxy.arm({ what: 'reply', action, nth: 1 });
-  else relay.beforeEach('Txn', breakAfterReply);
+  else {
+    relay.beforeEach('Txn', () => {
+      // Not awaited: there is no reply until the relay forwards the request.
+      void breakAfterReply();
+      return Promise.resolve();
+    });
+  }
 }
 
 /** Breaks the connection after the server replies. */

@@ -5,6 +5,7 @@ import { FencepostError } from '../../../../src/domain/errors.ts';
 import { parseText } from '../../../../src/domain/text.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
 
@@ -44,7 +45,7 @@ describe('with one member of three down', () => {
 });
 
 describe('without a quorum', () => {
-  test('listing and release fail with exit code 4', async () => {
+  test('listing and release fail with exit code 4, and the lock survives', async () => {
     const seen = await backend.inspect({ name }, forever);
     if (seen === undefined) throw new Error(`${name} is not there`);
     const [, ...others] = lab.lab.servers;
@@ -57,5 +58,11 @@ describe('without a quorum', () => {
     const ran = await fencepost(['ls', '--target', lab.target]);
     expect([ran.code, ran.stdout]).toEqual([4, '']);
     expect(ran.stderr).toMatch(/did not answer within .*\n.*quorum/);
-  }, 60_000);
+    for (const one of others) await lab.lab.start(one.name);
+    const after = await until('the quorum is restored', async () => {
+      const listed = await fencepost(['ls', '--target', lab.target]);
+      return listed.code !== 4 && listed;
+    });
+    expect(after.stdout).toMatch(/^\/locks\/a .* w1 /m);
+  }, 120_000);
 });

@@ -125,7 +125,7 @@ describe('controls', () => {
   });
 
   test('must include at least one expected failure per cell', () => {
-    const prevented: ControlReport = { mutate: 'x', result: 'prevented', note: 'lock node' };
+    const prevented: ControlReport = { mutate: 'x', result: 'prevented', note: 'own node' };
     const main = execution(invariant('held'));
     expect(controlProblems(main, [red, prevented])).toEqual([]);
     expect(controlProblems(main, [prevented])).toHaveLength(1);

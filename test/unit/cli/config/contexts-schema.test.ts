@@ -39,7 +39,7 @@ test.each([
   ['  a: { target: "redis://h", chaos: yes-please }', /"chaos" cannot be "yes-please".*allowed/],
   [
     '  a: { target: "redis://h", ownerLinks: { l: "https://{host}/" } }',
-    /^c.yaml:3:\d+: .*host name/,
+    /^c.yaml:3:\d+: .*has a placeholder or an @ in its host name/,
   ],
   [
     '  a: { target: "redis://h" }\ncurrent: b',

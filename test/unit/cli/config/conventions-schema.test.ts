@@ -196,7 +196,7 @@ describe('errors in a conventions file', () => {
     [
       `${head}"l:<x>", fence: "f" }`,
       '"f" is missing <x>',
-      'the name must be unique to each lock: include every placeholder of the key pattern, or <',
+      'the name must be unique to each lock: include every placeholder of the key pattern, or <key>',
     ],
     [
       `${head}"l:<x>", fence: "l:<x>" }`,
@@ -211,10 +211,14 @@ describe('errors in a conventions file', () => {
     [
       `${head}"l", wake: [{ message: m }] }`,
       '"wake" entry (how a release notifies waiters) requires either "publish" or "push", but not both',
-      'for each',
+      'a separate "wake" entry for each action',
     ],
     [`${head}"l", wake: [{ push: p, message: m }] }`, 'unknown key "message"', 'known: push'],
-    [`${head}"l", owner: { pattern: "<hots>" } }`, '<hots> in the owner pattern', '<host>'],
+    [
+      `${head}"l", owner: { pattern: "<hots>" } }`,
+      'unknown placeholder <hots> in the owner pattern',
+      '<host>',
+    ],
     [
       '  - { name: a, system: redis, type: hash, key: l }',
       'requires owner.field, the hash field',

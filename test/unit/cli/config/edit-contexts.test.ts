@@ -116,7 +116,7 @@ test.each([
   [
     'new',
     { target: 'redis://h', ownerLinks: { l: 'https://{host}/' } },
-    /" has a placeholder or an @ in its host name/,
+    /the owner link "l" has a placeholder or an @ in its host name/,
   ],
 ])('rejects %s %j and leaves the file unchanged', async (name, entry, told) => {
   await written(teamFile);
@@ -135,6 +135,8 @@ test('--force replaces only the named context', async () => {
 });
 
 test('refuses to edit an invalid file', async () => {
-  await written('version: 1\ncontexts:\n  a: { target: "redis://h", typo: 1 }\n');
+  const invalid = 'version: 1\ncontexts:\n  a: { target: "redis://h", typo: 1 }\n';
+  await written(invalid);
   expect(await refusal(useContext(file, 'a'))).toMatch(/config.yaml:3:\d+: unknown key "typo"/);
+  expect(await readFile(file, 'utf8')).toBe(invalid);
 });

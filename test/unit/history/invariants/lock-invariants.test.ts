@@ -92,7 +92,19 @@ describe('fencing tokens', () => {
     });
   });
 
-  test('are compared as numbers beyond 2^53', () => {
+  test('hold when they increase by one beyond 2^53', () => {
+    // Both tokens round to the same double.
+    const history = start()
+      .granted('A', [0, 5], 9007199254740992n)
+      .release('A', [6, 7])
+      .granted('B', [8, 9], 9007199254740993n);
+    expect(resultOf(history, 'fence-strictly-grows')).toMatchObject({
+      verdict: 'held',
+      exercised: 1,
+    });
+  });
+
+  test('a decrease by one beyond 2^53 is a violation', () => {
     const history = start()
       .granted('A', [0, 5], 9007199254740993n)
       .release('A', [6, 7])

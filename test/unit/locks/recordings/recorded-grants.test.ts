@@ -21,7 +21,7 @@ function record(owner: string, token: bigint, ended: FenceRecord['ended']): Fenc
   return {
     fence: { kind: 'token', token, source: 'create-revision' },
     owner: known(stringToText(owner)),
-    grantedAt: unknown('etcd does not store timestamps for'),
+    grantedAt: unknown('etcd does not store timestamps for revisions'),
     ended,
     source: 'etcd revisions',
   };

@@ -138,7 +138,7 @@ describe('a lock file', () => {
   test('of a live process causes an error after the timeout', async () => {
     await writeFile(lockFile(), `${hostname()} ${process.ppid}`);
     const waiting = withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 100 });
-    await expect(waiting).rejects.toThrow('another process has locked ');
+    await expect(waiting).rejects.toThrow(/another process has locked .+\.lock/);
   });
 
   test('without an owner is taken over only when it is old', async () => {
@@ -146,7 +146,7 @@ describe('a lock file', () => {
     await writeFile(lockFile(), '');
     await expect(
       withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 100 }),
-    ).rejects.toThrow('has locked');
+    ).rejects.toThrow(/another process has locked .+\.lock/);
     await utimes(lockFile(), new Date(0), new Date(0));
     await withFileLock(lockFile(), () => Promise.resolve());
   });

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringToText } from '../../../../src/domain/text.ts';
+import { identify, isRunning } from '../../../../src/lab/kill.ts';
 import { floorNotice, notify, type FloorNotice } from '../../../../src/locks/release/notify.ts';
+import { until } from '../../../helpers/until.ts';
 import { guardInput } from './guard-input.ts';
 
 const about = { target: 'redis://10.0.0.4:6379', clusterId: '3f9c', reason: 'INC-4711' };
@@ -79,10 +81,20 @@ describe('the --notify command', () => {
     expect(missing).toHaveProperty('reason', expect.stringContaining('exit code 127'));
   });
 
-  test('fails if it times out', async () => {
-    const hangs = await notify('sleep 600 | cat', notice(), 50, never);
-    expect(hangs).toMatchObject({ told: false, reason: 'no answer within 50ms' });
-  });
+  test('fails if it times out, and its child process is killed', async () => {
+    const result = await notify('sleep 600 & echo $!; wait', notice(), 2_000, never);
+    const reason = result.told ? '' : result.reason;
+    expect(reason).toMatch(/^no answer within 2s: \d+$/);
+    const pid = Number(reason.split(': ')[1]);
+    await until(
+      'the child has exited',
+      async () => {
+        const child = await identify(pid);
+        return child === undefined || !(await isRunning(child));
+      },
+      10_000,
+    );
+  }, 20_000);
 
   test('times out even if a detached child keeps its output open', async () => {
     const told = await notify('setsid sleep 30 & wait', notice(), 50, never);

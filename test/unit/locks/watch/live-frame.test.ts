@@ -151,7 +151,7 @@ describe('a frame', () => {
   test('shows the loading state and help', () => {
     expect(frameOf(live, 1000, { total: undefined })[0]).toContain('loading…');
     expect(frameOf(live, 1000, { help: true }).join('\n')).toContain(
-      ', after a plan and a confirmation',
+      'release the selected lock, after a plan and a confirmation',
     );
   });
 });

@@ -176,7 +176,10 @@ describe('a cluster', () => {
     });
     const replica = node(3);
     await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
-    await until('the replica is a primary', async () => {
+    await until('the replica is a primary', async () =>
+      String(await replica.call('ROLE')).startsWith('master'),
+    );
+    await until('the cluster is healthy', async () => {
       const now = await backend.probe(forever);
       return (
         now.healthy.kind === 'known' && now.healthy.value.can && now.clusterId.kind === 'known'

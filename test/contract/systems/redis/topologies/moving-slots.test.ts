@@ -157,8 +157,10 @@ describe('a fenced lock in a migrating slot', () => {
     expect(seen).toMatchObject({ holders: { value: [{ owner: 'a' }] }, fence: { token: 7n } });
     expect(await backend.release(seen, how, forever)).toMatchObject({
       outcome: 'refused',
-      reason: expect.stringContaining(', and its keys are ') as string,
-      remedy: expect.stringContaining('after the migration; check its progress with ') as string,
+      reason: expect.stringContaining(
+        'is migrating this slot, and its keys are on two nodes',
+      ) as string,
+      remedy: expect.stringContaining('try again after the migration') as string,
     });
     expect(await ahead(move, 'exists', lock)).toBe(1);
     await move.send(fence, history);
@@ -180,7 +182,7 @@ test('a listing is reported as incomplete if a slot moves during it', async () =
     await move.send(name);
     await move.end();
   }
-  expect(listing.tally.holes).toEqual([expect.stringContaining('slots moved')]);
+  expect(listing.tally.holes).toEqual([expect.stringContaining('slots moved during the listing')]);
   await until('all nodes know of it, and a listing is whole again', async () => {
     const again = backend.list(query, forever);
     expect(await collect(again.locks)).toHaveLength(1);

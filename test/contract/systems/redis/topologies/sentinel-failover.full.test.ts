@@ -25,7 +25,9 @@ test('refuses to release or clean on the old primary after a failover', async ()
   });
   const refused = {
     outcome: 'refused',
-    reason: expect.stringMatching(/name \S+ as primary|is failing over this primary/) as string,
+    reason: expect.stringMatching(
+      /the sentinels now report \S+ as primary|is failing over this primary/,
+    ) as string,
     reply: 'nothing was sent',
   };
   expect(await backend.release(seen, { timeoutMs: 5_000 }, forever)).toMatchObject(refused);

@@ -98,7 +98,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     'E11',
     'nobody asked who they are',
     etcdFacts({ openToAll: known(true) }),
-    ' without authentication or client',
+    'TLS without authentication or client certificates',
   ],
   [
     'E12',

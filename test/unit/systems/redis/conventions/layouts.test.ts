@@ -261,6 +261,13 @@ function sibling(text: fc.Arbitrary<Text>): fc.Arbitrary<RedisSibling> {
   });
 }
 
+/** Returns every string in a value, without the escaping that JSON would add. */
+function stringsIn(value: unknown): string[] {
+  if (typeof value === 'string') return [value];
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.values(value).flatMap(stringsIn);
+}
+
 test('no convention throws on arbitrary records or returns control characters', () => {
   const text = fc.uint8Array({ maxLength: 40 }).map(bytesToText);
   const record = fc.record({
@@ -291,9 +298,7 @@ test('no convention throws on arbitrary records or returns control characters', 
     if (name !== undefined) convention.keyOf?.(name);
     convention.keysMatching?.(one.key);
     const release = convention.release(one, decoded, holder?.owner);
-    const said = JSON.stringify([decoded, release], (_, value: unknown) =>
-      typeof value === 'bigint' ? String(value) : value,
-    );
+    const said = stringsIn([decoded, release]).join('');
     // eslint-disable-next-line no-control-regex -- control bytes are what must not be there
     expect(said).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
   };

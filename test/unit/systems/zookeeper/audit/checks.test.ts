@@ -55,7 +55,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
   ],
   [
     'Z04',
-    'a requested session timeout of a minute',
+    'a session timeout of a minute',
     zooKeeperFacts({ sessions: known([{ id: stringToText('0x1'), timeoutMs: 60_000 }]) }),
     'sessions of 1m',
   ],
@@ -75,7 +75,7 @@ const failing: readonly (readonly [id: string, title: string, of: AuditFacts, fo
     'Z05',
     'a timeout that is stretched',
     withMember({ conf: { minSessionTimeout: '30000' } }),
-    ' becomes 30s',
+    'a requested session timeout of 20s becomes 30s',
   ],
   [
     'Z06',

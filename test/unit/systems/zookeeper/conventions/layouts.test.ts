@@ -125,7 +125,9 @@ describe('Curator', () => {
     );
     const notes =
       decoded.waiters.kind === 'exact' ? decoded.waiters.list.map((one) => one.note) : [];
-    expect(notes[0]).toContain('this reader may already hold ');
+    expect(notes[0]).toContain(
+      'this reader may already hold the lock, because its session holds the write lock',
+    );
     expect(notes[1]).toBeUndefined();
   });
 });
