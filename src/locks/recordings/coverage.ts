@@ -54,19 +54,18 @@ function watches(pattern: Text | undefined, lock: Text): boolean {
 function coveredBy(recorder: RecorderLines): readonly Covered[] {
   const { firstAt, lastAt, stopped, gaps, dropped } = recorder;
   const ends = stopped ? 'the recorder was stopped' : 'the recorder exited unexpectedly';
-  const recorderGaps = [
-    ...gaps.map(({ at, lostMs, reason }) => ({ toMs: Date.parse(at), lostMs, reason })),
-    // The times of the dropped lines are unknown, so earlier coverage is uncertain.
-    ...dropped.map(({ at, lines, reason }) => ({
-      ...{ toMs: Date.parse(at), lostMs: 0 },
-      reason: `${lines} lines could not be written: ${reason}`,
-    })),
-  ].sort((a, b) => a.toMs - b.toMs);
+  const recorderGaps = [...gaps, ...dropped]
+    .map(({ at, lostMs, reason }) => ({
+      startMs: Date.parse(at) - lostMs,
+      endMs: Date.parse(at),
+      reason,
+    }))
+    .sort((a, b) => a.startMs - b.startMs);
   const covered: Covered[] = [];
   let fromMs = Date.parse(firstAt);
-  for (const { toMs, lostMs, reason } of recorderGaps) {
-    covered.push({ fromMs, toMs: Math.max(fromMs, toMs - lostMs), reason });
-    fromMs = toMs;
+  for (const { startMs, endMs, reason } of recorderGaps) {
+    covered.push({ fromMs, toMs: Math.max(fromMs, startMs), reason });
+    fromMs = Math.max(fromMs, endMs);
   }
   covered.push({ fromMs, toMs: Math.max(fromMs, Date.parse(lastAt)), reason: ends });
   return covered;

@@ -15,6 +15,13 @@ import {
   type RecordingLine,
 } from './recording-format.ts';
 
+/** A period whose lines the recorder could not write. It ends at `at`. */
+interface DroppedPeriod {
+  readonly at: string;
+  readonly lostMs: number;
+  readonly reason: string;
+}
+
 /** One recorder's lines, in write order. */
 export interface RecorderLines {
   readonly recorder: string;
@@ -22,7 +29,7 @@ export interface RecorderLines {
   /** The lines for the requested locks. */
   readonly locks: readonly RecordedLockLine[];
   readonly gaps: readonly Extract<RecordingLine, { readonly kind: 'gap' }>[];
-  readonly dropped: readonly Extract<RecordingLine, { readonly kind: 'dropped' }>[];
+  readonly dropped: readonly DroppedPeriod[];
   /** The recorded period, in RFC 3339. Lines carried over from a rotated file are older. */
   readonly firstAt: string;
   readonly lastAt: string;
@@ -71,7 +78,8 @@ const made = 'create a recording with `fencepost watch --record FILE`';
 interface OpenRecorder {
   header: RecorderLines['header'] | undefined;
   readonly lines: RecordingLine[];
-  readonly seen: Set<number>;
+  /** The time of every line, by sequence number. */
+  readonly seen: Map<number, string>;
 }
 
 class RecordingReader {
@@ -109,13 +117,13 @@ class RecordingReader {
 
   finish(): Recording {
     const recorders: RecorderLines[] = [];
-    for (const [recorder, { header, lines }] of this.#recorders) {
+    for (const [recorder, { header, lines, seen }] of this.#recorders) {
       if (header === undefined) {
         // Every file repeats the header, so a missing one was removed manually.
         this.#damaged += lines.length;
         continue;
       }
-      recorders.push(toRecorder(recorder, header, lines));
+      recorders.push(toRecorder(recorder, header, lines, seen));
     }
     recorders.sort((a, b) => (a.firstAt < b.firstAt ? -1 : a.firstAt > b.firstAt ? 1 : 0));
     return { recorders, damaged: this.#damaged, cutOff: this.#cutOff };
@@ -130,10 +138,10 @@ class RecordingReader {
       return;
     }
     const found = this.#recorders.get(line.recorder);
-    const recorder = found ?? { header: undefined, lines: [], seen: new Set<number>() };
+    const recorder = found ?? { header: undefined, lines: [], seen: new Map<number, string>() };
     if (found === undefined) this.#recorders.set(line.recorder, recorder);
     if (recorder.seen.has(line.seq)) return;
-    recorder.seen.add(line.seq);
+    recorder.seen.set(line.seq, line.at);
     if (line.kind === 'recorder') recorder.header ??= line;
     else if (!isLockLine(line) || this.#wanted(line)) recorder.lines.push(line);
     else if (recorder.lines.at(-1)?.kind !== 'alive') recorder.lines.push(aliveOf(line));
@@ -174,6 +182,7 @@ function toRecorder(
   recorder: string,
   header: RecorderLines['header'],
   unsorted: readonly RecordingLine[],
+  seen: OpenRecorder['seen'],
 ): RecorderLines {
   const lines = [...unsorted].sort((a, b) => a.seq - b.seq);
   const times = lines.map(({ at }) => at);
@@ -182,11 +191,29 @@ function toRecorder(
     header,
     locks: lines.filter(isLockLine),
     gaps: lines.filter((line) => line.kind === 'gap'),
-    dropped: lines.filter((line) => line.kind === 'dropped'),
+    dropped: droppedPeriods(lines, seen),
     firstAt: header.at,
     lastAt: times.at(-1) ?? header.at,
     stopped: lines.at(-1)?.kind === 'stopped',
   };
+}
+
+/** A `dropped` line is written some time after the loss. Missing sequence numbers locate the loss. */
+function droppedPeriods(
+  lines: readonly RecordingLine[],
+  seen: OpenRecorder['seen'],
+): readonly DroppedPeriod[] {
+  const reports = lines.filter((line) => line.kind === 'dropped');
+  if (reports.length === 0) return [];
+  const written = [...seen].sort(([a], [b]) => a - b);
+  return written.flatMap(([seq, at], index) => {
+    const [previousSeq, previousAt] = written[index - 1] ?? [seq - 1, at];
+    const missing = seq - previousSeq - 1;
+    const report = missing > 0 ? reports.find((one) => one.seq >= seq) : undefined;
+    if (report === undefined) return [];
+    const lostMs = Date.parse(at) - Date.parse(previousAt);
+    return [{ at, lostMs, reason: `${missing} lines could not be written: ${report.reason}` }];
+  });
 }
 
 async function openFile(file: string): Promise<FileHandle | undefined> {

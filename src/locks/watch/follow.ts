@@ -93,6 +93,8 @@ class Pursuit {
   #whole = true;
   #lookedMs = 0;
   #listAtMs = 0;
+  /** An unexpected error from a background listing, which `next` throws. */
+  #failure: { readonly error: unknown } | undefined;
 
   constructor(backend: Backend, options: FollowOptions, signal: AbortSignal) {
     this.#backend = backend;
@@ -125,6 +127,7 @@ class Pursuit {
 
   async next(): Promise<Observation> {
     for (;;) {
+      if (this.#failure !== undefined) throw this.#failure.error;
       const now = performance.now();
       if (this.#whole || now >= this.#listAtMs) {
         const poll = await this.#list();
@@ -158,9 +161,14 @@ class Pursuit {
       ? await listing
       : await Promise.race([listing, later(this.#options.everyMs)]);
     if (first === undefined) {
-      void listing.then((listed) => {
-        this.#found(listed);
-      });
+      listing
+        .then((listed) => {
+          this.#found(listed);
+        })
+        .catch((error: unknown) => {
+          this.#failure = { error };
+          this.#wake.up();
+        });
       return undefined;
     }
     this.#planNext(first);

@@ -27,6 +27,7 @@ export interface LeaseTrack {
   readonly lowestBeforeRenewalMs: number | undefined;
   /** Times between the last renewals, newest last, at most four. */
   readonly everyMs: readonly number[];
+  /** Renewals seen since the first reading or the last failed poll. */
   readonly renewals: number;
   /** Each warning is reported once until the next renewal. */
   readonly saidMissed: boolean;
@@ -106,9 +107,9 @@ export function nextReading(
   };
 }
 
-/** Resets the renewal intervals after a failed poll. */
+/** Resets the renewal intervals after a failed poll. The next reading may span several renewals. */
 export function acrossGap(track: LeaseTrack): LeaseTrack {
-  return { ...track, everyMs: [], saidMissed: false };
+  return { ...track, everyMs: [], renewals: 0, saidMissed: false };
 }
 
 /** A holder needs the last third of its lease to detect failed renewals. */

@@ -114,11 +114,16 @@ function ignoreInterrupted(error: unknown): void {
   if (!(error instanceof Interrupted)) throw error;
 }
 
-function sameTarget(target: number, { options, io }: ViewPlace): TargetOptions {
+/** The options with which `show` and `release` read a target as the watch does. */
+export function sameTarget(
+  target: number,
+  { options, io }: Pick<ViewPlace, 'options' | 'io'>,
+): TargetOptions {
   return {
     ownName: true,
     ...(options.config === undefined ? {} : { config: options.config }),
     ...(options.conventions === undefined ? {} : { conventions: options.conventions }),
+    ...(options.pattern === undefined ? {} : { pattern: options.pattern }),
     ...(options.passwordFile === undefined ? {} : { passwordFile: options.passwordFile }),
     ...(options.askPassword === undefined ? {} : { askPassword: options.askPassword }),
     connectTimeout: options.connectTimeout,
