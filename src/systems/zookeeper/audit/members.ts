@@ -1,5 +1,5 @@
 /** Checks of ensemble size, leadership and write durability. */
-import { valueOf } from '../../../domain/known.ts';
+import { unknown, valueOf } from '../../../domain/known.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { limit } from '../../../audit/check.ts';
 import {
@@ -53,12 +53,24 @@ export const everyMemberServes: ZooKeeperCheck = {
         ? []
         : numbers({ ...server, members: [leader] }, 'synced_followers', String);
     const wantedFollowers = (valueOf(server.voters)?.length ?? 1) - 1;
-    return judgeTogether([...roles, ...synced], everyVoter(server), {
+    const lacksLeader =
+      leader === undefined && server.members.every(({ role }) => role.kind === 'known');
+    const missing = [...everyVoter(server), ...(lacksLeader ? [noLeader] : [])];
+    return judgeTogether([...roles, ...synced], missing, {
       fault: (reported) => faultOf(reported, wantedFollowers),
       sound: () => `one leader, ${wantedFollowers} followers in sync`,
       wanted: 'one leader, and every follower in sync',
     });
   },
+};
+
+/** Not a failure: a member serves as a follower only while it has a leader. */
+const noLeader: Reading = {
+  command: 'srvr',
+  answer: unknown(
+    'none of the queried members is the leader',
+    'list each voting member once in --target, and run the audit again',
+  ),
 };
 
 const modes = ['leader', 'follower', 'observer'];

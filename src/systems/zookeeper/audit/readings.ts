@@ -1,5 +1,5 @@
 /** Converts the members' replies to audit readings. */
-import { known, mapKnown, unknown, type Known } from '../../../domain/known.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { ZooKeeperFacts } from './facts.ts';
 import { reading, type Description, type Reading } from '../../../audit/readings.ts';
 
@@ -48,9 +48,11 @@ function lineOf<T>(
 export function everyVoter({ voters, members }: ZooKeeperFacts): readonly Reading[] {
   const command = '/zookeeper/config';
   if (voters.kind === 'unknown') return [{ command, answer: voters }];
-  if (members.length >= voters.value.length) return [];
+  const listed = members.filter(({ role }) => valueOf(role) !== 'observer').length;
+  if (listed >= voters.value.length) return [];
+  const note = listed < members.length ? ', not counting observers' : '';
   const answer = unknown(
-    `the target lists ${members.length} of ${voters.value.length} members`,
+    `the target lists ${listed} of ${voters.value.length} members${note}`,
     'list all members: --target zk://HOST1:2181,HOST2:2181,HOST3:2181',
   );
   return [{ command, answer }];

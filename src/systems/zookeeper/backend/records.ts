@@ -49,7 +49,7 @@ export interface ReadRecord {
 /**
  * Reads the parent and the data of every child, omitting concurrently deleted children.
  * @returns undefined if the parent does not exist
- * @throws {PermissionError} if listing the children is denied
+ * @throws {PermissionError} if listing the children or reading a child's metadata is denied
  */
 export async function readRecord(session: Session, path: string): Promise<ReadRecord | undefined> {
   try {
@@ -134,7 +134,8 @@ async function readChild(
   } catch (error) {
     if (isNodeError(error, zooKeeperCodes.noNode)) return 'gone';
     if (!isRefused(error)) throw error;
-    // No ACL guards the metadata.
+    // Since 3.8.4 and 3.9.2, `exists` also requires READ. The read must then fail: the child's
+    // session and czxid are unknown, and omitting it would make the next waiter the holder.
     const stat = await session.exists(path);
     return stat === undefined
       ? 'gone'

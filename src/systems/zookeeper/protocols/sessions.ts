@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberConnection } from '../client/member-connection.ts';
 import { readConnections } from '../client/members.ts';
-import type { Known } from '../../../domain/known.ts';
+import { valueOf, type Known } from '../../../domain/known.ts';
 import type { Target } from '../../../domain/target.ts';
-import { readSessionTable } from './session-table.ts';
+import { readSessionTable } from '../client/dump.ts';
 
 /** `alive`: it outlived the observed node. */
 export interface SessionEnd {
@@ -58,6 +58,8 @@ export class SessionTrack {
   readonly #followed = new Map<bigint, Track | FollowedSession>();
   /** When each session's node was found missing. Later polls cannot show how the session ended. */
   readonly #goneMs = new Map<bigint, number>();
+  /** The connection on which each session was first seen. */
+  readonly #firstConnection = new Map<bigint, MemberConnection>();
   #timer: NodeJS.Timeout | undefined;
   #polls: Promise<unknown> = Promise.resolve();
 
@@ -77,6 +79,7 @@ export class SessionTrack {
 
   forget(session: bigint): void {
     this.#followed.delete(session);
+    this.#firstConnection.delete(session);
     this.#goneMs.delete(session);
     if (this.#followed.size === 0) this.close();
   }
@@ -85,9 +88,10 @@ export class SessionTrack {
   async endOf(session: bigint): Promise<SessionEnd> {
     const goneMs = performance.now();
     this.#goneMs.set(session, goneMs);
-    if (await this.#isAlive(session)) {
+    const connected = await this.#fateIfConnected(session);
+    if (connected !== undefined) {
       this.#goneMs.delete(session);
-      return { fate: 'alive', seen: 'its session is connected' };
+      return connected;
     }
     const connections = await this.connections();
     const track = this.#followed.get(session);
@@ -115,23 +119,35 @@ export class SessionTrack {
 
   close(): void {
     this.#followed.clear();
+    this.#firstConnection.clear();
     this.#goneMs.clear();
     clearInterval(this.#timer);
     this.#timer = undefined;
   }
 
-  /** If a client reconnects while its session is being closed, the connection outlives the session. */
-  async #isAlive(session: bigint): Promise<boolean> {
-    if (!(await this.#isConnected(session))) return false;
+  /**
+   * A member closes a session's connection when the session ends. A connection opened during the
+   * close can outlive the session, so without the session table only the original one is evidence.
+   * @returns undefined if the session is disconnected or has ended
+   */
+  async #fateIfConnected(session: bigint): Promise<SessionEnd | undefined> {
+    if ((await this.#connectionOf(session)) === undefined) return undefined;
     await sleep(closeDelayMs);
-    if (!(await this.#isConnected(session))) return false;
+    const connection = await this.#connectionOf(session);
+    if (connection === undefined) return undefined;
+    const alive: SessionEnd = { fate: 'alive', seen: 'its session is connected' };
     const table = await readSessionTable(this.#target, this.#timeoutMs);
-    return table?.includes(session) ?? true;
+    if (table.kind !== 'unknown') return table.value.includes(session) ? alive : undefined;
+    const first = this.#firstConnection.get(session);
+    if (first?.member === connection.member && first.address === connection.address) return alive;
+    return {
+      fate: 'unknown',
+      seen: `its client has a new connection, but the sessions cannot be listed: ${table.reason}`,
+    };
   }
 
-  async #isConnected(session: bigint): Promise<boolean> {
-    const connections = await this.connections();
-    return connections.kind !== 'unknown' && connections.value.has(session);
+  async #connectionOf(session: bigint): Promise<MemberConnection | undefined> {
+    return valueOf(await this.connections())?.get(session);
   }
 
   #note(connections: Connections, complete: boolean, poll: Poll): void {
@@ -143,6 +159,7 @@ export class SessionTrack {
       if (!('session' in before)) {
         this.#followed.set(session, nextTrack(before, connection, poll));
       } else if (connection !== undefined) {
+        this.#firstConnection.set(session, connection);
         this.#followed.set(session, firstTrack(before, connections, connection, poll));
       }
     }
