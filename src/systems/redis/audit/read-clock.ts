@@ -46,15 +46,15 @@ export async function readClock(
 
 function summary(samples: readonly TimeSample[], windowMs: number): RedisClock {
   const byTrip = [...samples].sort((a, b) => a.roundTripMs - b.roundTripMs);
-  // Slow round trips are imprecise, so use only the faster half.
-  const quick = byTrip.slice(0, Math.ceil(byTrip.length / 2));
-  const drifts = quick.map(({ driftMs }) => driftMs);
+  // A sample is accurate to half its round trip. Without a step, all these intervals overlap.
+  const highestMs = Math.max(...samples.map((one) => one.driftMs - one.roundTripMs / 2));
+  const lowestMs = Math.min(...samples.map((one) => one.driftMs + one.roundTripMs / 2));
   return {
     samples: samples.length,
     windowMs: Math.round(windowMs),
     roundTripMs: byTrip.at(-1)?.roundTripMs ?? 0,
     offsetMs: Math.round(byTrip[0]?.offsetMs ?? 0),
-    stepMs: Math.round(Math.max(...drifts) - Math.min(...drifts)),
+    stepMs: Math.round(Math.max(0, highestMs - lowestMs)),
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { FaultNotApplied } from '../../../domain/errors.ts';
+import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { Evidence } from '../../../domain/lock/evidence.ts';
 import type { WorkerProxy } from '../../../proxy/proxy.ts';
 import type { ActiveFault, Fault, FaultContext, FaultPlace } from '../../../chaos/faults/fault.ts';
@@ -63,18 +64,20 @@ async function beginKill(context: FaultContext, kill: ConnectionKiller): Promise
     // The upstream may be a sentinel, which has no databases.
     const connection = connectionTo({ ...target, path: '' }, proxy.upstream);
     try {
-      const listed = await known(connection, open);
+      const listed = await countListed(connection, open);
       for (const address of open) await kill(connection, address);
-      let left = open;
-      const gone = async (): Promise<boolean> =>
-        (left = await known(connection, open)).length === 0 && !stillOpen(proxy, open);
+      let left = listed;
+      const gone = async (): Promise<boolean> => {
+        left = await countListed(connection, open);
+        return valueOf(left) === 0 && !stillOpen(proxy, open);
+      };
       const holds = await untilTrue(gone, goneWithinMs, signal);
       evidence.push({
         source: connection.name,
         atNs: nowNs(),
-        fact: `${listed.length} connections of worker ${worker.id} before, ${left.length} of them after`,
+        fact: describeCounts(worker.id, listed, left),
         proves: 'the server closed the connections',
-        holds: holds && listed.length > 0,
+        holds: holds && (valueOf(listed) ?? 0) > 0,
       });
     } finally {
       connection.close();
@@ -89,12 +92,20 @@ function stillOpen(proxy: WorkerProxy, addresses: readonly string[]): boolean {
   return proxy.upstreamAddresses().some((one) => addresses.includes(one));
 }
 
-/** Returns the `addresses` that appear in CLIENT LIST. */
-async function known(
+function describeCounts(worker: string, before: Known<number>, after: Known<number>): string {
+  if (before.kind === 'unknown') return before.reason;
+  const rest = after.kind === 'unknown' ? `then ${after.reason}` : `${after.value} of them after`;
+  return `${before.value} connections of worker ${worker} before, ${rest}`;
+}
+
+/** Counts the `addresses` that appear in CLIENT LIST. */
+async function countListed(
   connection: ServerConnection,
   addresses: readonly string[],
-): Promise<readonly string[]> {
+): Promise<Known<number>> {
   const reply = await connection.send('CLIENT', 'LIST');
-  const text = reply.outcome === 'ok' && typeof reply.value === 'string' ? reply.value : '';
-  return addresses.filter((address) => text.includes(` addr=${address} `));
+  if (reply.outcome !== 'ok') return unknown(`CLIENT LIST failed (${reply.code})`);
+  const { value } = reply;
+  if (typeof value !== 'string') return unknown('CLIENT LIST returned an unexpected reply');
+  return known(addresses.filter((address) => value.includes(` addr=${address} `)).length);
 }

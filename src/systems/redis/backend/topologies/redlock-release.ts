@@ -11,7 +11,7 @@ import type {
   ReleaseResult,
   Preflight,
 } from '../../../../domain/lock/release.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { parseText, stringToText } from '../../../../domain/text.ts';
 import { previewRelease } from '../release/preview.ts';
 import type { RedisConventions } from '../recognise.ts';
 import { readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
@@ -59,14 +59,15 @@ export function previewRedlock(
     grantOn(seen, first),
     endSession === undefined ? {} : { endSession },
   );
-  const [condition] = plan.deletes;
   const refused = how.hold === undefined ? undefined : noHold;
   return {
     ...plan,
-    deletes: grants.map(({ endpoint }) => ({
-      record: stringToText(`${condition?.record ?? seen.ref.name} on ${endpoint}`),
-      condition: condition?.condition ?? '',
-    })),
+    deletes: grants.flatMap((grant) =>
+      previewRelease(conventions, grantOn(seen, grant), {}).deletes.map((one) => ({
+        ...one,
+        record: parseText(`${one.record} on ${grant.endpoint}`),
+      })),
+    ),
     atomicity: `on each of the ${nodes} servers, but not across them; the lock is released once it is absent from ${majorityOf(nodes)}`,
     possible: plan.possible.can && refused !== undefined ? refused : plan.possible,
   };
