@@ -88,8 +88,11 @@ export async function removeMarker(
 async function forgetRelease(protocol: LockProtocol, target: Target): Promise<void> {
   try {
     const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
-    await observer.cleanUp(`${markerName}.`);
-    await observer.close();
+    try {
+      await observer.cleanUp(`${markerName}.`);
+    } finally {
+      await observer.close();
+    }
   } catch (error) {
     // A leftover record is harmless and must not fail the run.
     if (!(error instanceof FencepostError)) throw error;

@@ -23,7 +23,7 @@ export interface Shrunk {
   readonly scenario: string;
   readonly column: string;
   readonly seed: string;
-  /** The invariants that the original scenario violated. */
+  /** The originally violated invariants that the reduced scenario still violates. */
   readonly violated: readonly string[];
   readonly stepsBefore: number;
   readonly steps: number;
@@ -31,17 +31,22 @@ export interface Shrunk {
   readonly text: string;
 }
 
-/** @returns undefined if there was no unexpected violation */
+/**
+ * @param run runs one candidate scenario
+ * @returns undefined if there was no unexpected violation
+ */
 export async function shrinkFailing(
   report: RunReport,
   shrinking: Shrinking,
+  run: typeof runOnce = runOnce,
 ): Promise<Shrunk | undefined> {
   const { request, sources, context } = shrinking;
   const cell = report.cells.find((one) => violatedIn(one).length > 0);
   const source = sources.find(({ scenario }) => scenario.name === cell?.scenario);
   const column = request.columns.find(({ name }) => name === cell?.column);
   if (cell === undefined || source === undefined || column === undefined) return undefined;
-  const violated = violatedIn(cell);
+  const original = violatedIn(cell);
+  let violated = original;
   const seed = seedOfRound(request, cell.round);
   const file = join(source.scenario.worker?.folder ?? '.', `${cell.scenario}.yaml`);
   let tries = 0;
@@ -51,13 +56,16 @@ export async function shrinkFailing(
     const scenario = parsedOrNone(() => shrinking.parse(withSteps(source.text, kept), file));
     if (scenario === undefined) return false;
     const folder = join(context.folder, 'shrink', String(tries));
-    const again = await runOnce(
+    const again = await run(
       { ...shrinking, context: { ...context, folder } },
       scenario,
       column,
       seed,
     );
-    const failed = violated.some((one) => again.includes(one));
+    const reproduced = original.filter((one) => again.includes(one));
+    const failed = reproduced.length > 0;
+    // The last failing candidate is the result.
+    if (failed) violated = reproduced;
     shrinking.onTry(kept.length, failed);
     return failed;
   };

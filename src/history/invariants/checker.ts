@@ -1,3 +1,4 @@
+import { UsageError } from '../../domain/errors.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import type { InvariantSpec } from '../../domain/run/scenario.ts';
 import type { HistoryIndex } from '../model/history.ts';
@@ -30,4 +31,21 @@ export interface Checker {
    * @param spec the requested level and options
    */
   check(history: HistoryIndex, spec: InvariantSpec): readonly CheckResult[];
+}
+
+/**
+ * Reads a numeric option. Options from a history header have not been validated.
+ * @throws {UsageError} `bad-option`
+ */
+export function numberOption(spec: InvariantSpec, name: string, otherwise: number): number {
+  const value = spec.options[name] ?? otherwise;
+  if (typeof value === 'number' && value >= 0) return value;
+  throw new UsageError(
+    `${spec.name}: ${name} is ${String(value)}, and must be a number of 0 or more`,
+    {
+      code: 'bad-option',
+      hint: `e.g. ${spec.name}: { ${name}: ${otherwise} }`,
+      definite: true,
+    },
+  );
 }

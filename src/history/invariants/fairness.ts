@@ -3,9 +3,7 @@
  * joins the queue, so a grant overtakes a waiter only if it was requested more than `graceMs` later
  * and granted earlier.
  */
-import { UsageError } from '../../domain/errors.ts';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
-import type { Checker } from './checker.ts';
+import { numberOption, type Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { Grant, HistoryIndex, LockHistory, Operation } from '../model/history.ts';
 import { isBusy } from './false-busy.ts';
@@ -16,21 +14,11 @@ export const fairness: Checker = {
   title: 'no waiter is overtaken more often than the bound (option bound, default 0)',
   onRequest: true,
   check: (history, spec) => {
-    const bound = option(spec, 'bound', 0);
-    const graceNs = option(spec, 'graceMs', 100) * 1e6;
+    const bound = numberOption(spec, 'bound', 0);
+    const graceNs = numberOption(spec, 'graceMs', 100) * 1e6;
     return perLock(history, spec, (lock) => judge(history, lock, bound, graceNs));
   },
 };
-
-function option({ options }: InvariantSpec, name: string, otherwise: number): number {
-  const value = options[name] ?? otherwise;
-  if (typeof value === 'number' && value >= 0) return value;
-  throw new UsageError(`fairness: ${name} is ${String(value)}, and must be a number of 0 or more`, {
-    code: 'bad-option',
-    hint: `e.g. fairness: { ${name}: ${otherwise} }`,
-    definite: true,
-  });
-}
 
 function judge(history: HistoryIndex, lock: LockHistory, bound: number, graceNs: number): Findings {
   const waits = waitsOf(history, lock, graceNs);

@@ -6,7 +6,7 @@
  */
 import type { Action } from '../../domain/run/event.ts';
 import { isBusiness } from '../model/attempts.ts';
-import type { Checker } from './checker.ts';
+import { numberOption, type Checker } from './checker.ts';
 import { count, formatNs, perLock, type Findings } from './conclude.ts';
 import type { Grant, LockHistory, Operation } from '../model/history.ts';
 import { bothSeqs } from './witness.ts';
@@ -17,8 +17,10 @@ export const noStepPastDeadline: Checker = {
     'no step starts after the lease deadline, measured from the acquire or renew request, minus a margin',
   // Similar to no-work-after-known-loss, except when holders miscalculate their deadline.
   onRequest: true,
-  check: (history, spec) =>
-    perLock(history, spec, (lock) => judge(lock, Number(spec.options['marginMs'] ?? 0) * 1e6)),
+  check: (history, spec) => {
+    const marginNs = numberOption(spec, 'marginMs', 0) * 1e6;
+    return perLock(history, spec, (lock) => judge(lock, marginNs));
+  },
 };
 
 const extending: readonly Action[] = ['renew', 'confirm'];
