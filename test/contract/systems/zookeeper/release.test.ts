@@ -144,7 +144,7 @@ describe('a reusable name, without CREATE on the parent', () => {
     const result = await release(seen);
     expect(result).toMatchObject({ outcome: 'changed-hands' });
     expect(result.outcome === 'changed-hands' && result.now).toMatch(
-      /version raised to 1; its original data was restored/,
+      /version was raised to 1; its original data was restored/,
     );
     expect(await other.read(solo)).toMatchObject({ data: 'w2', version: 2 });
     expect(relay.count('delete')).toBe(0);
@@ -260,7 +260,7 @@ describe('refused releases', () => {
     const result = await release(await look('/locks/d'));
     expect(result).toMatchObject({ outcome: 'refused' });
     expect(result.outcome === 'refused' && result.reason).toMatch(
-      /may not delete below its parent; version raised to 16, nothing was deleted/,
+      /cannot delete below its parent; version raised to 16, nothing was deleted/,
     );
     await open.remove('/locks/d/lock-0000000000');
     await app.remove('/locks/d');
