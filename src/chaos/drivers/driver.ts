@@ -54,6 +54,6 @@ export interface Driver {
     kind: TargetKind,
     members: number,
     signal: AbortSignal,
-    journal: Pick<UndoJournal, 'will' | 'done'>,
+    journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
   ): Promise<Deployment>;
 }

@@ -97,7 +97,7 @@ class LiveServers implements DeploymentServers {
   readonly all: readonly Reached[];
   readonly shared = true;
   readonly #context: string;
-  readonly #journal: Pick<UndoJournal, 'will' | 'done'>;
+  readonly #journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>;
   readonly #signal: AbortSignal;
   /** Journal entry IDs of the stopped servers, by name. */
   readonly #down = new Map<string, number>();
@@ -105,7 +105,7 @@ class LiveServers implements DeploymentServers {
   constructor(
     all: readonly Reached[],
     { context }: LiveMeans,
-    journal: Pick<UndoJournal, 'will' | 'done'>,
+    journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
     signal: AbortSignal,
   ) {
     this.all = all;
@@ -160,6 +160,7 @@ class LiveServers implements DeploymentServers {
     const endsMs = Date.now() + settledWithinMs;
     const id = this.#journal.will(what, { type: 'await-command', endsMs, ...until });
     try {
+      await this.#journal.flush(id);
       await work();
     } finally {
       this.#journal.done(id);

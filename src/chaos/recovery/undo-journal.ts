@@ -6,7 +6,6 @@
 import {
   closeSync,
   fstatSync,
-  fsyncSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -14,6 +13,7 @@ import {
   rmSync,
   writeSync,
 } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { z } from 'zod';
@@ -142,7 +142,7 @@ export class UndoJournal {
     return journal;
   }
 
-  /** Records an action before it is taken. */
+  /** Records an action before it is taken. Await `flush` too, if its effect can outlast a reboot. */
   will(what: string, undo: Undo): number {
     const id = this.#next;
     this.#next += 1;
@@ -153,7 +153,21 @@ export class UndoJournal {
     return id;
   }
 
-  /** Marks an action as undone. */
+  /**
+   * Waits until the entry and all earlier ones are on disk, if it must survive a reboot. A busy
+   * disk can take seconds, and the proxies in this process must keep forwarding meanwhile.
+   */
+  async flush(id: number): Promise<void> {
+    if (!this.#durable.has(id)) return;
+    const handle = await open(this.file, 'r+');
+    try {
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
+  }
+
+  /** Marks an action as undone. If a power failure loses the mark, `heal` repeats the undo. */
   done(id: number): void {
     this.#write({ kind: 'done', id });
     this.#pending.delete(id);
@@ -167,15 +181,12 @@ export class UndoJournal {
   }
 
   #write(line: Line): void {
-    appendLine(this.file, line, line.kind === 'run' || this.#durable.has(line.id));
-    appendLine(this.#copy, withoutCommand(line), false);
+    appendLine(this.file, line);
+    appendLine(this.#copy, withoutCommand(line));
   }
 }
 
-/**
- * Only these entries need fsync, which blocks every proxy while the disk is busy. A plain write
- * already survives the death of this process.
- */
+/** Only these entries need fsync. A plain write already survives the death of this process. */
 function survivesReboot(undo: Undo): boolean {
   if (undo.type === 'remove-keys') return !undo.throwaway;
   return !['kill-group', 'kill-tagged', 'end-resource', 'ends-with-run'].includes(undo.type);
@@ -190,12 +201,11 @@ function withoutCommand(line: Line): Line {
   return { ...line, undo: { ...line.undo, command: '' } };
 }
 
-function appendLine(file: string, line: Line, durable: boolean): void {
+function appendLine(file: string, line: Line): void {
   makeFolder(dirname(file), 0o700);
   const descriptor = openSync(file, 'a+', 0o600);
   try {
     writeSync(descriptor, `${startOfLine(descriptor)}${JSON.stringify(line)}\n`);
-    if (durable) fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
   }
@@ -212,7 +222,7 @@ function startOfLine(descriptor: number): string {
 
 /** Marks an action as undone from outside the run that did it. */
 export function markDone(file: string, id: number): void {
-  appendLine(file, { kind: 'done', id }, true);
+  appendLine(file, { kind: 'done', id });
 }
 
 function journalsFolder(env: Environment): string {

@@ -15,12 +15,18 @@ export class Undoing {
   }
 
   /** Records an action in the journal before it runs, and marks it done after the undo. */
-  announce(what: string, entry: Undo, undo: () => Promise<void>): void {
+  announce(what: string, entry: Undo, undo: () => Promise<void>): number {
     const id = this.#journal.will(what, entry);
     this.push(what, async () => {
       await undo();
       this.#journal.done(id);
     });
+    return id;
+  }
+
+  /** Like `announce`, for a change to a server, which can outlast a reboot of this machine. */
+  async announceDurably(what: string, entry: Undo, undo: () => Promise<void>): Promise<void> {
+    await this.#journal.flush(this.announce(what, entry, undo));
   }
 
   /** Undoes what `work` sets up as soon as it ends. `run` reports any failure to do so. */

@@ -258,7 +258,7 @@ async function openObserver(
   const clientName = 'fencepost-observer';
   const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
   undoing.push('observer', () => observer.close());
-  undoing.announce(
+  await undoing.announceDurably(
     `keys under ${prefix} on ${displayTarget(target)}`,
     {
       type: 'remove-keys',
@@ -328,7 +328,7 @@ async function openResource(request: ExecutionRequest, undoing: Undoing): Promis
     const url = withoutPassword(resourceUrl);
     for (const name of stockApart === true ? [run, stockRun(run)] : [run]) {
       const what = `schema fencepost_${name} on ${redactUrl(resourceUrl)}`;
-      undoing.announce(what, { type: 'drop-schema', url, run: name }, stop);
+      await undoing.announceDurably(what, { type: 'drop-schema', url, run: name }, stop);
     }
   }
   const reader = openProcessReader();

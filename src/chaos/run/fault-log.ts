@@ -81,8 +81,9 @@ export class FaultLog {
       nowNs: () => recorder.nowNs(),
       record: (event) => void recorder.record(event),
       willDo: (what, undo) => {
-        journalIds.push(journal.will(what, undo));
-        return Promise.resolve();
+        const journalId = journal.will(what, undo);
+        journalIds.push(journalId);
+        return journal.flush(journalId);
       },
       signal: beginning.signal,
     }).finally(() => {

@@ -37,7 +37,7 @@ export async function markTarget(
   systems: ChaosSystems,
   target: Target,
   runId: string,
-  journal: Pick<UndoJournal, 'will' | 'done'>,
+  journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
 ): Promise<RunMarker> {
   const protocol = await systems.openProtocol('unfenced', target.kind);
   let client: LockClient;
@@ -54,6 +54,7 @@ export async function markTarget(
   const what = `the marker of the run on ${displayTarget(target)}`;
   const url = urlWithoutPassword(target);
   const entry = journal.will(what, { type: 'release-marker', target: url, owner });
+  await journal.flush(entry);
   const done = (): void => {
     journal.done(entry);
   };

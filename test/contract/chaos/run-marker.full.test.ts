@@ -12,7 +12,7 @@ import { useLab } from '../../helpers/servers.ts';
 import { parseTarget, openProtocol } from '../../../src/systems/registry.ts';
 import { catalog } from '../../helpers/chaos.ts';
 
-const journal = { will: () => 1, done: () => undefined };
+const journal = { will: () => 1, flush: () => Promise.resolve(), done: () => undefined };
 
 /** Leaves a marker behind, as a killed run would. */
 async function left(target: Target, owner: OwnerToken): Promise<void> {

@@ -70,7 +70,7 @@ export class Container {
   }
 
   /** Journals the `stop` command. Call it before the container starts. */
-  announce(variables: Variables): void {
+  async announce(variables: Variables): Promise<void> {
     this.#variables = variables;
     const { journal, redact } = this.#context;
     const stop = this.#command('stop');
@@ -81,6 +81,7 @@ export class Container {
       type: 'stop-container',
       stop: { ...stop, env },
     });
+    await journal.flush(this.#journalEntry);
   }
 
   /** @returns a function that reads the evidence at the end of the pause */

@@ -53,11 +53,9 @@ export class Instance {
     }
     const free = await listenOnLoopback(createServer());
     await free.close();
-    return new Instance(
-      context,
-      { name, gate, proxies, container },
-      { ...variables, port: String(free.endpoint.port) },
-    );
+    const programVariables = { ...variables, port: String(free.endpoint.port) };
+    await container?.announce(programVariables);
+    return new Instance(context, { name, gate, proxies, container }, programVariables);
   }
 
   private constructor(

@@ -51,7 +51,6 @@ export class Program {
     const { file, env, runId } = context;
     this.#context = context;
     this.container = container;
-    container?.announce(variables);
     this.#tag = `${runId}/${randomUUID()}`;
     const [executable, ...args] = expandCommand(command, variables);
     this.#child = spawn(executable, args, {

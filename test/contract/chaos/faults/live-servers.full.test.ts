@@ -48,6 +48,7 @@ function openJournal() {
       pending.set((next += 1), undo);
       return next;
     },
+    flush: () => Promise.resolve(),
     done: (id: number) => void pending.delete(id),
   };
 }

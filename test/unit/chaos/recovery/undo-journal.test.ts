@@ -1,10 +1,12 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { heal, requireCleanJournals } from '../../../../src/chaos/recovery/heal.ts';
 import { markDone, readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
 import { catalog } from '../../../helpers/chaos.ts';
+import { until } from '../../../helpers/until.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -32,6 +34,33 @@ describe('the undo journal', () => {
       expect(pendingIn(journal.file)).toEqual([]);
     },
   );
+
+  test('a slow disk delays only the change that must survive a reboot', async () => {
+    const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);
+    const handle = await open(journal.file);
+    await handle.close();
+    let finishSync = (): void => undefined;
+    const sync = vi
+      .spyOn(Object.getPrototypeOf(handle) as FileHandle, 'sync')
+      .mockReturnValue(new Promise((resolve) => (finishSync = resolve)));
+    onTestFinished(() => {
+      sync.mockRestore();
+    });
+    const flushed = vi.fn();
+    const schema = journal.will('a schema', {
+      type: 'drop-schema',
+      url: 'postgres://h/db',
+      run: 'r',
+    });
+    const flushing = journal.flush(schema).then(flushed);
+    await until('the sync starts', () => sync.mock.calls.length === 1);
+    await journal.flush(journal.will('a cut', { type: 'ends-with-run' }));
+    expect(pendingIn(journal.file)).toEqual(['a cut', 'a schema']);
+    expect(flushed).not.toHaveBeenCalled();
+    finishSync();
+    await flushing;
+    expect(sync).toHaveBeenCalledOnce();
+  });
 
   test('closes cleanly once only ends-with-run entries remain', async () => {
     const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder);

@@ -14,6 +14,7 @@ test('releasing the marker closes the observer even if the cleanup fails', async
   } as unknown as ChaosSystems;
   const marker = await markTarget(systems, parseTarget('redis://unused.invalid'), 'run', {
     will: vi.fn(),
+    flush: vi.fn(),
     done: vi.fn(),
   });
   await marker.release();
