@@ -23,6 +23,7 @@ import {
   type WorkerMessage,
 } from '../../chaos/workers/worker-protocol.ts';
 import { withDrawnFence } from '../../chaos/workers/drawn-fence.ts';
+import { openFirstConnection } from '../../chaos/workers/first-connection.ts';
 import { workerMutationOf } from '../../chaos/workers/worker-mutations.ts';
 import { setWallClock } from '../../chaos/workers/worker-clock.ts';
 import { ConnectionQueue } from '../../chaos/workers/worker-queue.ts';
@@ -46,7 +47,7 @@ function leave(reason: string, code: number): void {
 async function start(init: InitMessage): Promise<void> {
   const target = parseTarget(init.service);
   const protocol = await openProtocol(init.protocol, target.kind);
-  const client = await protocol.connect({
+  const client = await openFirstConnection(protocol, {
     target,
     requestTimeoutMs: init.requestTimeoutMs,
     clientName: init.clientName,
