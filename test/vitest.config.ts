@@ -36,7 +36,7 @@ const projects: readonly ProjectOptions[] = [
   { name: 'race', include: [race] },
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
   // Many of these tests wait for leases to expire, so three workers would leave two cores idle at times.
-  { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000, maxWorkers: 5 },
+  { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000, maxWorkers: 4 },
   { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 1 },
   { name: 'soak', include: [soak], testTimeout: 1_800_000, maxWorkers: 1 },
 ];

@@ -48,13 +48,16 @@ function triedWords({ locks, denied, harm }: ApplicationRights): string {
   return `locks tested: ${locks}, operations denied: ${denied.length}, ${harm.length === 0 ? 'no destructive permissions' : harm.join(', ')}`;
 }
 
-/** `take: app may; renew: app may; release: app will be refused at DEL a:lock (…)`. */
+/** `take: app is allowed; renew: app is allowed; release: app lacks permission for DEL a:lock (…)`. */
 function rightsWords({ user, locks, denied, harm }: ApplicationRights): string {
   const tried = (locks === 0 ? [] : steps).map((step) => {
     const refused = denied.find((one) => one.step === step);
     return refused === undefined
-      ? `${step}: ${user} may`
+      ? `${step}: ${user} is allowed`
       : `${step}: ${user} lacks permission for ${refused.command} (${refused.why})`;
   });
-  return [...tried, ...(harm.length === 0 ? [] : [`harm: ${harm.join(', ')}`])].join('; ');
+  return [
+    ...tried,
+    ...(harm.length === 0 ? [] : [`destructive permissions: ${harm.join(', ')}`]),
+  ].join('; ');
 }

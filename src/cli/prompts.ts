@@ -93,7 +93,7 @@ async function ask(
   stands: () => void = () => undefined,
 ): Promise<string> {
   if (!io.inIsTerminal) {
-    throw new UsageError('cannot prompt without a terminal', {
+    throw new UsageError('cannot prompt for input without a terminal', {
       code: 'no-terminal',
       hint: 'pass the value as an option; see `--help`',
       definite: true,

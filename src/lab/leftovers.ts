@@ -46,8 +46,8 @@ export async function tidyLabs(env: Environment): Promise<readonly string[]> {
   const abandoned = await removeAbandonedLabs(env);
   const folders = await removeLeftovers(env);
   return [
-    ...abandoned.map(({ id }) => `removed lab ${id}, whose run has ended`),
-    ...folders.map((folder) => `removed ${folder}, whose run has ended`),
+    ...abandoned.map(({ id }) => `removed lab ${id}, left over from an earlier run`),
+    ...folders.map((folder) => `removed ${folder}, left over from an earlier run`),
   ];
 }
 

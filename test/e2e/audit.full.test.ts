@@ -36,7 +36,7 @@ describe('fencepost audit', () => {
 
   test('exits 3 if a command is denied, unless --allow-unknown covers the check', async () => {
     const refused = await audit(asReader(), '--check', 'R04');
-    expect(refused.stdout).toMatch(/^UNKN .*needs \+config\|get$/m);
+    expect(refused.stdout).toMatch(/^UNKN .*grant \+config\|get$/m);
     expect(refused.code).toBe(3);
     const allowed = await audit(asReader(), '--check', 'R04', '--allow-unknown', 'r04');
     expect(allowed.stdout).toMatch(/^UNKN .*\(allowed\)$/m);
@@ -63,17 +63,17 @@ describe('fencepost audit', () => {
     await redisDo(redis, ['PEXPIRE', 'app:job', '600000']);
     const asked = await audit(redis.target, '--as', 'app', '--check', 'R23');
     expect(asked.stdout).toMatch(
-      /^FAIL .*R23.*take: app may; renew: app may; release: app lacks permission for /m,
+      /^FAIL .*R23.*take: app is allowed; renew: app is allowed; release: app lacks permission for /m,
     );
     expect(asked.stdout).toContain('redisson_unlock_latch:{app:job}');
     const unable = await audit(asReader(), '--as', 'app', '--check', 'R23');
-    expect(unable.stdout).toMatch(/^UNKN .*ACL DRYRUN app was refused.*needs \+acl\|dryrun/m);
+    expect(unable.stdout).toMatch(/^UNKN .*ACL DRYRUN app was refused.*grant \+acl\|dryrun/m);
     await redisDo(redis, ['ACL', 'SETUSER', 'app', '~redisson_unlock_latch:{app:*']);
     const able = await audit(redis.target, '--as', 'app', '--check', 'R23');
     expect(able.stdout).toMatch(/^pass .*R23/m);
     await redisDo(redis, ['DEL', 'app:job']);
     const { stdout, code } = await audit(`redis://app:pw@127.0.0.1:${redisPort(redis)}`);
-    expect(stdout).toMatch(/^UNKN .* R06 .*INFO was refused.*needs \+info/m);
+    expect(stdout).toMatch(/^UNKN .* R06 .*INFO was refused.*grant \+info/m);
     expect(stdout).toMatch(
       /^UNKN .* R10 .*CONFIG GET min-replicas-to-write was refused.*\+config\|get/m,
     );

@@ -181,9 +181,9 @@ describe('context test', () => {
     await raw.call('ACL', 'SETUSER', 'bare', 'on', '>look', '~*', '+@read', '+info', '+ping');
     const { stdout } = await run('context', 'test', '--config', bare);
     expect(stdout).toContain(
-      'release      no: the server does not allow this account to run Lua scripts; needs +eval',
+      'release      no: the server does not allow this account to run Lua scripts; grant +eval',
     );
-    expect(stdout).toContain('clients      no: CLIENT LIST was refused; needs +client|list');
+    expect(stdout).toContain('clients      no: CLIENT LIST was refused; grant +client|list');
   });
 });
 

@@ -36,7 +36,7 @@ describe('the list of conventions', () => {
     const { stdout, code } = await fencepost(['conventions', '--conventions', file]);
     expect(code).toBe(0);
     const [heading, first] = stdout.split('\n');
-    expect(heading).toMatch(/^CONVENTION +SYSTEM +RECOGNISES +WAKES$/);
+    expect(heading).toMatch(/^CONVENTION +SYSTEM +RECOGNIZES +WAKES$/);
     expect(first).toMatch(
       /^acme-job \(custom\) +redis +string acme:<name> +PUBLISH acme-done:<name>$/,
     );

@@ -132,5 +132,5 @@ async function play(
 
 /** Matches `lab down` output about runs killed by other tests. Its cleanup is machine-wide. */
 function isOfOthers(line: string): boolean {
-  return /^fencepost: removed .*, whose run has ended$/.test(line);
+  return /^fencepost: removed .*, left over from an earlier run$/.test(line);
 }

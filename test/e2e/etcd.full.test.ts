@@ -224,7 +224,9 @@ describe('release', () => {
       await raw.kv.put({ key: Buffer.from('/service/a'), value: Buffer.from('x'), lease: a.lease });
       const plan = await run('release', name, ...overrides, '--end-session');
       expect(plan.code).toBe(5);
-      expect(plan.stdout).toMatch(/REFUSED +blast-radius +also removes another record: \/service/);
+      expect(plan.stdout).toMatch(
+        /REFUSED +blast-radius +the release also removes another record: \/service/,
+      );
       expect(plan.stdout).toMatch(/^Then would revoke lease .* at present \/service\/a\.$/m);
       const all = [...overrides, '--override=blast-radius=test', '--end-session'];
       const done = await run('release', name, ...all, ...(await consent()));

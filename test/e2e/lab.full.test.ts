@@ -271,7 +271,7 @@ describe('a lab of a run that is killed', () => {
     // Cleanup covers other state directories, so another test's command may run it first.
     const left = existsSync(owner.folder);
     const { stderr } = await lab('status');
-    const removed = `removed lab ${owner.id}, whose run has ended`;
+    const removed = `removed lab ${owner.id}, left over from an earlier run`;
     if (left && !stderr.includes(removed))
       await until('another removed it', () => !existsSync(record));
     await expectNothingLeft(owner);

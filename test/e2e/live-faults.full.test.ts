@@ -93,7 +93,9 @@ describe('a user-managed etcd cluster', () => {
     const allowed = ['--context', 'staging', '--allow', 'change-leader'];
     const keyless = await run(marked, steps, ...allowed);
     expect(keyless).toMatchObject({ code: 5, stdout: '' });
-    expect(keyless.stderr).toMatch(/REFUSED +permission-key +there is no key/);
+    expect(keyless.stderr).toMatch(
+      /REFUSED +permission-key +the permission key \S+ does not exist/,
+    );
     expect(keyless.stderr).toMatch(/etcdctl put fencepost-chaos-until 20\d\d-/);
     await put('fencepost-chaos-until', '2020-01-01T00:00:00Z');
     const late = await run(marked, steps, ...allowed);

@@ -30,7 +30,7 @@ test('losing the primary loses an unreplicated grant and violates mutual exclusi
     /A HOLD-REPLICATION .* bytes dropped/,
     /A LOSE-PRIMARY .*ECONNREFUSED.*replica-1 is master.*replica-1 does not have the lock/,
     /^ {2}mutual-exclusion service +violated, as expected$/m,
-    /mutual-exclusion:service is expected violated: the promoted replica never received the grant/,
+    /mutual-exclusion:service is expected to be violated: the promoted replica never received the grant/,
     /^every invariant as expected · every fault proven/m,
   ]) {
     expect(ran.stdout).toMatch(line);

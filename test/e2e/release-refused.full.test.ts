@@ -187,7 +187,7 @@ describe('target and account limitations', () => {
     const plan = await stage.release('lock:job', '--target', target, '--expect', expected);
     expect(plan.code).toBe(5);
     expect(plan.stdout).toMatch(/REFUSED +account-may-release/);
-    expect(plan.stdout).toContain('needs +eval');
+    expect(plan.stdout).toContain('grant +eval');
     expect(plan.stdout + plan.stderr).not.toContain(':pw@');
   });
 

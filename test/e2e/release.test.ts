@@ -67,7 +67,9 @@ describe('a release plan', () => {
     const plan = await stage.release('lock:job', ...unwatched);
     clearInterval(refill);
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toMatch(/REFUSED +expires-soon +expires in \S+ unless it is renewed/);
+    expect(plan.stdout).toMatch(
+      /REFUSED +expires-soon +the lock expires in \S+ unless it is renewed/,
+    );
     expect(plan.stdout).toContain('--wait-expiry');
   });
 

@@ -128,7 +128,7 @@ describe('fencepost run with paused-holder-resumes', () => {
     const out = join(folder, 'dry');
     const ran = await run(classic, '--lab', '--dry-run', '--seed', '7', '--out', out);
     expect(ran).toMatchObject({ code: 0, stderr: '' });
-    expect(ran.stdout).toMatch(/A-pause +A PAUSE .*undo: SIGCONT/);
+    expect(ran.stdout).toMatch(/A-pause +A PAUSE .*undo: resume the worker/);
     expect(existsSync(out)).toBe(false);
   });
 });

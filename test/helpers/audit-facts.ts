@@ -95,7 +95,7 @@ export function facts({
 
 /** Facts as seen by an account without permissions. */
 export function refusedFacts(): AuditFacts<RedisFacts> {
-  const refused = unknown('it was refused (NOPERM)', 'needs +it');
+  const refused = unknown('it was refused (NOPERM)', 'grant +it');
   return facts({
     redis: {
       encrypted: false,

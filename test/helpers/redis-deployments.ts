@@ -132,7 +132,7 @@ export function describeDeployments(deployments: readonly Deployment[]): void {
         const listed = await run('reader', 'ls', '-o', 'name');
         if (readOnly === 'refused') {
           expect(listed.code).toBe(4);
-          expect(listed.stderr).toContain('needs +cluster|slots');
+          expect(listed.stderr).toContain('grant +cluster|slots');
           return;
         }
         expect(listed.stdout.split('\n').sort(), listed.stderr).toEqual(['', ...names]);

@@ -255,7 +255,7 @@ class BaselineRuns {
     else if (profile.releases.length === 0)
       yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
     else if (app.trigger === undefined)
-      yield `The service was stopped after ${amount(app.rounds, 'critical section')} (app.rounds).`;
+      yield `fencepost stopped the service after ${amount(app.rounds, 'critical section')} (app.rounds).`;
   }
 }
 

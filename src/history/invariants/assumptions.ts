@@ -63,7 +63,7 @@ export class AssumptionsCheck {
         verdict: note === undefined ? 'held' : 'inconclusive',
         witness: [],
         exercised: table.length,
-        note: note ?? 'every completion has its invocation, and no operation is ambiguous',
+        note: note ?? 'the history is well-formed: every result matches exactly one request',
       },
       broken: broken ?? pairing,
       brokenLocks: this.#brokenLocks,

@@ -24,7 +24,7 @@ function judge(lock: LockHistory): Findings {
     doubt: possible && `possible violation: ${possible.fault.note}`,
     exercised: counted,
     held: `${count(counted, 'accepted step')}, each while the lock was held`,
-    idle: 'no work was accepted',
+    idle: 'the resource accepted no write',
   };
 }
 

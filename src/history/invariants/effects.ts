@@ -86,7 +86,7 @@ function judgeOnce(lock: LockHistory, what: Counted): Findings {
     held: `${count(subjects.size, noun)}, ${count(exercised, 'further attempt')}, none applied twice`,
     idle:
       subjects.size === 0
-        ? `the history has no ${noun} of this kind`
+        ? `the history has no ${noun} operation that this invariant checks`
         : `each ${noun} was attempted only once, so duplicates were not tested`,
   };
 }

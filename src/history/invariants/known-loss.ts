@@ -31,7 +31,7 @@ function judge(lock: LockHistory): Findings {
     idle:
       overrun === 0
         ? 'no worker was notified that it had lost the lock, or kept running past its lease'
-        : 'no work was begun or committed outside a lease',
+        : 'no write was started or committed after a lease ended',
     remarks,
   };
 }

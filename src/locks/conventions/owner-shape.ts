@@ -77,7 +77,7 @@ export function sharedOwnerNote(compared: string): LockNote {
   return {
     code: 'owner-not-unique',
     severity: 'info',
-    text: `the owner value is a name that other holders may also use, not a unique token; a release compares ${compared}`,
+    text: `the owner value is a name that other holders may also use, not a unique token; a release instead compares ${compared}`,
   };
 }
 

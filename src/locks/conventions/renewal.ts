@@ -33,7 +33,7 @@ export function overdueAfterMs(
   const leaseMs = grantedMs ?? ttlMs;
   if (leaseMs > maxLeaseMs) {
     return unknown(
-      `the library does not renew explicitly set leases, and a lease longer than ${formatDuration(maxLeaseMs)} may be one, so the holder may be alive without renewing`,
+      `the library does not renew explicitly set leases, and a lease longer than ${formatDuration(maxLeaseMs)} may be one`,
     );
   }
   const overdueTtlMs = (leaseMs * (1 - afterFraction)) / 2;

@@ -59,7 +59,8 @@ export async function readRecording(
   const newer = await openFile(file);
   const older = await openFile(olderFile(file));
   try {
-    if (newer === undefined && older === undefined) throw unreadable(file, 'ENOENT', undefined);
+    if (newer === undefined && older === undefined)
+      throw unreadable(file, 'ENOENT, no such file or folder', undefined);
     for (const handle of [older, newer]) if (handle !== undefined) await reader.read(handle);
   } catch (cause) {
     if (cause instanceof UsageError || cause instanceof InputFileError) throw cause;

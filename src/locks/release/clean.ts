@@ -115,7 +115,7 @@ export async function planClean(
 }
 
 function nothingKept({ reason, remedy }: { reason: string; remedy?: string }): GuardRefused {
-  return new GuardRefused(`there is nothing to clean: ${reason}`, {
+  return new GuardRefused(`cannot clean this lock: ${reason}`, {
     code: 'nothing-kept',
     definite: true,
     ...(remedy === undefined ? {} : { hint: remedy }),
@@ -137,7 +137,7 @@ async function inspect(
     requireRead(detail, probe);
     throw changed(
       'nothing-left',
-      `"${ref.name}": nothing is left to clean, its state is ${detail.state}`,
+      `"${ref.name}": nothing is left to clean; the lock state is ${detail.state}`,
     );
   }
   const now = leftovers.identity.expect;
@@ -155,7 +155,7 @@ function requireRead({ ref, notes }: LockDetail, { clockOffsetMs: clock }: Serve
   if (reason === undefined) return;
   throw new GuardRefused(`cannot check "${ref.name}" for expired entries: ${reason}`, {
     code: 'guard-refused',
-    hint: 'the account needs +time and read access to every key of the lock',
+    hint: 'grant the account +time and read access to every key of the lock',
     definite: true,
   });
 }

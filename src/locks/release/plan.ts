@@ -188,7 +188,7 @@ export function requireExpected(request: PlanRequest, detail: LockDetail): void 
   const seen = detail.identity?.expect;
   if (request.expect !== undefined && seen !== undefined && seen !== request.expect) {
     requireToken(request.expect, seen);
-    throw changed(request, `the grant seen (${request.expect}) → ${grantWords(detail)}`);
+    throw changed(request, `the inspected grant (${request.expect}) → ${grantWords(detail)}`);
   }
 }
 

@@ -18,7 +18,7 @@ export interface ListedConvention {
 export const conventionColumns: readonly Column<ListedConvention>[] = [
   { title: 'CONVENTION', cell: ({ convention, own }) => convention + (own ? ' (custom)' : '') },
   { title: 'SYSTEM', cell: ({ system }) => system },
-  { title: 'RECOGNISES', cell: ({ recognises }) => recognises, dropRank: 2 },
+  { title: 'RECOGNIZES', cell: ({ recognises }) => recognises, dropRank: 2 },
   {
     title: 'WAKES',
     cell: ({ wakes, neverRelease }) =>

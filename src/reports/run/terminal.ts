@@ -111,7 +111,11 @@ function reasonLines({ main }: CellReport, paint: Paint): readonly string[] {
   return (main?.invariants ?? []).flatMap((one) =>
     one.because === undefined
       ? []
-      : [paint.faint(clean(`  ${one.invariant} is expected ${one.expected}: ${one.because}`))],
+      : [
+          paint.faint(
+            clean(`  ${one.invariant} is expected to be ${one.expected}: ${one.because}`),
+          ),
+        ],
   );
 }
 

@@ -130,16 +130,18 @@ describe('an application account', () => {
       await raw.set(name, '8f14e45fceea167a5a36dedd4bea2543', 'PX', 60_000);
     }
     raw.disconnect();
-    const may = 'take: own may; renew: own may; release: own may';
+    const may = 'take: own is allowed; renew: own is allowed; release: own is allowed';
     expect(await rights('own')).toMatchObject({ state: 'pass', found: may });
-    const partly = /^take: taker may; renew: taker lacks permission for PEXPIRE own:lock/;
+    const partly = /^take: taker is allowed; renew: taker lacks permission for PEXPIRE own:lock/;
     expect(await rights('taker')).toMatchObject({
       state: 'fail',
       found: expect.stringMatching(partly) as string,
     });
     expect(await rights('wide')).toMatchObject({
       state: 'fail',
-      found: expect.stringMatching(/; harm: wide may FLUSHALL, KEYS, CONFIG, DEBUG$/) as string,
+      found: expect.stringMatching(
+        /; destructive permissions: wide can run FLUSHALL, KEYS, CONFIG, DEBUG$/,
+      ) as string,
     });
     expect(await rights('nobody')).toMatchObject({
       state: 'unknown',

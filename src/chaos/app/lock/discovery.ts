@@ -63,10 +63,15 @@ export class LockDiscovery {
     const chosen = shapesOf(candidates.filter((grant) => score(grant) === best));
     const includes = (record: string): boolean =>
       this.#matches(record) && chosen.has(maskName(record));
-    const others = all.filter((grant) => !includes(grant.record) && isLockLike(grant));
+    const grants = all.filter(({ record }) => includes(record));
+    // A lock can have several records, such as a ZooKeeper parent node and its children.
+    const names = new Set(grants.map(({ record }) => this.#store.nameOf(record)));
+    const others = all.filter(
+      (grant) => !names.has(this.#store.nameOf(grant.record)) && isLockLike(grant),
+    );
     return {
       scope: { records: this.#records.filter(includes), includes, isLock: includes },
-      grants: all.filter(({ record }) => includes(record)),
+      grants,
       otherNames: this.namesOf(others),
     };
   }

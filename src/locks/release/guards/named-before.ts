@@ -18,12 +18,12 @@ export function namedBefore(
   if (interactive && production === undefined) {
     return { ...base, state: 'ok', text: `${what} of this plan, ${token}` };
   }
-  const why = production === undefined ? 'without a terminal' : `${production} is production:`;
+  const why = production === undefined ? 'without a terminal,' : `${production} is production:`;
   return {
     ...base,
     state: 'refused',
     consent: true,
-    text: `${why} ${what} must be specified with --expect`,
+    text: `${why} --expect must identify ${what} that you inspected`,
     remedy: `review the plan, then add --expect ${token}`,
   };
 }

@@ -108,7 +108,7 @@ export function ownerRequested({ request, preview }: GuardInput): Guard {
   return {
     ...base,
     state: 'warn',
-    text: 'the holder is not notified or stopped',
+    text: 'a release does not notify or stop the holder',
   };
 }
 

@@ -30,7 +30,7 @@ export function writableSide({ probe, detail }: GuardInput): Guard {
       ...base,
       state: 'refused',
       text: `this is a replica of ${primary}`,
-      remedy: `release on the primary: --target with ${primary}`,
+      remedy: `release on the primary: change the address in --target to ${primary}`,
     };
   }
   if (!probe.writable.can) {

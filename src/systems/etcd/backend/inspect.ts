@@ -49,7 +49,7 @@ export async function inspectLock(
 
 function ownerNotes({ record, recognised }: Found): readonly LockNote[] {
   return recognised?.convention.decode(record).weakOwner === true
-    ? [sharedOwnerNote('revisions, which no two grants share')]
+    ? [sharedOwnerNote('the key’s unique revisions')]
     : [];
 }
 

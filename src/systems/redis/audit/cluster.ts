@@ -128,11 +128,11 @@ export const restingSlots: ClusterCheck = {
       server.nodes.map((node) =>
         lines(node, (_, own) =>
           own?.moving.length === 0
-            ? 'at rest'
+            ? 'none'
             : `${node.endpoint}: ${(own?.moving ?? []).length} slots migrating`,
         ),
       ),
-      (text) => (text === 'at rest' ? undefined : text),
+      (text) => (text === 'none' ? undefined : text),
       'no migrating slots',
     ),
 };

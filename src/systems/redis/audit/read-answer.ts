@@ -13,7 +13,7 @@ export function answered<T>(
 ): Known<T> {
   if (!(reply instanceof Error)) return known(parse(reply, command));
   if (isRefusal(reply)) {
-    return unknown(`${command} was refused (NOPERM)`, `needs ${permission}`);
+    return unknown(`${command} was refused (NOPERM)`, `grant ${permission}`);
   }
   const remedy = `ask the server's administrator for the output of ${command}`;
   if (isUnknownCommand(reply)) return unknown(`${command} is not supported by this server`, remedy);

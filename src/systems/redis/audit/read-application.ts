@@ -59,7 +59,8 @@ export async function readApplication(
   if (denied.kind === 'unknown') return denied;
   const dangerous = await dangerousFor(connection, user, signal);
   if (dangerous.kind === 'unknown') return dangerous;
-  const harm = dangerous.value.length === 0 ? [] : [`${user} may ${dangerous.value.join(', ')}`];
+  const harm =
+    dangerous.value.length === 0 ? [] : [`${user} can run ${dangerous.value.join(', ')}`];
   return known({ user, locks: tried.length, denied: denied.value, harm });
 }
 

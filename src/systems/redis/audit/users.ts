@@ -18,7 +18,7 @@ export const dangerousRights: RedisCheck = {
         reading('ACL DRYRUN', users, (all) =>
           all
             .filter(({ may }) => may.length > 0)
-            .map(({ user, may }) => `${user} may ${may.join(', ')}`)
+            .map(({ user, may }) => `${user} can run ${may.join(', ')}`)
             .join('; '),
         ),
       ],

@@ -25,8 +25,8 @@ export function permissionRemedy(text: string, doing: 'connect' | 'read' | 'writ
     return 'grant a matching key or channel pattern (ACL SETUSER … ~pattern &pattern)';
   }
   const needed = command.startsWith('cluster|')
-    ? `needs ${[...new Set([`+${command}`, '+cluster|slots', '+cluster|info'])].join(' ')}`
-    : `needs +${command}`;
+    ? `grant ${[...new Set([`+${command}`, '+cluster|slots', '+cluster|info'])].join(' ')}`
+    : `grant +${command}`;
   // This wording is that of Redis 6, which has no read-only scripts.
   const rights = text.includes('or its subcommand')
     ? inspectorRights.replaceAll(/ \+\w+_ro/g, '')

@@ -137,7 +137,7 @@ export function typeNamed(name: string): RedisType {
 /** Parses TIME's {seconds, microseconds}. Any other reply gives unknown. */
 export function parseTime(reply: unknown): Known<number> {
   if (isUnknownCommand(reply)) return unknown('the server has no TIME command');
-  if (!Array.isArray(reply)) return unknown('the server refused TIME', 'needs +time');
+  if (!Array.isArray(reply)) return unknown('the server refused TIME', 'grant +time');
   return known(Math.floor(epochMs(reply)));
 }
 

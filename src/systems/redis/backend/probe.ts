@@ -122,7 +122,7 @@ function allowed(answer: unknown, reason: string, permission: string): Ability {
       remedy: `enable ${command} on the server`,
     };
   }
-  return isRefusal(answer) ? { can: false, reason, remedy: `needs ${permission}` } : { can: true };
+  return isRefusal(answer) ? { can: false, reason, remedy: `grant ${permission}` } : { can: true };
 }
 
 function withoutKind(fact: { readonly reason: string; readonly remedy?: string }): {

@@ -58,12 +58,12 @@ const proxyUnknown = unknown(
 );
 
 export function infoUnknown({ isProxy }: Pick<ServerFacts, 'isProxy'>): Known<never> {
-  return isProxy ? proxyUnknown : unknown('INFO was refused', 'needs +info');
+  return isProxy ? proxyUnknown : unknown('INFO was refused', 'grant +info');
 }
 
 function toRole(word: string | undefined, isProxy: boolean): ServerFacts['role'] {
   if (word !== undefined) return known(word === 'master' ? 'primary' : 'replica');
-  return isProxy ? proxyUnknown : unknown('ROLE and INFO were refused', 'needs +role');
+  return isProxy ? proxyUnknown : unknown('ROLE and INFO were refused', 'grant +role');
 }
 
 export function oneNode(endpoint: string): string {
@@ -85,7 +85,7 @@ export function toServerView(connection: RedisConnection, facts: ServerFacts): S
     ...alone,
     replicaOf: {
       primary:
-        host === undefined ? 'unknown (needs +info)' : stringToText(`${host}:${port ?? '?'}`),
+        host === undefined ? 'unknown (grant +info)' : stringToText(`${host}:${port ?? '?'}`),
       link: link === 'down' ? 'down' : 'up',
       lastHeardS: lastHeard(info),
       lagBytes: lag(info),
@@ -101,7 +101,7 @@ function lastHeard(info: ReadonlyMap<string, string>): Known<number> {
       : unknown('this replica has not connected to its primary since it started');
   }
   const seconds = Number(info.get('master_last_io_seconds_ago'));
-  return seconds >= 0 ? known(seconds) : unknown('INFO was refused', 'needs +info');
+  return seconds >= 0 ? known(seconds) : unknown('INFO was refused', 'grant +info');
 }
 
 /** Bytes received but not yet applied. A replica cannot see data that the primary has not sent. */

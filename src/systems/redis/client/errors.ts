@@ -274,7 +274,7 @@ export function requestTimeout(timeoutMs: number, at: ErrorContext): TargetError
 export function unreadable(key: Text): PermissionError {
   return new PermissionError(`this account cannot read the key "${key}"`, {
     code: 'permission-denied',
-    hint: 'needs +@read and a key pattern that covers it (ACL SETUSER … ~pattern)',
+    hint: 'grant +@read and a key pattern that covers it (ACL SETUSER … ~pattern)',
     definite: true,
   });
 }

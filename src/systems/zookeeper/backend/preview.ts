@@ -94,7 +94,7 @@ const freeingStep = 'the write compares the data version and confirms the czxid'
 
 const reusableNameWarnings: readonly string[] = [
   'this node name can be reused, so the release writes the node and requires WRITE on it; a transaction cancels the write if the node was replaced, and uses up to 9 of the parent’s sequence numbers',
-  'that protection is lost without READ and CREATE on the parent, if siblings are created continuously, if the data exceeds 16 KiB, or if the parent is re-created with the same counter: a new owner that takes the name at that moment keeps its node, but its version is raised and its data may be overwritten; the result reports this',
+  'the protection against a replaced node is lost without READ and CREATE on the parent, if siblings are created continuously, if the data exceeds 16 KiB, or if the parent is re-created with the same counter: a new owner that takes the name at that moment keeps its node, but its version is raised and its data may be overwritten; the result reports this',
 ];
 
 function atomicity(grant: NodeIdentity | undefined, freedBy: Text | undefined): string {
@@ -145,7 +145,7 @@ function fallsWithSession({ lease }: LockSnapshot): Known<readonly Text[]> {
 function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly string[] {
   if (grant === undefined) return [];
   const found = [
-    'the next grant has a larger czxid; the resource must reject the smaller one',
+    'the next holder gets a larger fencing token (czxid); the protected resource must reject the old one',
     grant.ephemeralOwner === 0n
       ? 'the holder is not notified, and its node has no session'
       : 'the holder is not notified: its session remains open, and it may keep working',

@@ -223,7 +223,7 @@ function backendNotes(
     notes.push({
       code: 'hidden-children',
       severity: 'warn',
-      text: `${input.hiddenChildren} holders or waiters cannot be identified, because an ACL hides their data`,
+      text: `an ACL hides the data of ${input.hiddenChildren} of the holders and waiters, so they cannot be identified`,
     });
   }
   if (decoded.state === 'free') {
@@ -241,7 +241,7 @@ function backendNotes(
     });
   }
   if (decoded.weakOwner && holders.length > 0) {
-    notes.push(sharedOwnerNote('czxid, which no two nodes share'));
+    notes.push(sharedOwnerNote('the node’s unique czxid'));
   }
   return [...notes, ...sharedSessionNotes(input.record)];
 }

@@ -146,7 +146,7 @@ describe('with users', () => {
     await addUser(rooted, { name: 'blind', password: 'pw' }, { permType: 'Write', ...range });
     for (const name of ['/own/a', '/other/a']) await enter(rooted, parseText(name), 'host-1', 60);
     rooted.close();
-    const may = 'take: own may; renew: own may; release: own may';
+    const may = 'take: own is allowed; renew: own is allowed; release: own is allowed';
     expect(await rights('own')).toMatchObject({ state: 'pass', found: may });
     expect(await rights('blind')).toMatchObject({
       state: 'fail',
@@ -154,7 +154,7 @@ describe('with users', () => {
     });
     expect(await rights('root')).toMatchObject({
       state: 'fail',
-      found: expect.stringContaining('harm: root has the role root') as string,
+      found: expect.stringContaining('destructive permissions: root has the role root') as string,
     });
     expect(await rights('nobody')).toMatchObject({ reason: 'there is no user nobody' });
     expect(await rights('blind', 'reader')).toMatchObject({

@@ -100,8 +100,8 @@ describe('reading', () => {
     });
     const probe = await backend.probe(forever);
     expect(probe.version).toMatchObject({ kind: 'known' });
-    expect(probe.clusterId).toMatchObject({ kind: 'unknown', remedy: 'needs +info' });
-    expect(probe.capabilities.release).toMatchObject({ can: false, remedy: 'needs +eval' });
+    expect(probe.clusterId).toMatchObject({ kind: 'unknown', remedy: 'grant +info' });
+    expect(probe.capabilities.release).toMatchObject({ can: false, remedy: 'grant +eval' });
     await backend.close();
   });
 });
@@ -111,7 +111,7 @@ describe('access errors', () => {
     expect(await failure(as('blind'))).toMatchObject({
       code: 'permission-denied',
       message: expect.stringMatching(/"blind" cannot run scan/i) as unknown,
-      hint: `needs +scan\npermissions for inspection: ${inspectorRights}`,
+      hint: `grant +scan\npermissions for inspection: ${inspectorRights}`,
       exitCode: 4,
     });
   });

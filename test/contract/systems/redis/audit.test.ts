@@ -292,7 +292,7 @@ describe('accounts', () => {
     const ofServer = results.filter(({ id }) => !ofLocks.includes(id));
     for (const { judgement: found } of ofServer) {
       expect(found).toMatchObject({ state: 'unknown' });
-      expect(found.state === 'unknown' && found.remedy).toMatch(/^needs \+/);
+      expect(found.state === 'unknown' && found.remedy).toMatch(/^grant \+/);
     }
     expect(results.length - ofServer.length).toBe(ofLocks.length);
   });

@@ -109,7 +109,7 @@ export function describeLeaseTables(database: TestDatabase) {
       const lock = await inspect(unsure, '0');
       expect(lock.lease.kind).toBe('unknown');
       expect(await unsure.release(lock, how, forever)).toMatchObject({ outcome: 'refused' });
-      await expect(inspect(unsure, 'no-number')).rejects.toThrow('does not exist, or lacks');
+      await expect(inspect(unsure, 'no-number')).rejects.toThrow('was not found');
       for (const [zone, hours] of [
         ['database', 1],
         ['UTC', 10],

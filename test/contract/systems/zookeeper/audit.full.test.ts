@@ -123,7 +123,7 @@ describe('a misconfigured server', () => {
     expect(await rights('app')).toMatchObject({ state: 'unknown' });
     await app.makePath('/locks/a');
     await app.create(`/locks/a/${contender()}`, '10.0.3.7', 'ephemeral-sequential');
-    const may = 'take: app may; renew: app may; release: app may';
+    const may = 'take: app is allowed; renew: app is allowed; release: app is allowed';
     expect(await rights('app')).toMatchObject({ state: 'pass', found: may });
     expect(await rights('stranger')).toMatchObject({
       state: 'fail',
@@ -135,7 +135,7 @@ describe('a misconfigured server', () => {
     await raw.create(`/open/b/${contender()}`, '10.0.3.7', 'ephemeral-sequential');
     expect(await rights('app')).toMatchObject({
       state: 'fail',
-      found: expect.stringContaining('harm: any client may delete') as string,
+      found: expect.stringContaining('destructive permissions: any client may delete') as string,
     });
   });
 

@@ -33,7 +33,7 @@ describe('an overrunning job that frees the lock of its successor', () => {
   test('reports how long X outlived its lease without starting work', () => {
     expect(of('no-work-after-known-loss')).toMatchObject({
       verdict: 'not-exercised',
-      note: 'no work was begun or committed outside a lease; X kept working for 2000 ms after its lease expired: 50 ms without a lease, then 1950 ms concurrently with Y',
+      note: 'no write was started or committed after a lease ended; X kept working for 2000 ms after its lease expired: 50 ms without a lease, then 1950 ms concurrently with Y',
     });
   });
 

@@ -257,7 +257,12 @@ describe('informational guards', () => {
     ['next-in-line', 'unknown', /no queue here/, { preview: { next: unknown('no queue here') } }],
     ['next-in-line', 'warn', /^pod-2 acquires the lock next/, { preview: { next: known(next) } }],
     ['next-in-line', 'ok', /--hold keeps the waiters blocked/, { request: { holdMs: 60_000 } }],
-    ['owner-asked', 'warn', /the holder is not notified/, { request: { endSession: false } }],
+    [
+      'owner-asked',
+      'warn',
+      /does not notify or stop the holder/,
+      { request: { endSession: false } },
+    ],
     ['owner-asked', 'ok', /session has ended/, { request: { endSession: true } }],
   ];
 

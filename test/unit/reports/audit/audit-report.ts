@@ -24,7 +24,7 @@ export const report: AuditReport = {
   verdict: 'failed',
   results: [
     result('A1', 'high', { state: 'pass', found: 'good', wanted: 'good', evidence }),
-    result('A2', 'med', { state: 'unknown', reason: 'refused', remedy: 'needs +x', evidence: [] }),
+    result('A2', 'med', { state: 'unknown', reason: 'refused', remedy: 'grant +x', evidence: [] }),
     result('A3', 'med', { state: 'fail', found: '<|y', wanted: 'z', evidence }),
     {
       ...result('A4', 'low', { state: 'fail', found: 'n', wanted: 'm', evidence }),

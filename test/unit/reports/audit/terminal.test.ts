@@ -25,7 +25,7 @@ describe('an audit as a table', () => {
       '                fix: mend A4',
       '                waiver: the waiver of x ended',
       '                seen: CONFIG GET x: <|y',
-      'UNKN  med   A2  title of A2  refused; needs +x',
+      'UNKN  med   A2  title of A2  refused; grant +x',
       'UNKN  med   A6  title of A6  no; ask (allowed)',
       'WAIV  high  A7  title of A7  waived until 2027-01-31 by storage: "OPS-88"; lru; expected noeviction',
       'pass  high  A1  title of A1  good',
@@ -105,7 +105,7 @@ test('JSON includes the state, evidence and fix of each check', () => {
     verdict: 'failed',
     checks: [
       { id: 'A1', state: 'pass' },
-      { id: 'A2', state: 'unknown', remedy: 'needs +x' },
+      { id: 'A2', state: 'unknown', remedy: 'grant +x' },
       { id: 'A3', state: 'fail', fix: 'mend A3', evidence },
       {},
       {},

@@ -134,7 +134,7 @@ async function checkTransaction(
     return {
       result: 'denied',
       reason: `neither scripts nor transactions are available to this account on ${connection.endpoint}`,
-      remedy: `needs +eval, or +watch +multi +exec. The plan also uses ${permissions(checks)}`,
+      remedy: `grant +eval, or +watch +multi +exec. The plan also uses ${permissions(checks)}`,
     };
   }
   const failure = replies.find((one) => one instanceof Error && answerOf(one) === 'ok');
@@ -184,7 +184,7 @@ function summarize(
     const subjects = [...new Set(denied.flatMap(({ needed: [, subject] }) => subject ?? []))];
     reasons.push(`this account cannot run ${commandNames(denied).join(', ')} on ${endpoint}`);
     remedies.push(
-      `needs ${permissions(denied)}${subjects.length === 0 ? '' : ` and access to ${subjects.join(', ')}`}`,
+      `grant ${permissions(denied)}${subjects.length === 0 ? '' : ` and access to ${subjects.join(', ')}`}`,
     );
   }
   if (missing.length > 0) {

@@ -84,7 +84,7 @@ export function mergeServerInfo(
     topology: known(`${total} independent servers, ${living.length} reachable`),
     clusterId:
       ids.length < servers.length
-        ? unknown(unproven ?? 'INFO was refused', 'needs +info')
+        ? unknown(unproven ?? 'INFO was refused', 'grant +info')
         : known(groupId('servers', ids)),
     server: {
       ...first.server,

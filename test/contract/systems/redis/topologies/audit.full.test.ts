@@ -216,7 +216,7 @@ describe('Redlock', () => {
     };
     expect(await rights()).toMatchObject({ state: 'pass' });
     await on(first, (raw) => raw.call('ACL', 'SETUSER', 'app', '-del'));
-    const where = `127.0.0.1:${first}: take: app may; renew: app may; release: app lacks permission for `;
+    const where = `127.0.0.1:${first}: take: app is allowed; renew: app is allowed; release: app lacks permission for `;
     expect(await rights()).toMatchObject({
       state: 'fail',
       found: expect.stringContaining(where) as string,

@@ -186,7 +186,7 @@ describe('one server under two names', () => {
         /^.*localhost.* did not report a run ID, so fencepost cannot check that each address is a different server/,
       ) as string;
       expect(await blind.probe(forever)).toMatchObject({
-        clusterId: { kind: 'unknown', reason: missing, remedy: 'needs +info' },
+        clusterId: { kind: 'unknown', reason: missing, remedy: 'grant +info' },
       });
       const seen = await blind.inspect({ name: stringToText('blind:lock') }, forever);
       expect(seen).toMatchObject({ server: { doubts: [missing] } });

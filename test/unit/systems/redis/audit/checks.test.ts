@@ -143,7 +143,7 @@ const failing: readonly (readonly [id: string, title: string, change: Changes, f
     'R15',
     'a user who may drop everything',
     { redis: { users: known([{ user: stringToText('app'), may: ['FLUSHALL', 'KEYS'] }]) } },
-    'app may FLUSHALL, KEYS',
+    'app can run FLUSHALL, KEYS',
   ],
   [
     'R16',
@@ -228,7 +228,7 @@ describe('every check', () => {
   test.each(redisChecks.map(({ id }) => id))(
     '%s is unknown, with a remedy, when all queries are denied',
     (id) => {
-      expect(judge(id, refusedFacts())).toMatchObject({ state: 'unknown', remedy: 'needs +it' });
+      expect(judge(id, refusedFacts())).toMatchObject({ state: 'unknown', remedy: 'grant +it' });
     },
   );
 
@@ -311,7 +311,7 @@ describe('incomplete data gives unknown', () => {
   });
 
   test('for the role only if both ROLE and INFO are denied', () => {
-    const refused = unknown('refused', 'needs +role');
+    const refused = unknown('refused', 'grant +role');
     const { state } = judge('R09', facts({ redis: { role: refused } }));
     expect(state).toBe('pass');
     expect(judge('R09', facts({ redis: { role: refused, info: refused } })).state).toBe('unknown');
