@@ -158,8 +158,17 @@ function faultResult(
   const tooOld = staleText(test.startedAt, age.maxAgeMs, age.nowMs);
   if (tooOld !== undefined) return { source, state: 'stale', text: tooOld, need };
   const [problem] = test.problems;
-  if (problem !== undefined)
-    return { source, state: 'missing', text: `inconclusive: ${problem.message}`, next, need };
+  if (problem !== undefined) {
+    const newer =
+      test === relevant[0] ? '' : '; a newer test does not count, because it skipped trials';
+    return {
+      source,
+      state: 'missing',
+      text: `inconclusive: ${problem.message}${newer}`,
+      next,
+      need,
+    };
+  }
   if (!isComplete(test, fault)) {
     const text = 'some trials were not run (--only, --max-points or --fail-fast)';
     return { source, state: 'unknown', text, next, need };

@@ -49,7 +49,7 @@ function judgePoint(
       text:
         sources.length === 0
           ? 'this checklist point lists no evidence'
-          : 'no listed check applies; if the audit found no lock, repeat it while a lock is held',
+          : `no listed check applies (--verbose shows why); add an answer under points.${id}, or repeat the audit if no lock was held`,
       next,
       ...(sources.length === 0 && { absent: true }),
     };

@@ -83,7 +83,7 @@ function hintForIdle(
       : '';
   return gate.trace.exchanges.some(({ channel }) => channel === lockChannel)
     ? `${untriggered}Check that "setup" gives the program work to do, and set lock.name.`
-    : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env.`;
+    : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env. With several servers, as in a failover test, both list comma-separated addresses.`;
 }
 
 /** @throws {Inconclusive} */

@@ -48,7 +48,7 @@ export function summary(report: AppReport): string {
     `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
     ...(expiries.has('shortened') ? ['shortened leases'] : []),
     ...(expiries.has('natural')
-      ? [expiries.has('shortened') ? 'some with natural expiry' : 'natural expiry']
+      ? [expiries.has('shortened') ? 'natural expiry in some trials' : 'natural expiry']
       : []),
     formatDuration(tookMs),
   ].join(' · ');

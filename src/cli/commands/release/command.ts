@@ -93,7 +93,13 @@ function addReleaseOptions(command: Command): void {
       'how long to watch after the release for the old holder to return (default: 3s; 10s in scripts and production)',
       durationValue,
     )
-    .option('--wait-expiry', 'wait for the lease to expire instead of releasing')
+    .option('--wait-expiry', 'wait for the lease to expire instead of releasing');
+  addSideEffectOptions(command);
+}
+
+/** Options for what a release does besides removing the lock. */
+function addSideEffectOptions(command: Command): void {
+  command
     .option(
       '--hold <duration>',
       'after the release, hold the lock for this long to block waiters',

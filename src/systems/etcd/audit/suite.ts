@@ -33,7 +33,7 @@ export const suite: AuditSuite<EtcdBackend, EtcdFacts> = {
       reads: ['user get USER', 'role get of each of its roles'],
       fix: "etcdctl role grant-permission ROLE readwrite PREFIX --prefix=true, using only the prefix of the application's locks",
     }),
-    ...commonChecks({ account: 'the target', rights: 'get without a user, user get, role get' }),
+    ...commonChecks({ account: 'the target', rights: 'etcd users and roles' }),
   ],
   fenceSource: { name: 'revision' },
   checklist: {

@@ -115,7 +115,7 @@ function warnings(
     "--hold reuses the old holder's key, so an unlock by the old holder would end your hold",
     grant.lease === 0n
       ? unnotifiedWithoutLease
-      : 'the holder is not notified: its lease remains valid, and it may keep working',
+      : 'the holder is not notified: its lease remains valid, and the holder may keep working',
   ];
 }
 
@@ -127,5 +127,5 @@ function untoldWarning(seen: LockSnapshot, { lease }: StoredGrant): string {
   const falls = fallsWithLease(seen);
   const price =
     falls.kind === 'unknown' || falls.value.length > 0 ? ', and deletes its other keys' : '';
-  return `the holder is not notified: lease ${leaseHex(lease)} remains valid, and it may keep working; --end-session ends that lease${price}`;
+  return `the holder is not notified: lease ${leaseHex(lease)} remains valid, and the holder may keep working; --end-session ends that lease${price}`;
 }

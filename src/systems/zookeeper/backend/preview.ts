@@ -148,7 +148,7 @@ function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly
     'the next holder gets a larger fencing token (czxid); the protected resource must reject the old one',
     grant.ephemeralOwner === 0n
       ? 'the holder is not notified, and its node has no session'
-      : 'the holder is not notified: its session remains open, and it may keep working',
+      : 'the holder is not notified: its session remains open, and the holder may keep working',
   ];
   const others = otherHolders(seen, grant);
   if (others.length > 0) {

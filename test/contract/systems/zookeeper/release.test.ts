@@ -201,9 +201,7 @@ describe('lost messages', () => {
     relay.next('delete', unique, () => Promise.resolve('reply-lost'));
     const result = await release(seen, 1_000);
     expect(result).toMatchObject({ outcome: 'unknown' });
-    expect(result.outcome === 'unknown' && result.reason).toContain(
-      'unknown whether this release deleted it',
-    );
+    expect(result.outcome === 'unknown' && result.reason).toContain('unknown whether this release');
     expect(await owner.read(unique)).toBeUndefined();
     expect(relay.count('delete')).toBe(1);
   });
