@@ -55,7 +55,7 @@ test('history merges the attempt log with events, and metrics count stale refusa
   expect(told.stdout).toMatch(
     /^overlap 1: 2\.105 to 4\.000 s .*A \(fence 41\) and B \(fence 42\); .* 0 accepted, 1 rejected$/m,
   );
-  expect(told.stderr).toContain(`0.000 is ${startedAt}`);
+  expect(told.stderr).toContain(`times are seconds since ${startedAt}`);
 
   const args = ['watch', '--target', redis.target, '--metrics', '127.0.0.1:0'];
   const { child, ended } = startFencepost([...args, '--resource', postgres.url]);
@@ -81,6 +81,8 @@ test('reports an unreachable resource without its password', async () => {
   const url = 'postgres://shop:secret-word@127.0.0.1:1/shop';
   const ran = await fencepost(['history', 'orders:42', '--events', events, '--resource', url]);
   expect(ran).toMatchObject({ code: 4, stdout: '' });
-  expect(ran.stderr).toMatch(/the resource postgres:\/\/shop@127\.0\.0\.1:1\/shop cannot be read/);
+  expect(ran.stderr).toMatch(
+    /the resource postgres:\/\/shop:\*{3}@127\.0\.0\.1:1\/shop cannot be read/,
+  );
   expect(ran.stderr).not.toContain('secret-word');
 });
