@@ -75,7 +75,8 @@ export function readRecord(file: string): LabRecord | undefined {
   return parseRecord(text);
 }
 
-function parseRecord(text: string): LabRecord | undefined {
+/** Returns undefined if the text is not a valid record. */
+export function parseRecord(text: string): LabRecord | undefined {
   try {
     return recordShape.safeParse(JSON.parse(text)).data;
   } catch {

@@ -159,7 +159,8 @@ class RunningLab implements Lab {
 
   async startAll(signal: AbortSignal | undefined): Promise<void> {
     this.#save();
-    if (this.#record.owner !== undefined) this.#reaper = startReaper(this.#file);
+    const { owner } = this.#record;
+    if (owner !== undefined) this.#reaper = startReaper(this.#file, owner);
     for (const server of this.#plan.servers) await this.#spawn(server, server.args);
     await Promise.all(this.#plan.servers.map((server) => this.#untilReady(server, signal)));
     await this.#plan.join?.();
@@ -260,7 +261,7 @@ function unknownServer(name: string, plan: LabPlan): UsageError {
  * Starts the program that removes the lab after this process exits. Its stdin is a pipe that the OS
  * closes on any kind of exit.
  */
-function startReaper(file: string): ChildProcess {
+function startReaper(file: string, owner: ProcessIdentity): ChildProcess {
   const script = fileURLToPath(builtModule('lab/reaper-main.js'));
   if (!existsSync(script)) {
     throw new InternalError(`"${script}" is missing`, {
@@ -268,7 +269,7 @@ function startReaper(file: string): ChildProcess {
       hint: 'run: npm run build',
     });
   }
-  const reaper = spawn(process.execPath, [script, file], {
+  const reaper = spawn(process.execPath, [script, file, String(owner.pid), owner.startTime], {
     cwd: dirname(file),
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
