@@ -16,11 +16,16 @@ export interface Result {
   readonly stderr: string;
 }
 
+interface Server {
+  readonly pid: number;
+  readonly port: number;
+}
+
 export interface Lab {
   readonly id: string;
   readonly target: string;
   readonly folder: string;
-  readonly servers: readonly [{ readonly pid: number; readonly port: number }];
+  readonly servers: readonly [Server, ...Server[]];
 }
 
 export class Workspace {
