@@ -32,6 +32,8 @@ export async function auditOf(
         failOn: 'low',
         allowUnknown: new Set<string>(),
         limits,
+        // A busy machine must not cut the sample short.
+        sampleMs: 60_000,
         ...(application === undefined ? {} : { application }),
       },
       forever,

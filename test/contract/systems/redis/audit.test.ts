@@ -72,8 +72,6 @@ interface Arrangement {
   readonly arrange?: () => Promise<unknown>;
   readonly url?: () => string;
   readonly leaseMs?: number;
-  /** Retry the audit, because sampling can miss the condition if this machine stalls. */
-  readonly sampled?: boolean;
 }
 
 const cases: readonly (readonly [id: string, bad: Arrangement, good: Arrangement])[] = [
@@ -95,7 +93,6 @@ const cases: readonly (readonly [id: string, bad: Arrangement, good: Arrangement
         renewing = setInterval(() => void renewed().catch(() => undefined), 20);
         return renewed();
       },
-      sampled: true,
     },
     {
       arrange: () => {
@@ -252,18 +249,12 @@ const cases: readonly (readonly [id: string, bad: Arrangement, good: Arrangement
 
 describe('an audit of a real server', () => {
   test.each(cases)('%s fails or passes according to the server state', async (id, bad, good) => {
-    for (const [wanted, { arrange, url = () => lab.target, leaseMs, sampled = false }] of [
+    for (const [wanted, { arrange, url = () => lab.target, leaseMs }] of [
       ['fail', bad],
       ['pass', good],
     ] as const) {
       await arrange?.();
-      if (sampled)
-        await until(
-          `${id} is seen to ${wanted}`,
-          async () => (await judgement(id, url(), leaseMs)).state === wanted,
-          30_000,
-        );
-      else expect(await judgement(id, url(), leaseMs)).toMatchObject({ state: wanted });
+      expect(await judgement(id, url(), leaseMs)).toMatchObject({ state: wanted });
     }
     await config('requirepass', '', 'min-replicas-to-write', '0');
   });

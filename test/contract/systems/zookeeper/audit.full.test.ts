@@ -171,17 +171,8 @@ describe('a misconfigured server', () => {
     }
     await app.makePath('/locks/a');
     await app.create(`/locks/a/${contender()}`, '10.0.3.7', 'ephemeral-sequential');
-    // On a busy machine, sampling may stop before it reaches the lock. The result is then unknown.
-    await until(
-      'the sample has the lock',
-      async () => {
-        const state = (await judgements(lab.target)).get('Z08')?.state;
-        expect(['fail', 'unknown']).toContain(state);
-        return state === 'fail';
-      },
-      60_000,
-    );
-  }, 120_000);
+    expect((await judgements(lab.target)).get('Z08')).toMatchObject({ state: 'fail' });
+  });
 });
 
 test('a member with diagnostics disabled fails Z11, and dependent checks are unknown', async () => {
