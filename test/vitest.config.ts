@@ -10,7 +10,7 @@ const soak = 'test/soak/**/*.test.ts';
 const serial = 'test/e2e/{scenarios,documents}.full.test.ts';
 
 const slowFiles =
-  /faults|liveness|protocol-|-backend|topolog|deployments|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
+  /faults|liveness|protocol|-backend|topolog|deployments|bypass|release-gate|workers|mutants|\/test\/(?:install\/|e2e\/app\/|e2e\/run\.)/;
 
 /** Starts slow files first, so that none runs alone at the end. Vitest itself sorts by file size. */
 class SlowFilesFirst extends BaseSequencer {
@@ -33,10 +33,9 @@ const projects: readonly ProjectOptions[] = [
     maxWorkers: 2,
     setupFiles: ['test/helpers/seed-properties.ts'],
   },
-  { name: 'race', include: [race] },
+  { name: 'race', include: [race], maxWorkers: 3 },
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
-  // Many of these tests wait for leases to expire, so three workers would leave two cores idle at times.
-  { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000, maxWorkers: 4 },
+  { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000 },
   { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 1 },
   { name: 'soak', include: [soak], testTimeout: 1_800_000, maxWorkers: 1 },
 ];
@@ -45,7 +44,8 @@ export default defineConfig({
   test: {
     root: fileURLToPath(new URL('..', import.meta.url)),
     globalSetup: ['test/helpers/global-setup.ts'],
-    maxWorkers: 3,
+    // Many tests wait for leases to expire, so fewer workers would leave two cores idle at times.
+    maxWorkers: 4,
     sequence: { sequencer: SlowFilesFirst },
     testTimeout: 120_000,
     hookTimeout: 120_000,
