@@ -1,5 +1,5 @@
 /** Installs the packed tarball. CI also runs this file on Node 24. Needs the npm registry. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { useLab } from '../helpers/servers.ts';
@@ -39,4 +39,9 @@ test('the command in the CI templates installs it globally, with a client for ev
   for (const { target } of otherLabs) {
     expect(await sandbox.run(`${command} ls --target '${target}' -o name`)).toBe('');
   }
+  const manualPage = join(sandbox.folder, 'global/share/man/man1/fencepost.1');
+  expect(readFileSync(manualPage, 'utf8')).toMatch(/^\.TH /m);
+
+  await sandbox.run(documented('npm uninstall --global fencepost'));
+  expect(readdirSync(join(sandbox.folder, 'global/bin'))).toEqual([]);
 });
