@@ -6,6 +6,7 @@ const unit = 'test/unit/**/*.test.ts';
 const race = 'test/contract/**/*race.test.ts';
 const full = 'test/**/*.full.test.ts';
 const soak = 'test/soak/**/*.test.ts';
+const seed = 'test/helpers/seed-properties.ts';
 /** Each of these runs dozens of scenarios with short leases, and needs the machine to itself. */
 const serial = 'test/e2e/{scenarios,documents}.full.test.ts';
 
@@ -31,13 +32,13 @@ const projects: readonly ProjectOptions[] = [
     exclude: [full],
     isolate: false,
     maxWorkers: 2,
-    setupFiles: ['test/helpers/seed-properties.ts'],
+    setupFiles: [seed],
   },
   { name: 'race', include: [race], maxWorkers: 3 },
   { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
   { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000 },
   { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 1 },
-  { name: 'soak', include: [soak], testTimeout: 1_800_000, maxWorkers: 1 },
+  { name: 'soak', include: [soak], testTimeout: 1_800_000, maxWorkers: 1, setupFiles: [seed] },
 ];
 
 export default defineConfig({

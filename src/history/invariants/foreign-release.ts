@@ -34,7 +34,7 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
     const loss = lossOf(victim, release, lock, seen.loss);
     const pair = `${release.invoke.worker}'s release while ${grantName(victim)} held the lock`;
     if (loss === undefined || isOwnDoing(victim, release, loss)) {
-      if (!survived(victim, release, seen)) {
+      if (!survived(victim, release, lock, seen)) {
         doubt ??= `the lock was not read from the server after ${pair}`;
       }
       continue;
@@ -228,9 +228,8 @@ function lossOf(
 ): Loss | undefined {
   if (observed !== undefined && observed.atNs >= release.startNs) return observed;
   // Look for a third party's grant that was requested and returned within the victim's hold.
-  const next = lock.grants[victim.index + 1];
-  if (next === undefined || next.grantedNs >= victim.endNs) return undefined;
-  if (next.worker === victim.worker && next.sharing !== undefined) return undefined;
+  const next = overlappingGrant(victim, lock);
+  if (next === undefined) return undefined;
   if (next.startNs < victim.grantedNs || next.grantedNs < release.startNs) return undefined;
   return {
     atNs: next.grantedNs,
@@ -239,9 +238,19 @@ function lossOf(
   };
 }
 
+/** Returns the next grant if it conflicts with the victim's and came before that hold ended. */
+function overlappingGrant(victim: Grant, lock: LockHistory): Grant | undefined {
+  const next = lock.grants[victim.index + 1];
+  if (next === undefined || next.grantedNs >= victim.endNs) return undefined;
+  return next.worker === victim.worker && next.sharing !== undefined ? undefined : next;
+}
+
 /** Whether the victim's record was observed or renewed after the release. */
-function survived(victim: Grant, release: Operation, seen: Sightings): boolean {
-  const renewedNs = victim.renewals.at(-1)?.startNs ?? -Infinity;
+function survived(victim: Grant, release: Operation, lock: LockHistory, seen: Sightings): boolean {
+  // After another grant, a renewal that succeeds may have extended the other holder's record.
+  const replacedNs = overlappingGrant(victim, lock)?.grantedNs ?? Infinity;
+  const renewedNs =
+    victim.renewals.findLast(({ startNs }) => startNs < replacedNs)?.startNs ?? -Infinity;
   const lastNs = Math.max(renewedNs, seen.lastSeenNs);
   if (lastNs >= release.replyNs) return true;
   // A release without a reply may arrive at any time, but the holder's own release succeeded.

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { HistoryBuilder } from '../../../helpers/history-builder.ts';
+import { resultOf } from './verdicts.ts';
+
+test.each([
+  ['held', 'nobody else was granted the lock', false],
+  ['inconclusive', 'another worker was granted the lock before it', true],
+])('a renewal after a foreign release gives %s if %s', (verdict, _, replaced) => {
+  const history = new HistoryBuilder().granted('A', [0, 5], 1n, 10).granted('B', [30, 35], 2n);
+  if (replaced) history.granted('C', [40, 45], 3n);
+  history
+    .release('A', [50, 55])
+    .op('renew', 'B', [70, 75], 'ok', { complete: { grantedTtlMs: 1000 } });
+  expect(resultOf(history, 'no-foreign-release')).toMatchObject({ verdict });
+});
