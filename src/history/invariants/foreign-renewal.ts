@@ -21,8 +21,15 @@ function judge(history: HistoryIndex, lock: LockHistory): Findings {
   const foreign = lock.renewals.flatMap((renewal) => {
     const { complete, startNs, replyNs } = renewal;
     if (complete?.code === 'no-grant') return [];
-    const victim = holds.firstMeeting(startNs, replyNs, (grant) => !isOwn(grant, renewal));
-    return victim === undefined ? [] : [{ renewal, victim }];
+    const first = holds.firstMeeting(startNs, replyNs, (grant) => !isOwn(grant, renewal));
+    if (first === undefined) return [];
+    // If holds overlap, a later one may contain the renewal although the first does not.
+    const containing = holds.firstMeeting(
+      startNs,
+      replyNs,
+      (victim) => !isOwn(victim, renewal) && acceptedInside({ renewal, victim }),
+    );
+    return [{ renewal, victim: containing ?? first }];
   });
   const unknown = foreign.filter(({ renewal }) => renewal.outcome === 'unknown').length;
   const taken = foreign.find(acceptedInside);

@@ -1,3 +1,4 @@
+/** Invariants about foreign operations, when the service has granted the lock twice. */
 import { expect, test } from 'vitest';
 import { HistoryBuilder } from '../../../helpers/history-builder.ts';
 import { resultOf } from './verdicts.ts';
@@ -12,4 +13,13 @@ test.each([
     .release('A', [50, 55])
     .op('renew', 'B', [70, 75], 'ok', { complete: { grantedTtlMs: 1000 } });
   expect(resultOf(history, 'no-foreign-release')).toMatchObject({ verdict });
+});
+
+test('a foreign renewal is found in the later of two overlapping holds', () => {
+  const history = new HistoryBuilder()
+    .granted('A', [0, 5], 1n)
+    .granted('B', [20, 25], 2n)
+    .op('renew', 'C', [35, 65], 'ok')
+    .release('A', [50, 55]);
+  expect(resultOf(history, 'no-foreign-renewal')).toMatchObject({ verdict: 'violated' });
 });
