@@ -3,6 +3,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
 import { expectExit, mailer, trialBefore } from './harness.ts';
 
+/** For tests that never wait for the lease: a busy machine cannot make this one expire. */
+const longLease = { env: { LEASE_MS: 60_000 } };
+
 describe('lock bugs', () => {
   it.each([
     ['late-ttl', 'lock-expires'],
@@ -27,7 +30,7 @@ describe('lock bugs', () => {
 describe('pause points', () => {
   it('drops timed reads, keeps timed writes, and lets a renewed lease expire', async () => {
     // The extra requests receive most of the slowdown, so the slow baseline has many more polls.
-    const listed = await expectExit(0, mailer('timers flag deadline'), '--list');
+    const listed = await expectExit(0, mailer('timers flag deadline', longLease), '--list');
     expect(listed.background).toEqual(['lock GET feature:flags']);
     expect(listed.points.map(({ request }) => request)).toContain('SET heartbeat');
     const report = await expectExit(
@@ -41,12 +44,7 @@ describe('pause points', () => {
   });
 
   it('reaches concurrent requests in any order, and bounds loops and pairs', async () => {
-    const report = await expectExit(
-      0,
-      mailer('concurrent batch', { env: { LEASE_MS: 60_000 } }),
-      '--max-pairs',
-      '2',
-    );
+    const report = await expectExit(0, mailer('concurrent batch', longLease), '--max-pairs', '2');
     expect(
       report.points
         .filter(({ request }) => request === 'SET item:*')
@@ -64,7 +62,7 @@ describe('pause points', () => {
     async (lock) => {
       const report = await expectExit(
         0,
-        mailer('counter cache', { env: { LEASE_MS: 60_000 }, lock: { system: 'redis', ...lock } }),
+        mailer('counter cache', { ...longLease, lock: { system: 'redis', ...lock } }),
         '--list',
       );
       expect(report.lock.names).toEqual(['busy:42']);
@@ -72,7 +70,7 @@ describe('pause points', () => {
   );
 
   it('reports the trials in which B finds the work done as not reached', async () => {
-    const report = await expectExit(0, mailer('flag check-first'), '--max-pairs', '1');
+    const report = await expectExit(0, mailer('flag check-first', longLease), '--max-pairs', '1');
     const [release, send] = [trialBefore(report, 'EVAL'), trialBefore(report, 'POST')];
     expect(report.trials.find(({ id }) => id === release)).toMatchObject({
       outcome: 'not-reached',
@@ -80,7 +78,7 @@ describe('pause points', () => {
     });
     const pair = await expectExit(
       3,
-      mailer('flag'),
+      mailer('flag', longLease),
       '--only',
       `${release}+${send.replace('pause:', '')}`,
     );
@@ -106,7 +104,7 @@ describe('services', () => {
   it('bounds a service that never releases its lock', async () => {
     const spec = mailer('leader', {
       app: { mode: 'service', timeout: '5s' },
-      env: { LEASE_MS: 60_000 },
+      ...longLease,
     });
     const report = await expectExit(0, spec, '--max-pairs', '1');
     expect(report.points.map(({ occurrence }) => occurrence)).toEqual([1, 2]);
