@@ -3,6 +3,7 @@
  * after a loss, because reads are safe to repeat.
  */
 import { TargetError } from '../../../domain/errors.ts';
+import { valueOf } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import { openSession, type Session } from '../client/session.ts';
@@ -32,8 +33,18 @@ export class Connection {
     this.#options = options;
   }
 
-  /** @throws {TargetError} unreachable, no quorum, or closed */
+  /**
+   * Returns the session once its member has caught up with the leader. A member answers reads from
+   * its own copy, which can lack a lock that another member has already granted.
+   * @throws {TargetError} unreachable, no quorum, or closed
+   */
   async served(): Promise<Served> {
+    const served = await this.#connected();
+    if (valueOf(served.server.role) !== 'standalone') await served.session.sync();
+    return served;
+  }
+
+  async #connected(): Promise<Served> {
     if (this.#closed) {
       throw new TargetError(
         `fencepost has already closed its connection to ${displayTarget(this.#target)}`,

@@ -9,7 +9,12 @@ import { usesSasl } from '../target.ts';
 import { toFencepostError } from './errors.ts';
 import { addOperation, type Operation, type RawTransaction } from './transaction.ts';
 import { reachableEndpoints } from './reachable.ts';
-import { dropConnection, replaceTransport, type ConnectionManager } from './library-transport.ts';
+import {
+  dropConnection,
+  queueSync,
+  replaceTransport,
+  type ConnectionManager,
+} from './library-transport.ts';
 import { saslLogin } from './sasl.ts';
 import { noSessionHint, notServing, tlsFailure } from './socket.ts';
 import type { NodeStat } from './node-stat.ts';
@@ -215,6 +220,15 @@ export class Session {
     return this.#call(path, 'read', (full, done) => {
       this.#raw.exists(full, (error, stat) => {
         done(error, () => (stat === null ? undefined : toStat(stat)));
+      });
+    });
+  }
+
+  /** Waits until this session's member has applied the writes that the leader has committed. */
+  sync(): Promise<void> {
+    return this.#call('/', 'read', (full, done) => {
+      queueSync(this.#raw.connectionManager, full, (error) => {
+        done(error, () => undefined);
       });
     });
   }
