@@ -43,31 +43,22 @@ export function selectPoints(runs: readonly (readonly Exchange[])[]): PointSelec
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);
-      if (min === max && !isTimed(exchange, runs)) stable.add(point.id);
+      if (min === max && !isRenewal(exchange, runs)) stable.add(point.id);
     }
   }
   return { points: [...points.values()], stable, background, notCovered: [...skipped.values()] };
 }
 
 /**
- * A timer can fire equally often under the lock in every run, by chance. Its request is still
- * recognized if it renewed the lock in any run, or if its count over the whole run varies.
+ * A renewal timer can fire equally often in every run, by chance. Its request may have had no effect
+ * in one run, so all runs are searched.
  */
-function isTimed(
+function isRenewal(
   { signature, lockEffect }: Exchange,
   runs: readonly (readonly Exchange[])[],
 ): boolean {
   if (lockEffect !== undefined) return lockEffect === 'renew';
-  const sent = runs.map((run) =>
-    run.filter(
-      (one) =>
-        one.signature === signature && one.original === undefined && one.reply?.status !== 'resend',
-    ),
-  );
-  return (
-    new Set(sent.map(({ length }) => length)).size > 1 ||
-    sent.flat().some((one) => one.lockEffect === 'renew')
-  );
+  return runs.flat().some((one) => one.signature === signature && one.lockEffect === 'renew');
 }
 
 /** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones. */

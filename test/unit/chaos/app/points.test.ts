@@ -32,11 +32,13 @@ test('a read whose count varies is background traffic, and such a write is an op
   ).toEqual({ stable: ['SET order'], optional: ['SET beat'], background: ['lock GET flags'] });
 });
 
-test('a timer that fires equally often under the lock is recognized by its other requests', () => {
-  const outside = ['SET beat', { occurrence: 0 }] as const;
-  expect(
-    select(run(outside, 'SET beat', 'SET order'), run(outside, outside, 'SET beat', 'SET order')),
-  ).toEqual({ stable: ['SET order'], optional: ['SET beat'], background: [] });
+test('a write under the lock is required even if its count outside the lock varies', () => {
+  const outside = ['SET status', { occurrence: 0 }] as const;
+  expect(select(run(outside, 'SET status'), run(outside, outside, 'SET status'))).toEqual({
+    stable: ['SET status'],
+    optional: [],
+    background: [],
+  });
 });
 
 test('a renewal that had no effect in one run is optional, but a release by the same script is not', () => {
@@ -44,16 +46,4 @@ test('a renewal that had no effect in one run is optional, but a release by the 
   expect(select(run('EVAL a'), run(['EVAL a', renewal]))).toMatchObject({ optional: ['EVAL a'] });
   const both = run(['EVAL a', renewal], ['EVAL a', release]);
   expect(select(both, both)).toMatchObject({ stable: ['EVAL a'], optional: ['EVAL a'] });
-});
-
-test('redirects, copies and a fixed number of requests outside the lock do not make a write optional', () => {
-  const [original] = run('SET order');
-  const outside = ['SET order', { occurrence: 0 }] as const;
-  const redirected = run(
-    outside,
-    ['SET order', { occurrence: 0, reply: { text: 'MOVED', status: 'resend' } }],
-    'SET order',
-    ['SET order', { occurrence: 0, original }],
-  );
-  expect(select(redirected, run(outside, 'SET order'))).toMatchObject({ stable: ['SET order'] });
 });
