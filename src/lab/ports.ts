@@ -3,12 +3,13 @@
  * be assigned the server's port and keep it. A port stays reserved for the lab's lifetime, even
  * while its server is down.
  */
-import { readFileSync, rmSync, existsSync, writeFileSync } from 'node:fs';
+import { rmSync, existsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { TargetError } from '../domain/errors.ts';
 import { portsFolder } from './folders.ts';
+import { readIfPresent } from './read-file.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 
 const lowest = 12_000;
@@ -61,17 +62,10 @@ function claim(port: number, labFolder: string): boolean {
     return true;
   } catch {
     // Already reserved. If that lab was removed manually, free the port for a later attempt.
-    if (!existsSync(readOr(file, labFolder))) rmSync(file, { force: true });
+    // The file is empty while its owner is still writing it.
+    const ownerFolder = readIfPresent(file) ?? '';
+    if (ownerFolder !== '' && !existsSync(ownerFolder)) rmSync(file, { force: true });
     return false;
-  }
-}
-
-function readOr(file: string, fallback: string): string {
-  try {
-    return readFileSync(file, 'utf8') || fallback;
-  } catch {
-    // Released concurrently.
-    return fallback;
   }
 }
 

@@ -4,9 +4,10 @@
  *
  * Usage: node reaper-main.js RECORD_FILE OWNER_PID OWNER_START_TIME, with stdin piped from the owner.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import type { ProcessIdentity } from '../platform/processes/process-evidence.ts';
 import { isRunning } from './kill.ts';
+import { readIfPresent } from './read-file.ts';
 
 /** The pipe closes when the owner exits. Polling covers a pipe held open by another process. */
 const pollIntervalMs = 2000;
@@ -24,7 +25,7 @@ async function main(file: string, owner: ProcessIdentity): Promise<void> {
     wake();
   });
   // The lab may still exist if the record was deleted along with its state folder.
-  let text = readText(file);
+  let text = readIfPresent(file);
   while (text !== undefined && (await isRunning(owner))) {
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, pauseMs);
@@ -33,18 +34,9 @@ async function main(file: string, owner: ProcessIdentity): Promise<void> {
         resolve();
       };
     });
-    text = readText(file) ?? text;
+    text = readIfPresent(file) ?? text;
   }
   if (text !== undefined) await reap(file, text);
-}
-
-function readText(file: string): string | undefined {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    // The record was removed.
-    return undefined;
-  }
 }
 
 async function reap(file: string, text: string): Promise<void> {

@@ -11,6 +11,7 @@ import { recordsFolder, removeLabFolder, type Environment } from './folders.ts';
 import { isRunning, killLabProcesses } from './kill.ts';
 import type { LabInfo } from './lab.ts';
 import { releasePorts } from './ports.ts';
+import { readIfPresent } from './read-file.ts';
 import { makeFolder } from '../platform/files/make-folder.ts';
 
 export const identityShape = z.object({ pid: z.int().positive(), startTime: z.string() });
@@ -65,14 +66,8 @@ export function writeRecord(file: string, record: LabRecord): void {
 
 /** Returns undefined if the file is missing or invalid. */
 export function readRecord(file: string): LabRecord | undefined {
-  let text: string;
-  try {
-    text = readFileSync(file, 'utf8');
-  } catch {
-    // The lab was removed concurrently.
-    return undefined;
-  }
-  return parseRecord(text);
+  const text = readIfPresent(file);
+  return text === undefined ? undefined : parseRecord(text);
 }
 
 /** Returns undefined if the text is not a valid record. */

@@ -96,14 +96,16 @@ async function startOnce(recipe: LabRecipe, spec: LabSpec, options: StartOptions
     servers: [],
   };
   writeRecord(file, record);
+  let lab: RunningLab | undefined;
   try {
     const tls = spec.tls ? await certificates(join(folder, 'tls')) : undefined;
     const plan = await topologyOf(recipe, spec.system).plan({ id, folder, spec, env, port, tls });
-    const lab = new RunningLab(plan, { ...record, target: plan.target }, file, env);
+    lab = new RunningLab(plan, { ...record, target: plan.target }, file, env);
     await lab.startAll(options.signal);
     return lab;
   } catch (error) {
     await removeLab(file, { ...record, ports });
+    lab?.stopReaper();
     throw error;
   }
 }
@@ -197,6 +199,10 @@ class RunningLab implements Lab {
     await removeLab(this.#file, this.#record);
     await Promise.all([...this.#running.values()].map(({ child }) => waitForEnd(child)));
     this.#running.clear();
+    this.stopReaper();
+  }
+
+  stopReaper(): void {
     this.#reaper?.kill();
   }
 

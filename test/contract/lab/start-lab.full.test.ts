@@ -1,7 +1,9 @@
+import type { ChildProcess } from 'node:child_process';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import ZooKeeper from 'node-zookeeper-client';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { isRunning } from '../../../src/lab/kill.ts';
 import { listRecords } from '../../../src/lab/records.ts';
 import { querySocket } from '../../../src/lab/wire.ts';
@@ -199,6 +201,21 @@ describe('lab options', () => {
     );
     const left = listRecords(process.env).filter(({ spec }) => 'no-such-option' in spec.options);
     expect(left, `${before} records before`).toEqual([]);
+  });
+
+  test('a failed start leaves no reaper', async () => {
+    const children: ChildProcess[] = [];
+    const collect = (event: unknown) => children.push((event as { process: ChildProcess }).process);
+    subscribe('child_process', collect);
+    onTestFinished(() => void unsubscribe('child_process', collect));
+    const start = startTestLab(labSpec({ system: 'redis', options: { 'no-such-option': '1' } }));
+    await expect(start).rejects.toMatchObject({ code: 'lab-not-ready' });
+    const reapers = children.filter(({ spawnargs }) => spawnargs[1]?.endsWith('reaper-main.js'));
+    expect(reapers).toHaveLength(1);
+    await until(
+      'the reaper exits',
+      () => (reapers[0]?.exitCode ?? reapers[0]?.signalCode) !== null,
+    );
   });
 
   test('an abort during startup leaves no lab record', async () => {
