@@ -112,6 +112,14 @@ const leavesOutLostGrants: readonly string[] = [
   ...['no-foreign-renewal', 'no-rerun-after-empty-release'],
 ];
 
+/** Overlapping holds have no order, so their tokens are checked against real time only. */
+function isComparable(invariant: string, world: ReturnType<typeof judge>): boolean {
+  return (
+    invariant !== 'fence-strictly-grows' ||
+    !world.some((one) => one.invariant === 'mutual-exclusion:service' && one.verdict === 'violated')
+  );
+}
+
 function isGreen(verdict: Verdict | undefined): boolean {
   return verdict === 'held' || verdict === 'not-exercised';
 }
@@ -135,7 +143,10 @@ export function compareWithWorlds(runs: number): { always: number; depends: numb
         seen.always += 1;
         return verdict === 'violated';
       }
-      if (verdict === 'violated') return !known.some(isGreen);
+      if (verdict === 'violated')
+        return !worlds.some(
+          (world) => isComparable(invariant, world) && isGreen(world[at + 1]?.verdict),
+        );
       if (!known.includes('violated')) return true;
       seen.depends += 1;
       return verdict === 'inconclusive' || leavesOutLostGrants.includes(invariant);

@@ -1,4 +1,4 @@
-/** Invariants about foreign operations, when the service has granted the lock twice. */
+/** Lock invariants when the service has granted the lock twice. */
 import { expect, test } from 'vitest';
 import { HistoryBuilder } from '../../../helpers/history-builder.ts';
 import { resultOf } from './verdicts.ts';
@@ -23,3 +23,17 @@ test('a foreign renewal is found in the later of two overlapping holds', () => {
     .release('A', [50, 55]);
   expect(resultOf(history, 'no-foreign-renewal')).toMatchObject({ verdict: 'violated' });
 });
+
+test.each([
+  ['violated', 'held', false],
+  ['held', 'violated', true],
+])(
+  'concurrent acquires with falling tokens: the fence is %s if mutual exclusion is %s',
+  (fence, exclusion, overlaps) => {
+    const history = new HistoryBuilder();
+    if (overlaps) history.granted('C', [10, 15], 1n);
+    history.granted('A', [20, 25], 4n).granted('B', [16, 35], 3n).release('A', [26, 55]);
+    expect(resultOf(history, 'fence-strictly-grows').verdict).toBe(fence);
+    expect(resultOf(history, 'mutual-exclusion').verdict).toBe(exclusion);
+  },
+);
