@@ -1,5 +1,6 @@
 /** Reads the ACLs, folders, sessions and stranded waiters of the sampled locks. */
 import { readWatches } from '../client/members.ts';
+import { withCoverage } from '../backend/coverage.ts';
 import { isNodeError, isRefused, zooKeeperCodes } from '../client/errors.ts';
 import type { AclEntry, Session } from '../client/session.ts';
 import { known, mapKnown, partial, valueOf, type Known } from '../../../domain/known.ts';
@@ -163,7 +164,7 @@ async function poll(
   locks: readonly LockSnapshot[],
   connections: Connections,
 ): Promise<Known<readonly LockQueue[]>> {
-  const watches = await readWatches(context.target, context.timeoutMs);
+  const watches = await withCoverage(context, await readWatches(context.target, context.timeoutMs));
   if (watches.kind === 'unknown') return watches;
   const queues: LockQueue[] = [];
   for (const { ref } of locks) {

@@ -1,5 +1,5 @@
 /** Reads one lock in full: its ordered contenders, sessions, clients and watches. */
-import { known, partial, unknown, valueOf } from '../../../domain/known.ts';
+import { known, unknown, valueOf } from '../../../domain/known.ts';
 import type {
   LockDetail,
   LockRef,
@@ -7,10 +7,10 @@ import type {
   OwnerEvidence,
   ServerView,
 } from '../../../domain/lock/lock.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { readConnections, readWatches } from '../client/members.ts';
-import { countMembers } from './ensemble.ts';
+import { withCoverage } from './coverage.ts';
 import { withSharedSession } from './ephemerals.ts';
 import { findLock, type FindContext } from './find.ts';
 import { readIdentity } from './identity.ts';
@@ -45,8 +45,8 @@ export async function inspectLock(
   if (found === undefined) return undefined;
   const { read, recognized, focus } = found;
   const [connections, watches] = await Promise.all([
-    readConnections(context.target, context.timeoutMs),
-    readWatches(context.target, context.timeoutMs),
+    readConnections(context.target, context.timeoutMs).then((all) => withCoverage(context, all)),
+    readWatches(context.target, context.timeoutMs).then((all) => withCoverage(context, all)),
   ]);
   const { record } = read;
   const input = {
@@ -68,7 +68,7 @@ export async function inspectLock(
   const shared = await withSharedSession(context, watched, chroot);
   const lock = {
     ...shared,
-    evidence: evidenceOf(shared, record, await withCoverage(context, connections)),
+    evidence: evidenceOf(shared, record, connections),
     facts: { parentCversion: String(record.cversion) },
   };
   records.set(lock, record);
@@ -81,26 +81,6 @@ const records = new WeakMap<LockDetail, ZooKeeperRecord>();
 export function inspectionOf(lock: LockDetail): InspectedLock | undefined {
   const record = records.get(lock);
   return record && { lock, record };
-}
-
-/** A missing connection is evidence only if the target names every member of the ensemble. */
-async function withCoverage(
-  { session, target, server }: InspectContext,
-  connections: Connections,
-): Promise<Connections> {
-  if (connections.kind !== 'known' || valueOf(server.role) === 'standalone') return connections;
-  const members = await countMembers(session);
-  const queried = new Set(target.endpoints.map(displayEndpoint)).size;
-  if (members !== undefined && queried >= members) return connections;
-  const why =
-    members === undefined
-      ? '/zookeeper/config cannot be read'
-      : `the target names ${queried} of ${members}`;
-  return partial(
-    connections.value,
-    `the client may be connected to another member: ${why}`,
-    'list every member of the ensemble in the target, without a chroot',
-  );
 }
 
 /** The chroot with a leading slash, or an empty string. */

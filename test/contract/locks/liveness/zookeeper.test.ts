@@ -1,9 +1,11 @@
-/** A ZooKeeper session is reported as dead only if no ensemble member has its connection. */
+/** A ZooKeeper connection or watch is reported as missing only if no ensemble member has it. */
 import { expect, onTestFinished, test } from 'vitest';
+import { parseText } from '../../../../src/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { gate } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
-import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
+import { openTarget, RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
+import { forever } from '../backend/subject.ts';
 import { observe } from './observe.ts';
 
 const ensemble = useLab({ system: 'zookeeper', members: 3 });
@@ -40,4 +42,24 @@ test('a disconnected holder is likely dead, and alive once it reconnects', async
   const observed = await observe(ensemble.target, '/b-lock', { forMs: 20_000, afterFirstPoll });
   way.open();
   expect(observed.verdict).toBe('alive');
+});
+
+test('a waiter is stranded only if no member of the ensemble has its watch', async () => {
+  const client = await RawZooKeeper.open(memberUrl(0));
+  onTestFinished(() => client.close());
+  const other = await RawZooKeeper.open(memberUrl(0));
+  onTestFinished(() => other.close());
+  await client.makePath('/queue-lock');
+  const first = await client.create('/queue-lock/lock-', 'holder', 'ephemeral-sequential');
+  await other.create('/queue-lock/lock-', 'waiter', 'ephemeral-sequential');
+  const watchSeenAt = async (url: string) => {
+    const backend = await openTarget(url);
+    onTestFinished(() => backend.close());
+    const lock = await backend.inspect({ name: parseText('/queue-lock') }, forever);
+    return lock?.waiters.kind === 'exact' ? lock.waiters.list[0]?.watches : undefined;
+  };
+  expect(await watchSeenAt(ensemble.target)).toEqual({ kind: 'known', value: 'nothing' });
+  await other.watch(first);
+  expect(await watchSeenAt(ensemble.target)).toEqual({ kind: 'known', value: 'lock-0000000000' });
+  expect(await watchSeenAt(memberUrl(1))).toMatchObject({ kind: 'unknown' });
 });
