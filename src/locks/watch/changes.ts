@@ -168,7 +168,7 @@ function firstSight(
   const fence = tokenOf(lock);
   const grant: readonly LockNews[] =
     begun && owners.length > 0
-      ? owners.map((owner) => ({ kind: 'taken', owner, fence }))
+      ? holdersOf(lock).map((holder) => taken(lock, holder))
       : [{ kind: 'seen', state: lock.state, owners, fence }];
   const lease = leaseOf(lock, poll, undefined);
   const track: Track = {
@@ -219,12 +219,20 @@ function nextSight(before: Track, lock: LockSnapshot, poll: Observation): Sight 
 /** Reports every holder of a deleted record as freed. */
 function goneNews(track: Track, poll: Observation): readonly LockNews[] {
   const ended = endOf(track, poll);
-  return holdersOf(track.snapshot).map((holder) => ({
-    kind: 'freed',
-    oldOwner: holder.owner,
-    oldFence: tokenOf(track.snapshot),
-    ended,
-  }));
+  return holdersOf(track.snapshot).map((holder) => freed(track.snapshot, holder, ended));
+}
+
+function taken(lock: LockSnapshot, holder: Holder): LockNews {
+  return { kind: 'taken', owner: holder.owner, fence: holderToken(lock, holder) };
+}
+
+function freed(lock: LockSnapshot, holder: Holder, ended: Ended): LockNews {
+  return { kind: 'freed', oldOwner: holder.owner, oldFence: holderToken(lock, holder), ended };
+}
+
+/** A snapshot has only the first holder's token. */
+function holderToken(lock: LockSnapshot, holder: Holder): FencingToken | undefined {
+  return holdersOf(lock)[0] === holder ? tokenOf(lock) : undefined;
 }
 
 function grantNews(before: Track, lock: LockSnapshot, poll: Observation): readonly LockNews[] {
@@ -238,11 +246,10 @@ function grantNews(before: Track, lock: LockSnapshot, poll: Observation): readon
   // A holder missing from a partial list may still hold the lock.
   const left = is.kind === 'known' ? was.value.filter((one) => !has.has(holderKey(one))) : [];
   const came = was.kind === 'known' ? is.value.filter((one) => !had.has(holderKey(one))) : [];
-  const oldFence = tokenOf(before.snapshot);
   const ended = endOf(before, poll);
   return [
-    ...left.map((one) => ({ kind: 'freed', oldOwner: one.owner, oldFence, ended }) as const),
-    ...came.map((one) => ({ kind: 'taken', owner: one.owner, fence: tokenOf(lock) }) as const),
+    ...left.map((one) => freed(before.snapshot, one, ended)),
+    ...came.map((one) => taken(lock, one)),
   ];
 }
 

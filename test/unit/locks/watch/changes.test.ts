@@ -95,6 +95,19 @@ describe('holders', () => {
     ]);
   });
 
+  test("does not report the first holder's token for other holders", () => {
+    const pool = { mode: 'semaphore', ttlMs: 'session', fence: 7n } as const;
+    const heldBy = (...owners: string[]) => ({ ...pool, owners });
+    expect(saidOf('gone', heldBy('A', 'B'), heldBy('A', 'C'), 'gone')).toEqual([
+      'taken by A, fence 7',
+      'taken by B',
+      'no longer held by B',
+      'taken by C',
+      'no longer held by A, fence 7',
+      'no longer held by C',
+    ]);
+  });
+
   test('reports no change for unknown holders', () => {
     expect(saidOf({}, { ...later(1), owners: undefined }, later(2))).toEqual([]);
   });
