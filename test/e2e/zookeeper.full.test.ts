@@ -157,6 +157,30 @@ describe('release', () => {
       .map((line): unknown => JSON.parse(line));
   }
 
+  test.each([
+    ['--holder', 'reader-b', () => [name, '--holder', 'reader-b']],
+    ['its path', 'reader-b', (path: string) => [path]],
+    ['default', 'reader-a', () => [name]],
+  ])('reports only the reader that is selected by %s', async (_, owner, select) => {
+    await first.makePath(name);
+    const enter = (session: RawZooKeeper, letter: string, kind: string, data: string) =>
+      session.create(`${name}/${letter.repeat(32)}__${kind}__`, data, 'ephemeral-sequential');
+    await enter(first, 'a', 'rlock', 'reader-a');
+    const args = [...select(await enter(second, 'b', 'rlock', 'reader-b')), ...overrides];
+    await enter(second, 'c', 'lock', 'writer');
+    const plan = await run('release', ...args, '-o', 'json');
+    expect(plan.stdout).toContain('no waiter acquires the lock next (1 waiting)');
+    const grant = /"expect": "([^"]+)"/.exec(plan.stdout)?.[1] ?? '';
+    const done = await run(
+      ...['release', ...args, '--execute', '--confirm', args[0] ?? '', '--expect', grant],
+      ...['--override', 'single-hold=test', '--verify', '300ms'],
+    );
+    expect(done.code, done.stdout + done.stderr).toBe(0);
+    expect(done.stdout).toContain(`   was ${owner}   log `);
+    const log = await run('log', '-o', 'json');
+    expect(JSON.parse(log.stdout)).toMatchObject({ releases: [{ owners: [owner] }] });
+  });
+
   test('a plan shows the node, the condition, the next waiter and that the session remains open', async () => {
     const [a] = await queue();
     const czxid = (await first.read(a))?.czxid.toString() ?? '';

@@ -15,6 +15,7 @@ const intentShape = z.object({
   target: word,
   expect: word,
   reason: word,
+  holder: word,
   holders: holders.optional().catch(undefined),
   overrides: z.record(z.string(), z.string().transform(parseText)).catch({}),
 });
@@ -47,13 +48,14 @@ function lastOpen(records: readonly AuditRecord[], line: AuditLine): number {
 }
 
 function toRecord(line: AuditLine): AuditRecord {
-  const { holders: seen, overrides, ...words } = intentShape.parse(line);
+  const { holder, holders: seen, overrides, ...words } = intentShape.parse(line);
   return {
     place: line.place,
     at: parseText(line.at),
     lock: parseText(line.lock),
     outcome: undefined,
-    owners: (seen?.value ?? []).map(({ owner }) => parseText(owner)),
+    owners:
+      holder === undefined ? (seen?.value ?? []).map(({ owner }) => parseText(owner)) : [holder],
     user: words.user,
     host: words.host,
     target: words.target,

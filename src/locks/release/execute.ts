@@ -25,6 +25,7 @@ import { placeWord, type AuditLog } from './audit-log.ts';
 import { outlivesDeadline } from './deadline.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
+import { releasedHolder } from './released-holder.ts';
 import { verifyRelease, type OnPoll, type Verification } from './verify.ts';
 import { inspectAgain, isAbsent } from './presence.ts';
 
@@ -221,7 +222,7 @@ function auditFacts(plan: ReleasePlan, operator: Operator) {
   return {
     ...actFacts(plan, operator),
     expect: detail.identity?.expect,
-    holder: detail.ref.holder,
+    holder: releasedHolder(detail, plan.preview),
     holders: detail.holders,
     unverified: plan.unverified.map(({ name }) => name),
     hold: request.holdMs,

@@ -7,6 +7,7 @@ import type { LogResult } from '../../../locks/release/act.ts';
 import type { ReleaseReport } from '../../../locks/release/execute.ts';
 import type { Guard } from '../../../locks/release/guard.ts';
 import type { ReleasePlan } from '../../../locks/release/plan.ts';
+import { releasedHolder } from '../../../locks/release/released-holder.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { ownerWord, unknownSentence } from '../../../reports/locks/words.ts';
@@ -67,8 +68,8 @@ function evidenceLine({ guards }: ReleasePlan): string {
 }
 
 /** If there are several holders, returns only the selected one. */
-export function releasedOwner({ detail }: ReleasePlan): string {
-  return detail.ref.holder ?? ownerWord(detail, false);
+export function releasedOwner({ detail, preview }: ReleasePlan): string {
+  return releasedHolder(detail, preview) ?? ownerWord(detail, false);
 }
 
 export function serverWord(plan: Pick<ReleasePlan, 'probe' | 'display' | 'request'>): string {

@@ -128,7 +128,7 @@ export function nextInLine({ preview, detail, request, holdPossible }: GuardInpu
     return { ...base, state: 'ok', text: `--hold keeps the waiters blocked${out}` };
   }
   if (next.kind === 'unknown') return { ...base, state: 'unknown', text: next.reason };
-  if (next.value === 'nobody') return { ...base, state: 'ok', text: 'no known waiters' };
+  if (next.value === 'nobody') return { ...base, state: 'ok', text: nobodyNextWords(detail) };
   const who = next.value.owner ?? next.value.record ?? 'the first waiter';
   const count = detail.waiters.kind === 'exact' ? detail.waiters.list.length : 1;
   return {
@@ -136,4 +136,10 @@ export function nextInLine({ preview, detail, request, holdPossible }: GuardInpu
     state: 'warn',
     text: `${who} acquires the lock next (${count} waiting)${holdPossible ? '; --hold 10m blocks the waiters' : ''}`,
   };
+}
+
+/** Waiters stay blocked if, for example, other readers keep the lock. */
+function nobodyNextWords({ waiters }: GuardInput['detail']): string {
+  const count = waiters.kind === 'exact' ? waiters.list.length : 0;
+  return count === 0 ? 'no known waiters' : `no waiter acquires the lock next (${count} waiting)`;
 }

@@ -152,7 +152,7 @@ function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly
   ];
   const others = otherHolders(seen, grant);
   if (others.length > 0) {
-    found.push(`${others.length} other holders stay: ${others.slice(0, 3).join(', ')}`);
+    found.push(`other holders stay (${others.length}): ${others.slice(0, 3).join(', ')}`);
   }
   if (!grant.uniqueName) found.push(...reusableNameWarnings);
   return [...found, ...strandedWarnings(seen)];

@@ -237,7 +237,7 @@ function backendNotes(
     notes.push({
       code: 'several-holders',
       severity: 'info',
-      text: 'a release removes the first holder; to select another, use its full path',
+      text: 'a release removes the first holder; to select another, use --holder or its full path',
     });
   }
   if (decoded.weakOwner && holders.length > 0) {

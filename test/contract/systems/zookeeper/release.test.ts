@@ -317,7 +317,7 @@ describe('holder selection', () => {
     });
     const preview = backend.preview(seen, {});
     expect(preview.next).toEqual({ kind: 'known', value: 'nobody' });
-    expect(preview.warnings.join(' ')).toContain('1 other holders stay');
+    expect(preview.warnings.join(' ')).toContain('other holders stay (1)');
     expect(await release(seen)).toMatchObject({ outcome: 'released' });
     expect(await owner.read(paths[0] ?? '')).toBeDefined();
     expect(await other.read(paths[1] ?? '')).toBeUndefined();
