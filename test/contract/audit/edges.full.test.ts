@@ -11,7 +11,16 @@ import { stringToText } from '../../../src/domain/text.ts';
 import { soundGroup } from '../../helpers/audit-facts.ts';
 import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
 import { useLab } from '../../helpers/servers.ts';
-import { all, auditOf, judgementsOf, statesOf, testClaims, type AuditLimits } from './stage.ts';
+import {
+  all,
+  auditOf,
+  judgementsOf,
+  statesOf,
+  testClaims,
+  withThresholds,
+  type AuditLimits,
+  type ThresholdValues,
+} from './stage.ts';
 import {
   enableUsers,
   grantLease,
@@ -26,16 +35,6 @@ const three = useLab({ system: 'etcd', members: 3 });
 const other = useLab({ system: 'etcd' });
 const usual: AuditLimits = { leaseMs: 10_000 };
 
-type Moved = Readonly<Record<string, Readonly<Record<string, number>>>>;
-
-/** Returns limits with the given thresholds overridden. */
-function moved(values: Moved): AuditLimits {
-  const overrides = Object.entries(values).flatMap(([id, own]) =>
-    (findCheck(id).thresholds ?? []).map((one) => [one, own[one.name] ?? one.value] as const),
-  );
-  return { ...usual, overrides: new Map(overrides) };
-}
-
 type States = Readonly<Record<string, string | undefined>>;
 
 async function states(ids: readonly string[], url: string, limits = usual): Promise<States> {
@@ -45,13 +44,13 @@ async function states(ids: readonly string[], url: string, limits = usual): Prom
 
 describe('threshold overrides', () => {
   test('set the limits for version, election rate and disk latency', async () => {
-    const generous: Moved = {
+    const generous: ThresholdValues = {
       R21: { oldest: versionNumber('5.0') },
       E03: { maxChangesPerHour: 1000 },
       E04: { maxFsync: 60_000, maxCommit: 60_000 },
       E14: { oldest: versionNumber('3.0') },
     };
-    const strict: Moved = {
+    const strict: ThresholdValues = {
       R21: { oldest: versionNumber('99.0') },
       E03: { maxChangesPerHour: 0.001 },
       E04: { maxFsync: 0.001, maxCommit: 0.001 },
@@ -64,8 +63,12 @@ describe('threshold overrides', () => {
       ['fail', strict],
     ] as const) {
       const ids = Object.keys(values).filter((id) => id.startsWith('E'));
-      expect(await states(ids, three.target, moved(values))).toEqual(all(state, ids));
-      expect(await states(['R21'], redis.target, moved(values))).toEqual({ R21: state });
+      expect(await states(ids, three.target, withThresholds(usual, values))).toEqual(
+        all(state, ids),
+      );
+      expect(await states(['R21'], redis.target, withThresholds(usual, values))).toEqual({
+        R21: state,
+      });
     }
   });
 });

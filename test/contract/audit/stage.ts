@@ -5,12 +5,23 @@ import { auditTarget } from '../../../src/audit/run-audit.ts';
 import type { Backend } from '../../../src/locks/backend.ts';
 import type { AuditReport, Judgement } from '../../../src/domain/audit/audit-report.ts';
 import type { Text } from '../../../src/domain/text.ts';
+import { findCheck } from '../../helpers/audit-checks.ts';
 import { fixtures, type FixtureFile } from './fixtures.ts';
 import { forever } from '../locks/backend/subject.ts';
 import { auditSuite } from '../../../src/systems/registry.ts';
 
 export type AuditLimits = Parameters<typeof auditTarget>[2]['limits'];
 export type Judgements = ReadonlyMap<string, Judgement>;
+
+/** Values by check ID and threshold name. */
+export type ThresholdValues = Readonly<Record<string, Readonly<Record<string, number>>>>;
+
+export function withThresholds(limits: AuditLimits, values: ThresholdValues): AuditLimits {
+  const overrides = Object.entries(values).flatMap(([id, own]) =>
+    (findCheck(id).thresholds ?? []).map((one) => [one, own[one.name] ?? one.value] as const),
+  );
+  return { ...limits, overrides: new Map(overrides) };
+}
 
 /** Check states observed in this test file, such as `R01 pass`. */
 const seen = new Set<string>();

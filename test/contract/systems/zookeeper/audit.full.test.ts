@@ -17,7 +17,9 @@ import {
   judgementsOf,
   statesOf,
   testClaims,
+  withThresholds,
   type Judgements,
+  type ThresholdValues,
 } from '../../audit/stage.ts';
 import { aclOf, openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
 import { startTestLab } from '../../../helpers/lab.ts';
@@ -28,8 +30,16 @@ const silent = useLab({
   options: { '4lw': 'off', 'admin.enableServer': 'false' },
 });
 
-async function judgements(url: string, leaseMs = 8000): Promise<Judgements> {
-  return judgementsOf(await auditOf(openTarget(url), checksOf('zookeeper'), { leaseMs }));
+/** Request latency and fsync time depend on the machine, so tests that expect a pass allow any. */
+const anyLatency: ThresholdValues = { Z06: { maxLatency: 100 }, Z13: { maxSync: 600_000 } };
+
+async function judgements(
+  url: string,
+  leaseMs = 8000,
+  thresholds: ThresholdValues = {},
+): Promise<Judgements> {
+  const limits = withThresholds({ leaseMs }, thresholds);
+  return judgementsOf(await auditOf(openTarget(url), checksOf('zookeeper'), limits));
 }
 
 const contender = (): string => `_c_${randomUUID()}-lock-`;
@@ -106,7 +116,9 @@ describe('a misconfigured server', () => {
       'X02',
       'X03',
     ];
-    expect(statesOf(await judgements(lab.target), good)).toEqual(all('pass', good));
+    expect(statesOf(await judgements(lab.target, 8000, anyLatency), good)).toEqual(
+      all('pass', good),
+    );
   });
 
   test("reports an application's permissions from the ACLs of the lock parents", async () => {
@@ -184,10 +196,12 @@ test('a member with diagnostics disabled fails Z11, and dependent checks are unk
 
 describe('an ensemble of three', () => {
   test('passes while all serve, and fails when one is down', async () => {
-    const found = await judgements(three.target);
+    const found = await judgements(three.target, 8000, anyLatency);
     const good = ['Z01', 'Z02', 'Z13'];
     expect(statesOf(found, good)).toEqual(all('pass', good));
     expect(found.get('Z15')?.state).toBe('fail');
+    const slowDisk = await judgements(three.target, 8000, { Z13: { maxSync: -1 } });
+    expect(slowDisk.get('Z13')?.state).toBe('fail');
     const down = three.lab.servers.find(({ name }) => name === 'zookeeper-1');
     if (down === undefined) throw new Error('no such server');
     process.kill(down.pid, 'SIGKILL');
