@@ -147,8 +147,7 @@ async function pollTwice(
   signal: AbortSignal,
 ): Promise<Known<readonly LockQueue[]>> {
   const first = await untilAborted(poll(context, locks, connections), signal);
-  const suspect = valueOf(first)?.some(({ stranded }) => stranded.length > 0) === true;
-  if (first.kind === 'unknown' || !suspect) return first;
+  if (first.kind === 'unknown' || !hasStranded(first)) return first;
   await sleep(secondPollMs, signal);
   const again = await untilAborted(poll(context, locks, connections), signal);
   return mapKnown(again, (later) => first.value.map((queue) => inBoth(queue, later)));
@@ -164,7 +163,7 @@ async function poll(
   locks: readonly LockSnapshot[],
   connections: Connections,
 ): Promise<Known<readonly LockQueue[]>> {
-  const watches = await withCoverage(context, await readWatches(context.target, context.timeoutMs));
+  const watches = await readWatches(context.target, context.timeoutMs);
   if (watches.kind === 'unknown') return watches;
   const queues: LockQueue[] = [];
   for (const { ref } of locks) {
@@ -191,5 +190,20 @@ async function poll(
     );
     queues.push({ lock: ref.name, stranded });
   }
-  return { ...watches, value: queues };
+  return withoutUnproven(context, { ...watches, value: queues });
+}
+
+/** A watch that was found is evidence. A missing one is evidence only if every member was queried. */
+async function withoutUnproven(
+  context: InspectContext,
+  queues: Known<readonly LockQueue[]>,
+): Promise<Known<readonly LockQueue[]>> {
+  if (!hasStranded(queues)) return queues;
+  const covered = await withCoverage(context, queues);
+  if (covered.kind === 'known') return covered;
+  return mapKnown(covered, (all) => all.map(({ lock }) => ({ lock, stranded: [] })));
+}
+
+function hasStranded(queues: Known<readonly LockQueue[]>): boolean {
+  return valueOf(queues)?.some(({ stranded }) => stranded.length > 0) === true;
 }

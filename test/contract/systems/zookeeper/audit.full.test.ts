@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { checksOf, findCheck } from '../../../helpers/audit-checks.ts';
 import type { Lab } from '../../../../src/lab/lab.ts';
 import { reservePorts } from '../../../../src/lab/ports.ts';
@@ -195,6 +195,25 @@ test('a member with diagnostics disabled fails Z11, and dependent checks are unk
 });
 
 describe('an ensemble of three', () => {
+  test('a missing watch fails Z07 only if every member is queried', async () => {
+    const [own = '', other = ''] = three.lab.servers.map(
+      ({ port }) => `zk://127.0.0.1:${port}?admin=off`,
+    );
+    const [holder, waiter] = await Promise.all([RawZooKeeper.open(own), RawZooKeeper.open(own)]);
+    onTestFinished(async () => {
+      await Promise.all([holder.close(), waiter.close()]);
+    });
+    await holder.makePath('/locks/a');
+    const first = await holder.create(`/locks/a/${contender()}`, 'a', 'ephemeral-sequential');
+    await waiter.create(`/locks/a/${contender()}`, 'b', 'ephemeral-sequential');
+    const stateAt = async (url: string) =>
+      (await auditOf(openTarget(url), [findCheck('Z07')], { leaseMs: 8000 })).results[0]?.judgement
+        .state;
+    expect(await stateAt(three.target)).toBe('fail');
+    await waiter.watch(first);
+    expect([await stateAt(own), await stateAt(other)]).toEqual(['pass', 'unknown']);
+  });
+
   test('passes while all serve, and fails when one is down', async () => {
     const found = await judgements(three.target, 8000, anyLatency);
     const good = ['Z01', 'Z02', 'Z13'];
